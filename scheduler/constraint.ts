@@ -3,7 +3,7 @@ import { type IpRange, isInRange, parseIpRange } from "../base/ip/range.ts";
 import type { Labels } from "../model/cluster/meta.ts";
 import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
-import { whyAside } from "./stand-in.ts";
+import { getNodeQuarantineReason } from "./stand-in.ts";
 
 /** A placement constraint: `key == value` or `key != value`. */
 export interface Constraint {
@@ -45,7 +45,10 @@ const parsed = new WeakMap<readonly string[], readonly Constraint[]>();
  * new tasks anyway, and must keep its current tasks.
  */
 export function satisfiesConstraints(constraints: readonly Constraint[], node: Node): boolean {
-  return whyAside(node) !== undefined || constraints.every((constraint) => satisfiesConstraint(constraint, node));
+  return (
+    getNodeQuarantineReason(node) !== undefined ||
+    constraints.every((constraint) => satisfiesConstraint(constraint, node))
+  );
 }
 
 const keyPattern = /^[a-z_][a-z0-9\-_.]+$/i;

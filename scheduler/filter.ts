@@ -16,7 +16,7 @@ import {
   describeUnavailability,
   describeUnmetConstraints,
 } from "./reasons.ts";
-import { whyAside } from "./stand-in.ts";
+import { getNodeQuarantineReason } from "./stand-in.ts";
 
 /** The requirements that a group of identical tasks has for a node. */
 export interface Requirements {
@@ -42,7 +42,7 @@ export interface Filter {
    * Returns all of the filter's inputs other than the node row, as a JSON-serializable cache key. Groups with equal
    * keys are excluded from the same nodes. Absent if the result also depends on other tasks.
    */
-  asked?(requirements: Requirements): unknown;
+  cacheKey?(requirements: Requirements): unknown;
   /** True if placing a task on a node can change the filter's result for that node. */
   readonly dependsOnLoad: boolean;
   appliesTo(requirements: Requirements): boolean;
@@ -58,28 +58,28 @@ export interface Filter {
  */
 function createNodeFilter<Key>(filter: {
   readonly name: FilterName;
-  asked(requirements: Requirements): Key;
-  appliesTo(asked: Key): boolean;
-  admits(asked: Key, node: Node): boolean;
+  cacheKey(requirements: Requirements): Key;
+  appliesTo(cacheKey: Key): boolean;
+  admits(cacheKey: Key, node: Node): boolean;
   explain(nodes: number): string;
-  reasons(asked: Key, node: Node): readonly string[];
+  reasons(cacheKey: Key, node: Node): readonly string[];
 }): Filter {
-  const { name, asked, explain } = filter;
+  const { name, cacheKey, explain } = filter;
   return {
     name,
-    asked,
+    cacheKey,
     explain,
     dependsOnLoad: false,
-    appliesTo: (requirements) => filter.appliesTo(asked(requirements)),
-    admits: (requirements, { node }) => filter.admits(asked(requirements), node),
-    reasons: (requirements, { node }) => filter.reasons(asked(requirements), node),
+    appliesTo: (requirements) => filter.appliesTo(cacheKey(requirements)),
+    admits: (requirements, { node }) => filter.admits(cacheKey(requirements), node),
+    reasons: (requirements, { node }) => filter.reasons(cacheKey(requirements), node),
   };
 }
 
 const ready = createNodeFilter({
   name: "availability",
   // The user who starts a standalone container has already chosen the node.
-  asked: ({ spec }) => spec.Runtime === "attachment",
+  cacheKey: ({ spec }) => spec.Runtime === "attachment",
   appliesTo: () => true,
   admits: (isStandalone, node) =>
     node.status.state === "ready" && (node.spec.Availability === "active" || isStandalone),
@@ -98,7 +98,7 @@ const resources: Filter = {
 
 const plugins = createNodeFilter({
   name: "plugins",
-  asked: ({ spec }) => pluginsOf(spec),
+  cacheKey: ({ spec }) => pluginsOf(spec),
   appliesTo: (required) => required.length > 0,
   admits: (required, node) => hasPlugins(node, required),
   explain: (nodes) => `missing plugin on ${count(nodes)}`,
@@ -110,7 +110,7 @@ const plugins = createNodeFilter({
 
 const constraints = createNodeFilter({
   name: "constraints",
-  asked: (requirements) => requirements.constraints,
+  cacheKey: (requirements) => requirements.constraints,
   appliesTo: (required) => required.length > 0,
   admits: (required, node) => satisfiesConstraints(required, node),
   explain: (nodes) => `scheduling constraints not satisfied on ${count(nodes)}`,
@@ -119,7 +119,7 @@ const constraints = createNodeFilter({
 
 const platform = createNodeFilter({
   name: "platform",
-  asked: ({ spec }) => spec.Placement?.Platforms ?? anyPlatform,
+  cacheKey: ({ spec }) => spec.Placement?.Platforms ?? anyPlatform,
   appliesTo: (allowed) => allowed.length > 0,
   admits: (allowed, node) => isAllowed(allowed, node),
   explain: (nodes) => `unsupported platform on ${count(nodes)}`,
@@ -163,7 +163,7 @@ export const addressesPerNode = 253;
 
 const networks = createNodeFilter({
   name: "networks",
-  asked: ({ networkNeeds = [] }) => networkNeeds,
+  cacheKey: ({ networkNeeds = [] }) => networkNeeds,
   appliesTo: (needs) => needs.length > 0,
   admits: (needs, node) => findUnmetRequirements(needs, node).length === 0,
   explain: (nodes) => `network features not available on ${count(nodes)}`,
@@ -205,7 +205,7 @@ function isApart({ neighbours, ofService }: Requirements, node: NodeId): boolean
  */
 const viewSocket = createNodeFilter({
   name: "viewSocket",
-  asked: ({ spec }) => usesReadOnlySocket(spec.ContainerSpec.Labels ?? {}),
+  cacheKey: ({ spec }) => usesReadOnlySocket(spec.ContainerSpec.Labels ?? {}),
   appliesTo: (isRequired) => isRequired,
   admits: (_, node) => hasViewSocket(node),
   explain: (nodes) => `read-only Docker socket not supported on ${count(nodes)}`,
@@ -221,7 +221,7 @@ function hasViewSocket({ description }: Node): boolean {
 const disk = createNodeFilter({
   name: "disk",
   // The user who starts a standalone container has chosen the node.
-  asked: ({ spec }) => spec.Runtime !== "attachment",
+  cacheKey: ({ spec }) => spec.Runtime !== "attachment",
   appliesTo: (isScheduled) => isScheduled,
   admits: (_, node) => getExhaustedDirectories(node).length === 0,
   explain: (nodes) => `disk full on ${count(nodes)}`,
@@ -252,8 +252,8 @@ export const filters: readonly Filter[] = [
  */
 export function getCacheKey(requirements: Requirements): string | undefined {
   const staticFilters = filters.filter((filter) => !filter.dependsOnLoad && filter.appliesTo(requirements));
-  if (staticFilters.some(({ asked }) => asked === undefined)) return undefined;
-  return JSON.stringify(staticFilters.map((filter) => [filter.name, filter.asked?.(requirements)]));
+  if (staticFilters.some(({ cacheKey }) => cacheKey === undefined)) return undefined;
+  return JSON.stringify(staticFilters.map((filter) => [filter.name, filter.cacheKey?.(requirements)]));
 }
 
 /** Returns the first active filter that rejects the host. */
@@ -308,7 +308,7 @@ const anyPlatform: Platforms = [];
 
 function isAllowed(platforms: Platforms, node: Node): boolean {
   const { architecture = "", os = "" } = node.description ?? {};
-  if (platforms.length === 0 || whyAside(node) !== undefined) return true;
+  if (platforms.length === 0 || getNodeQuarantineReason(node) !== undefined) return true;
   return platforms.some(
     (allowed) =>
       sameOrAny(allowed.OS, os) &&
@@ -330,7 +330,7 @@ function fits({ demand, released }: Requirements, host: Host): boolean {
   if (demand.nanoCpus > free.nanoCpus || demand.memoryBytes > free.memoryBytes) return false;
   if (demand.generic.size === 0) return true;
   return (
-    [...demand.generic].every(([kind, asked]) => asked <= free.generic(kind)) &&
+    [...demand.generic].every(([kind, requested]) => requested <= free.generic(kind)) &&
     demand.names.every((name) => free.named(name) === "free")
   );
 }

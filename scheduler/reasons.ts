@@ -3,12 +3,12 @@ import type { TaskSpec } from "../model/service/spec.ts";
 import { type Constraint, satisfiesConstraints } from "./constraint.ts";
 import type { FreeResources } from "./free.ts";
 import type { Demand } from "./load.ts";
-import { whyAside } from "./stand-in.ts";
+import { getNodeQuarantineReason } from "./stand-in.ts";
 
 /** Returns the reasons why a node is unavailable for new tasks. */
 export function describeUnavailability(node: Node): readonly string[] {
   const { status, spec } = node;
-  const reason = whyAside(node);
+  const reason = getNodeQuarantineReason(node);
   if (reason !== undefined) return [reason];
   const message = status.message === "" ? "" : ` (${status.message})`;
   return [
@@ -19,21 +19,21 @@ export function describeUnavailability(node: Node): readonly string[] {
 
 /** Describes each resource for which the request exceeds the free amount. */
 export function describeShortages(demand: Demand, left: FreeResources): readonly string[] {
-  const cpus = { asked: demand.nanoCpus, free: left.nanoCpus };
-  const memory = { asked: demand.memoryBytes, free: left.memoryBytes };
+  const cpus = { requested: demand.nanoCpus, free: left.nanoCpus };
+  const memory = { requested: demand.memoryBytes, free: left.memoryBytes };
   const missing = demand.names.filter((name) => left.named(name) !== "free");
   const named = missing.map((name) =>
     left.named(name) === "taken" ? `${name} is in use by another task` : `the node does not have ${name}`,
   );
-  const generic = [...demand.generic].map(([kind, asked]) => {
+  const generic = [...demand.generic].map(([kind, requested]) => {
     const free = left.generic(kind);
     // Naming the missing resource is more useful than giving a count.
     const isReportedByName = missing.some((name) => name.startsWith(`${kind}=`));
-    return asked <= free || isReportedByName ? "" : `needs ${asked} ${kind}, ${Math.max(0, free)} free`;
+    return requested <= free || isReportedByName ? "" : `needs ${requested} ${kind}, ${Math.max(0, free)} free`;
   });
   return [
-    cpus.asked <= cpus.free ? "" : `needs ${formatShortage(cpus, 1e9, " CPUs")}`,
-    memory.asked <= memory.free ? "" : `needs ${formatShortage(memory, 2 ** 20, " MiB of memory")}`,
+    cpus.requested <= cpus.free ? "" : `needs ${formatShortage(cpus, 1e9, " CPUs")}`,
+    memory.requested <= memory.free ? "" : `needs ${formatShortage(memory, 2 ** 20, " MiB of memory")}`,
     ...generic,
     ...named,
   ].filter((reason) => reason !== "");
@@ -62,11 +62,11 @@ export function describePlatformMismatch(platforms: Platforms, { description }: 
 
 /** Rounds the requested amount up and the free amount down, so that they never appear equal. */
 function formatShortage(
-  { asked, free }: { readonly asked: number; readonly free: number },
+  { requested, free }: { readonly requested: number; readonly free: number },
   unit: number,
   name: string,
 ) {
-  const up = Math.ceil((asked / unit) * 1000) / 1000;
+  const up = Math.ceil((requested / unit) * 1000) / 1000;
   const down = Math.floor((Math.max(0, free) / unit) * 1000) / 1000;
   return `${up}${name}, ${down} free`;
 }

@@ -31,6 +31,6 @@ export function createPlaceholderNode(node: Node, quarantineReason: string): Nod
 }
 
 /** Returns undefined if the node is not quarantined. */
-export function whyAside(node: Node): string | undefined {
+export function getNodeQuarantineReason(node: Node): string | undefined {
   return (node as Partial<PlaceholderNode>).quarantineReason; // Only a placeholder has this field.
 }

@@ -17,7 +17,7 @@ test("releases the cached items of a network when the network is removed", async
   const assigner = new Assigner(() => world.state);
   world.onApplied = (changes) => {
     assigner.onCommit(changes);
-    for (const { id } of world.state.nodes()) assigner.wantedOf(id);
+    for (const { id } of world.state.nodes()) assigner.getAssignments(id);
   };
   const run = (...lines: readonly string[]): void => {
     for (const line of lines) script.run(line);
@@ -25,7 +25,7 @@ test("releases the cached items of a network when the network is removed", async
   /** Creates, uses and removes a network. Returns weak references to the items that the assigner built for it. */
   const useNetwork = (name: string): readonly WeakRef<object>[] => {
     run(`network ${name}`, `create ${name} network=${name}`, "work");
-    const [, , ...networks] = assigner.wantedOf(asId("m1"))?.shared ?? [];
+    const [, , ...networks] = assigner.getAssignments(asId("m1"))?.shared ?? [];
     // The network's row remains until its last container has stopped, and is deleted before any node receives that
     // change.
     run(`rm ${name}`, `netrm ${name}`, "work");
@@ -60,7 +60,7 @@ describe("registry credentials", () => {
 
   /** Returns the registry passwords that Docker Engine would receive, keyed by the images of the node's tasks. */
   function passwords(world: ScenarioRunner["world"]): Record<string, string | undefined> {
-    const own = new Assigner(() => world.state).wantedOf(asId("m1"))?.own ?? [];
+    const own = new Assigner(() => world.state).getAssignments(asId("m1"))?.own ?? [];
     const tasks = [...own.values()].filter((item) => item.kind === "task");
     const read = (auth: string) => JSON.parse(Buffer.from(auth, "base64url").toString()).password;
     return Object.fromEntries(

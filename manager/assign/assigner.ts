@@ -83,7 +83,7 @@ export class Assigner {
   }
 
   /** Returns undefined if the node is not in the cluster. */
-  wantedOf(nodeId: NodeId): DesiredAssignments | undefined {
+  getAssignments(nodeId: NodeId): DesiredAssignments | undefined {
     this.#resetIfReplaced();
     const own = this.#getNodeItems(nodeId);
     if (own === undefined) return undefined;

@@ -134,9 +134,9 @@ export class AssignmentChanges {
   }
 
   #markService(service: ServiceId, networks: readonly NetworkId[]): void {
-    const told = this.services.get(service) ?? new Set();
-    for (const id of networks) told.add(id);
-    this.services.set(service, told);
+    const marked = this.services.get(service) ?? new Set();
+    for (const id of networks) marked.add(id);
+    this.services.set(service, marked);
   }
 }
 

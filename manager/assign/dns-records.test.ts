@@ -25,7 +25,7 @@ beforeEach(() => {
   assigner = new Assigner(() => script.world.state);
   script.world.onApplied = (changes) => {
     assigner.onCommit(changes);
-    assigner.wantedOf(asId("m1"));
+    assigner.getAssignments(asId("m1"));
   };
   run("nodes w1", "network app attachable", "create client network=app constraint=node.hostname==m1", "work");
 });
@@ -167,7 +167,7 @@ function addressOf({ attachments }: Task): string {
 }
 
 function desiredOnM1(): DesiredDataPlane {
-  const { own, shared } = assertPresent(assigner.wantedOf(asId("m1")), "the assignments");
+  const { own, shared } = assertPresent(assigner.getAssignments(asId("m1")), "the assignments");
   const items = shared.flatMap((part) =>
     [...part.keys()].map((key) => [key, assertPresent(part.get(key), key).item] as const),
   );

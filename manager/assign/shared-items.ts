@@ -78,9 +78,9 @@ export function networkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: N
 export function endpointItem(view: View, networkId: NetworkId, task: Task): EndpointItem | undefined {
   if (isTerminal(task) || task.nodeId === undefined || !isAssigned(task)) return undefined;
   const node = view.node(task.nodeId);
-  const leg = task.attachments.find((attachment) => attachment.networkId === networkId);
-  if (node === undefined || leg === undefined || node.dataPathAddress === "") return undefined;
-  const address = bareAddress(leg.address);
+  const attachment = task.attachments.find((candidate) => candidate.networkId === networkId);
+  if (node === undefined || attachment === undefined || node.dataPathAddress === "") return undefined;
+  const address = bareAddress(attachment.address);
   const { dataPathAddress } = node;
   return { kind: "endpoint", networkId, taskId: task.id, nodeId: task.nodeId, address, dataPathAddress };
 }

@@ -22,8 +22,8 @@ class TestLeader {
       {
         context: { now: this.#now, mint: this.#mint, voters: [] },
         plan: () => never,
-        setAside: fail,
-        onMistake: fail,
+        quarantine: fail,
+        onInternalError: fail,
       },
     );
     if (turn.entry !== undefined) apply(this.state, { index: this.#now, ...turn.entry });

@@ -20,7 +20,7 @@ import { type LeaderlessContext, reissueCertificate } from "./sign-again.ts";
 
 export interface AuthorityPort {
   readonly self: NodeId;
-  /** Throws NotLeadingError. */
+  /** Throws NotLeaderError. */
   readonly leading: () => Leader;
   /** Returns undefined while the cluster has a known leader. */
   readonly leaderless: () => LeaderlessContext | undefined;
@@ -50,8 +50,8 @@ export async function issueCertificate(
   // Checked first, so that a caller with neither a token nor a certificate causes no further work.
   const known = request.expiredCertificate ? undefined : decide(port, context, callerOf(context));
   // Imported lazily, because a node that is only restarting does not need it.
-  const { readRequestKey: publicKeyOf } = await import("../ca/io/request.ts");
-  const publicKey = publicKeyOf(request.request ?? "");
+  const { readRequestKey } = await import("../ca/io/request.ts");
+  const publicKey = readRequestKey(request.request ?? "");
   const decision = known ?? decide(port, context, await identifyByExpiredCertificate(context, publicKey, leading));
   const nodeId = decision.kind === "join" ? idOfKey(publicKey) : decision.nodeId;
   const { role } = decision;
@@ -81,7 +81,7 @@ export async function issueCertificate(
     rootCertificate: roots,
     // The leader comes first, so that the new node connects to it.
     managers: [...leading.managers].sort(
-      (left, right) => Number(right.nodeId === port.self) - Number(left.nodeId === port.self),
+      (left, grant) => Number(grant.nodeId === port.self) - Number(left.nodeId === port.self),
     ),
   };
 }
@@ -121,8 +121,8 @@ async function identifyByExpiredCertificate(
   publicKey: Buffer,
   leading: Leader,
 ): Promise<Identity> {
-  const { verifyPresentedCertificate: shownCertificate } = await import("../ca/io/presented-certificate.ts");
-  const shown = shownCertificate(request.expiredCertificate ?? "", publicKey, cluster);
+  const { verifyPresentedCertificate } = await import("../ca/io/presented-certificate.ts");
+  const shown = verifyPresentedCertificate(request.expiredCertificate ?? "", publicKey, cluster);
   const { identity } = shown;
   if (identity.clusterId !== cluster.id) {
     throw new SkeinError("FORBIDDEN", { reason: "the certificate belongs to another swarm" });
@@ -151,13 +151,13 @@ async function buildCertificateRecord({
   roots,
   now,
 }: IssuedCertificateInfo): Promise<IssuedCertificate> {
-  const [{ hashPublicKey: keyDigest, hashCertificateKey: keyDigestOf }, { describeTls: tlsOf }] = await Promise.all([
+  const [{ hashPublicKey: keyDigest, hashCertificateKey: keyDigestOf }, { describeTls }] = await Promise.all([
     import("../ca/io/presented-certificate.ts"),
     import("../ca/io/certificate.ts"),
   ]);
   const shown = getCallerIdentity(call) === undefined ? undefined : call.getAuthContext().sslPeerCertificate?.raw;
   const keys = [...(shown === undefined ? [] : [keyDigestOf(shown)]), keyDigest(publicKey)];
-  return { record: { issuedAt: now, keys }, tls: tlsOf(roots) };
+  return { record: { issuedAt: now, keys }, tls: describeTls(roots) };
 }
 
 interface IssuedCertificateInfo {

@@ -15,42 +15,42 @@ afterEach(() => {
 
 const nodes = Array.from({ length: 250 }, (_, at) => asId<"node">(`w${at}`));
 
-function broadcasting(): { broadcast: Broadcast; told: NodeId[] } {
-  const told: NodeId[] = [];
+function broadcasting(): { broadcast: Broadcast; updated: NodeId[] } {
+  const updated: NodeId[] = [];
   const broadcast = new Broadcast(
     () => nodes,
-    (node) => told.push(node),
+    (node) => updated.push(node),
   );
-  return { broadcast, told };
+  return { broadcast, updated };
 }
 
 test("yields to the event loop between batches, and updates each node once", async () => {
-  const { broadcast, told } = broadcasting();
+  const { broadcast, updated } = broadcasting();
   const seen: number[] = [];
   const look = (): void => {
-    seen.push(told.length);
-    if (told.length < nodes.length) setImmediate(look);
+    seen.push(updated.length);
+    if (updated.length < nodes.length) setImmediate(look);
   };
   broadcast.request("soon");
   broadcast.request("soon");
   setTimeout(look, 0);
   await vi.runAllTimersAsync();
   expect(seen).toEqual([100, 200, 250]);
-  expect(told).toEqual(nodes);
+  expect(updated).toEqual(nodes);
 });
 
 test("updates nodes again when a new change arrives during a round", async () => {
-  const { broadcast, told } = broadcasting();
+  const { broadcast, updated } = broadcasting();
   broadcast.request("soon");
   setTimeout(() => broadcast.request("soon"), 0);
   await vi.runAllTimersAsync();
-  expect(told).toEqual([...nodes, ...nodes]);
+  expect(updated).toEqual([...nodes, ...nodes]);
 });
 
 test("sends no more updates after it is stopped", async () => {
-  const { broadcast, told } = broadcasting();
+  const { broadcast, updated } = broadcasting();
   broadcast.request("soon");
   setTimeout(() => broadcast.stop(), 0);
   await vi.runAllTimersAsync();
-  expect(told).toHaveLength(100);
+  expect(updated).toHaveLength(100);
 });

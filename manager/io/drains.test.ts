@@ -39,7 +39,7 @@ class TestNode {
     this.questions.open(Object.keys(this.#path.topics));
   }
 
-  receive(wanted: ReturnType<Assigner["wantedOf"]>): void {
+  receive(wanted: ReturnType<Assigner["getAssignments"]>): void {
     const shared = wanted?.shared.flatMap((part) => [...part.keys()].flatMap((key) => part.get(key)?.item ?? [])) ?? [];
     this.#version += 1;
     this.#path.set(
@@ -61,7 +61,7 @@ function createCluster(webOptions = "") {
   const nodes = { m1: new TestNode(), w1: new TestNode(), w2: new TestNode(), w3: new TestNode() };
   const nodeOf = (id: NodeId): TestNode => nodes[id as keyof typeof nodes];
   let assigner = new Assigner(() => script.world.state);
-  const update = (id: NodeId): void => nodeOf(id).receive(assigner.wantedOf(id));
+  const update = (id: NodeId): void => nodeOf(id).receive(assigner.getAssignments(id));
   const send = async (ms: number): Promise<void> => {
     for (const [id, node] of Object.entries(nodes)) if (node.isConnected) update(asId(id));
     await vi.advanceTimersByTimeAsync(ms);
@@ -78,7 +78,7 @@ function createCluster(webOptions = "") {
     drains = new DrainCoordinator({ assigner, questionsOf, update });
   };
   const countDraining = (): number =>
-    [...(assigner.wantedOf(asId("w1"))?.own.values() ?? [])].filter((item) => "isDraining" in item).length;
+    [...(assigner.getAssignments(asId("w1"))?.own.values() ?? [])].filter((item) => "isDraining" in item).length;
   for (const id of Object.keys(nodes)) update(asId(id));
   return { ...nodes, run, send, changeLeader, countDraining };
 }

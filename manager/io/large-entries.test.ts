@@ -24,7 +24,7 @@ import { type Input, type Outcome, runPlanningCycle } from "./turn.ts";
 class Leader {
   readonly #world = new TestLeader();
   readonly state = this.#world.state;
-  readonly setAside: string[] = [];
+  readonly quarantine: string[] = [];
   readonly #planning = new IncrementalPlanner();
 
   constructor(workers: number) {
@@ -45,8 +45,8 @@ class Leader {
       const turn = runPlanningCycle(this.state, inputs.slice(outcomes.length), {
         context: { now, mint, voters: [] },
         plan: (draft) => this.#planning.plan(draft, { now, mint }),
-        setAside: (error) => this.setAside.push(...this.#planning.setAside(error, now)),
-        onMistake: (error) => expect.unreachable(error.stack),
+        quarantine: (error) => this.quarantine.push(...this.#planning.quarantine(error, now)),
+        onInternalError: (error) => expect.unreachable(error.stack),
       });
       expect(turn.entry?.bytes.length ?? 0).toBeLessThanOrEqual(limits.proposalBytesMax);
       if (turn.entry !== undefined) this.store(turn.entry.changes);
@@ -103,7 +103,7 @@ test("moves the tasks of a failed node when their services have large labels", (
   const leader = withLargeServices();
   leader.observe(nodeStatus(asId("w1"), "down"));
   expect(leader.count((task) => task.nodeId === "w2" && isLive(task))).toBe(12);
-  expect(leader.setAside).toEqual([]);
+  expect(leader.quarantine).toEqual([]);
 });
 
 test("accepts a single report message when the updated tasks exceed the entry size limit", () => {
@@ -127,7 +127,7 @@ test("creates all replicas when each task's row has large aliases", () => {
   const Aliases = Array.from({ length: 1_000 }, (_, at) => `${"a".repeat(55)}${at}`);
   leader.create(withNetworks(serviceSpec("web", ["replicas=200"]), [{ Target: "net", Aliases }]));
   expect(leader.count((task) => task.status.state === "assigned")).toBe(200);
-  expect(leader.setAside).toEqual([]);
+  expect(leader.quarantine).toEqual([]);
 });
 
 test("moves the tasks of a failed node when each task is on a network with large labels", () => {
@@ -143,7 +143,7 @@ test("moves the tasks of a failed node when each task is on a network with large
   leader.addWorker("w2");
   leader.observe(nodeStatus(asId("w1"), "down"));
   expect(leader.count((task) => task.nodeId === "w2" && isLive(task))).toBe(140);
-  expect(leader.setAside).toEqual([]);
+  expect(leader.quarantine).toEqual([]);
 });
 
 test("deletes a long task history over several planning cycles", () => {
@@ -164,7 +164,7 @@ test("quarantines only the affected service when an older version accepted a spe
   const service = assertPresent(leader.state.serviceByName("old"), "the service");
   const spec = { ...serviceSpec("old", []), Labels: { large: "x".repeat(limits.proposalBytesMax) } };
   leader.inherit([{ table: "service", id: service.id, row: { ...service, spec } }]);
-  expect(leader.setAside).toEqual([expect.stringMatching(/^service old is set aside: the change exceeds the limit/)]);
+  expect(leader.quarantine).toEqual([expect.stringMatching(/^service old is set aside: the change exceeds the limit/)]);
   leader.create(serviceSpec("web", []));
   expect(leader.count((task) => task.serviceName === "web")).toBe(1);
 });
@@ -182,8 +182,8 @@ test("commits a plan without the command when that command makes planning fail",
   const turn = runPlanningCycle(state, [input], {
     context: { now: 1, mint, voters: [] },
     plan,
-    setAside: ignore,
-    onMistake: ignore,
+    quarantine: ignore,
+    onInternalError: ignore,
   });
   expect(turn).toMatchObject({ outcomes: [{ kind: "refused" }], entry: { changes: [{ id: network.id }] } });
 });
@@ -203,8 +203,8 @@ test("runs the planner at most twice per cycle when each queued command fills an
   const turn = runPlanningCycle(state, inputs, {
     context: { now: 1, mint, voters: [] },
     plan,
-    setAside: () => expect.unreachable(),
-    onMistake: () => expect.unreachable(),
+    quarantine: () => expect.unreachable(),
+    onInternalError: () => expect.unreachable(),
   });
   expect({ plans, taken: turn.outcomes.length }).toEqual({ plans: 2, taken: 1 });
 });

@@ -133,9 +133,9 @@ export class Leader implements ManagerBackend {
       heartbeatMs: () => loop.heartbeatMs,
       spreadMs: () => loop.spreadMs,
       isCaughtUp: () => loop.isCaughtUp,
-      heard: (node: NodeId, periodMs: number) => loop.heard(node, periodMs),
+      recordHeartbeat: (node: NodeId, periodMs: number) => loop.recordHeartbeat(node, periodMs),
       observe: (observation: Observation) => loop.observe(observation).then(() => volumes.onObservation(observation)),
-      wantedOf: (node: NodeId) => assigner.wantedOf(node),
+      getAssignments: (node: NodeId) => assigner.getAssignments(node),
       managers: () => this.#managers,
     };
     const relayOptions = {
@@ -263,8 +263,8 @@ export class Leader implements ManagerBackend {
   async signer(cluster: Cluster): Promise<Signer> {
     if (this.#signer?.cluster === cluster) return this.#signer.signer;
     // Imported lazily, because a node that is only restarting does not need it.
-    const { createSigner: signerOf } = await import("../ca/io/signer.ts");
-    const signer = signerOf(cluster, this.#options);
+    const { createSigner } = await import("../ca/io/signer.ts");
+    const signer = createSigner(cluster, this.#options);
     this.#signer = { cluster, signer };
     return signer;
   }
@@ -414,8 +414,8 @@ export class Leader implements ManagerBackend {
       this.#options.log("CA rotation completed; the join tokens have changed", {});
     }
     if (step?.kind === "expect") {
-      const { describeTls: tlsOf } = await import("../ca/io/certificate.ts");
-      await this.submit({ ...step, kind: "expectOnRoot", tls: tlsOf(getTrustedRoots(cluster)) }, signal);
+      const { describeTls } = await import("../ca/io/certificate.ts");
+      await this.submit({ ...step, kind: "expectOnRoot", tls: describeTls(getTrustedRoots(cluster)) }, signal);
     }
   }
 

@@ -41,11 +41,11 @@ test("extends all leases by the time that the process was stalled", () => {
 function timeoutAfter(delaysMs: readonly number[]): number {
   const leases = new Leases();
   let now = 0;
-  leases.heard(a, now, 1_000);
+  leases.recordHeartbeat(a, now, 1_000);
   for (const delayMs of delaysMs) {
     now += 1_000 + delayMs;
     expect(leases.takeExpired(now)).toEqual([]);
-    leases.heard(a, now, 1_000);
+    leases.recordHeartbeat(a, now, 1_000);
   }
   let waitMs = 0;
   while (leases.takeExpired(now + waitMs).length === 0) waitMs += 100;

@@ -29,7 +29,7 @@ export class Leases {
    * Records a heartbeat. The next heartbeat is due after `periodMs`. A CPU-starved host sends late heartbeats but is
    * still alive, so a node that was late before gets a longer timeout.
    */
-  heard(node: NodeId, now: number, periodMs: number): void {
+  recordHeartbeat(node: NodeId, now: number, periodMs: number): void {
     const { dueAt, delays } = this.#leases.get(node) ?? { dueAt: undefined, delays: new DelayTracker() };
     if (dueAt !== undefined && now > dueAt) delays.add(now - dueAt, now);
     const usualMs = periodMs * times.heartbeatGrace;

@@ -125,7 +125,7 @@ test("retries marking a node as down when Raft rejects the entry", async () => {
   run = loop.run();
   await loop.submit(joinOf("w1"), signal);
   await loop.observe({ kind: "nodeStatus", nodeId: asId("w1"), state: "ready", message: "" });
-  loop.heard(asId("w1"), 1_000);
+  loop.recordHeartbeat(asId("w1"), 1_000);
   const refused: unknown[] = [];
   for (; time < 3_200; time += 100) {
     await loop.submit(secret(`at${time}`), signal).catch((error: unknown) => refused.push(error));
@@ -147,7 +147,7 @@ test("suggests unlocking when a manager misses heartbeats and autolock is on", a
   for (const name of ["m1", "w1"]) {
     if (name === "w1") await loop.submit(joinOf(name), signal);
     await loop.observe({ kind: "nodeStatus", nodeId: asId(name), state: "ready", message: "" });
-    loop.heard(asId(name), 1_000);
+    loop.recordHeartbeat(asId(name), 1_000);
   }
   for (; time < 3_200; time += 100) await loop.submit(secret(`at${time}`), signal);
   const said = [...quorum.store.state.nodes()].map(({ status }) => status.message);
@@ -259,10 +259,10 @@ describe("a new leader", () => {
     const seen = async (id: string): Promise<void> => {
       const nodeId = asId<"node">(id);
       if (quorum.store.state.node(nodeId) === undefined) await loop.submit(joinOf(id), signal);
-      loop.heard(nodeId, 1_000);
+      loop.recordHeartbeat(nodeId, 1_000);
       await loop.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", address: "127.0.0.1" });
     };
-    const keepAlive = (): void => loop.heard(asId("m1"), 1_000);
+    const keepAlive = (): void => loop.recordHeartbeat(asId("m1"), 1_000);
 
     test("marks the node as down within the normal heartbeat timeout", async () => {
       await succeed({ leaderlessMs: 0 });

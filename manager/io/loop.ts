@@ -57,7 +57,7 @@ export class LeaderLoop {
   readonly #planning = new IncrementalPlanner();
   readonly #leases = new Leases();
   /** Tracks the previous leader's nodes until they reconnect. Empty until the state is up to date. */
-  #reconnectGrace = new ReconnectGrace([], { now: 0, patienceMs: 0, quietMs: 0, graceMs: 0, patienceMsMax: 0 });
+  #reconnectGrace = new ReconnectGrace([], { now: 0, timeoutMs: 0, quietMs: 0, graceMs: 0, timeoutMsMax: 0 });
   readonly #notifier = new Notifier();
   readonly #shutdown = new AbortController();
   #queue: QueuedInput[] = [];
@@ -115,9 +115,9 @@ export class LeaderLoop {
   }
 
   /** Records a heartbeat from the node. Its next heartbeat is due after `periodMs`. */
-  heard(node: NodeId, periodMs: number): void {
+  recordHeartbeat(node: NodeId, periodMs: number): void {
     const now = this.#options.clock.monotonic();
-    this.#leases.heard(node, now, periodMs);
+    this.#leases.recordHeartbeat(node, now, periodMs);
     this.#reconnectGrace.markReconnected(node, now);
   }
 
@@ -172,8 +172,8 @@ export class LeaderLoop {
     const [quietMs, graceMs] = [this.heartbeatMs, this.heartbeatMs * times.heartbeatGrace];
     this.#reconnectGrace = new ReconnectGrace(expected, {
       now,
-      patienceMs: timeoutMs,
-      patienceMsMax: timeoutMsMax,
+      timeoutMs,
+      timeoutMsMax,
       quietMs,
       graceMs,
     });
@@ -229,10 +229,10 @@ export class LeaderLoop {
     const cycle = runPlanningCycle(store.state, inputs, {
       context,
       plan,
-      setAside: (error) => {
-        for (const message of this.#planning.setAside(error, now)) log(message, { stack: stackOf(error) }, "error");
+      quarantine: (error) => {
+        for (const message of this.#planning.quarantine(error, now)) log(message, { stack: stackOf(error) }, "error");
       },
-      onMistake: (error) => log(error.message, { stack: stackOf(error) }, "error"),
+      onInternalError: (error) => log(error.message, { stack: stackOf(error) }, "error"),
     });
     const decided = taken.slice(0, cycle.outcomes.length);
     this.#queue.unshift(...taken.slice(decided.length));

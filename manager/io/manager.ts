@@ -104,13 +104,11 @@ export class Manager {
     const store = new Store();
     const current: { manager?: Manager } = {};
     const { clusterId, clock } = options;
-    const knowsAll = (): boolean => current.manager?.presumedLeader() !== undefined;
+    const hasCompleteState = (): boolean => current.manager?.presumedLeader() !== undefined;
     const serverFor = (kind: CallerKind): grpc.Server => {
       const server = new grpc.Server({
         ...channelOptions,
-        interceptors: [
-          createAccessInterceptor({ clusterId, view: () => store.state, hasCompleteState: knowsAll, clock }),
-        ],
+        interceptors: [createAccessInterceptor({ clusterId, view: () => store.state, hasCompleteState, clock })],
         // Detects dead connections. The timeout is generous, because nodes respond slowly when thousands reconnect at
         // once.
         "grpc.keepalive_time_ms": 10_000,
@@ -169,7 +167,7 @@ export class Manager {
     return this.#options;
   }
 
-  /** Returns the leader's components. Throws NotLeadingError, with the leader's address if known. */
+  /** Returns the leader's components. Throws NotLeaderError, with the leader's address if known. */
   leading(): Leader {
     if (this.#leader !== undefined) return this.#leader;
     const { leaderId, leaderAddress } = this.raft.status();
@@ -237,7 +235,7 @@ export class Manager {
   }
 
   /**
-   * Returns the quorum-confirmed read index for a follower read that started before this call. Throws NotLeadingError.
+   * Returns the quorum-confirmed read index for a follower read that started before this call. Throws NotLeaderError.
    */
   async readPoint(
     { raftId, term }: skein.v1.ReadPointRequest.$Properties,

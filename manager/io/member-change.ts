@@ -11,7 +11,7 @@ import type { Leader } from "./leader.ts";
 import { callOnce, InProgressError } from "./rpc.ts";
 
 export interface MemberChangePort {
-  /** Throws NotLeadingError. */
+  /** Throws NotLeaderError. */
   readonly leading: () => Leader;
   readonly raft: () => RaftNode;
   readonly self: NodeId;

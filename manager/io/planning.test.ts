@@ -17,11 +17,11 @@ test("suspends planning after an error that no row caused, then replans everythi
     planning.markCommitted();
     return [[...draft.tasks()].length, wakeAt];
   };
-  expect(planning.setAside(error, 0)).toEqual([
+  expect(planning.quarantine(error, 0)).toEqual([
     "failed to schedule the cluster: odd; scheduling is suspended and will be retried",
   ]);
   expect(changesAt(9_999)).toEqual([0, 10_000]);
-  expect(planning.setAside(error, 10_000)).toEqual([]);
+  expect(planning.quarantine(error, 10_000)).toEqual([]);
   expect(changesAt(19_999)).toEqual([0, 20_000]);
   expect(changesAt(20_000)).toEqual([2, Number.POSITIVE_INFINITY]);
 });

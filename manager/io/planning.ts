@@ -50,7 +50,7 @@ export class IncrementalPlanner {
    * Quarantines the rows that made the last plan fail. If those rows are unknown, suspends planning for a while.
    * Returns the messages to log.
    */
-  setAside({ faultyRows: culprits, message }: UnplannableError, now: Instant): readonly string[] {
+  quarantine({ faultyRows: culprits, message }: UnplannableError, now: Instant): readonly string[] {
     const messages = this.#draft === undefined ? undefined : this.#quarantine.add(culprits, this.#draft, now);
     this.#resetCache();
     if (messages !== undefined) return messages;

@@ -87,8 +87,8 @@ class TestLeader {
 
   /** Resolves when all sent messages have been applied to the rows. */
   async waitUntilApplied(): Promise<void> {
-    const heard = this.leading.loop.observe({ kind: "reports", nodeId: asId("m1"), reports: [] });
-    await Promise.race([heard, this.ended.promise]);
+    const recordHeartbeat = this.leading.loop.observe({ kind: "reports", nodeId: asId("m1"), reports: [] });
+    await Promise.race([recordHeartbeat, this.ended.promise]);
   }
 }
 

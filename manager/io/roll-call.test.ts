@@ -7,10 +7,10 @@ const [a, b, c] = [asId<"node">("a"), asId<"node">("b"), asId<"node">("c")];
 function createGrace(): ReconnectGrace {
   return new ReconnectGrace([a, b, c], {
     now: 100,
-    patienceMs: 3_000,
+    timeoutMs: 3_000,
     quietMs: 1_000,
     graceMs: 3_000,
-    patienceMsMax: 5_000,
+    timeoutMsMax: 5_000,
   });
 }
 
@@ -39,7 +39,7 @@ test("extends the grace period, up to a limit, while nodes reconnect or the lead
 
 test("waits longer after each reconnect while more than half of the nodes are missing", () => {
   const nodes = Array.from({ length: 40 }, (_, at) => asId<"node">(`n${at}`));
-  const times = { now: 0, patienceMs: 3_000, quietMs: 1_000, graceMs: 3_000, patienceMsMax: 30_000 };
+  const times = { now: 0, timeoutMs: 3_000, quietMs: 1_000, graceMs: 3_000, timeoutMsMax: 30_000 };
   const [early, late] = [new ReconnectGrace(nodes, times), new ReconnectGrace(nodes, times)];
   for (const node of nodes.slice(0, 19)) early.markReconnected(node, 2_500);
   for (const node of nodes.slice(0, 20)) late.markReconnected(node, node === nodes[19] ? 2_500 : 0);

@@ -1,9 +1,9 @@
 import type { NodeId } from "../../base/id.ts";
 
-export interface RollCallTimes {
+export interface ReconnectGraceTimes {
   readonly now: number;
   /** The minimum time before a missing node is marked down. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   /** No node is marked down until this long after the latest reconnect. */
   readonly quietMs: number;
   /**
@@ -12,7 +12,7 @@ export interface RollCallTimes {
    */
   readonly graceMs: number;
   /** After this time, all missing nodes are marked down unconditionally. */
-  readonly patienceMsMax: number;
+  readonly timeoutMsMax: number;
 }
 
 /**
@@ -29,13 +29,13 @@ export class ReconnectGrace {
   #end: number;
   #latestEnd: number;
 
-  constructor(nodes: Iterable<NodeId>, { now, patienceMs, quietMs, graceMs, patienceMsMax }: RollCallTimes) {
+  constructor(nodes: Iterable<NodeId>, { now, timeoutMs, quietMs, graceMs, timeoutMsMax }: ReconnectGraceTimes) {
     this.#missing = new Set(nodes);
     this.#lostMax = Math.max(plausibleFailures, this.#missing.size / 2);
     this.#quietMs = quietMs;
     this.#graceMs = graceMs;
-    this.#end = now + patienceMs;
-    this.#latestEnd = now + Math.max(patienceMs, patienceMsMax);
+    this.#end = now + timeoutMs;
+    this.#latestEnd = now + Math.max(timeoutMs, timeoutMsMax);
   }
 
   /** Records a heartbeat from the node. */

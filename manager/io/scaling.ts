@@ -67,11 +67,11 @@ export class AutoscaleLoop {
 
   async #scale({ id }: Service, before: ReadonlyMap<TaskId, Usage>, signal: AbortSignal): Promise<void> {
     const running = [...this.#port.view().tasksOfService(id)].filter(isRunning);
-    const asked = running.slice(0, sampleSizeMax);
-    const found = await Promise.allSettled(asked.map((task) => this.#port.usageOf(task, signal)));
+    const sampled = running.slice(0, sampleSizeMax);
+    const found = await Promise.allSettled(sampled.map((task) => this.#port.usageOf(task, signal)));
     const cores: number[] = [];
     for (const [at, usage] of found.entries()) {
-      const task = asked[at];
+      const task = sampled[at];
       if (usage.status === "rejected" || task === undefined) continue;
       this.#usages.set(task.id, usage.value);
       const last = before.get(task.id);
@@ -85,7 +85,7 @@ export class AutoscaleLoop {
     if (service === undefined || !isAutoscaled(service)) return;
     const scaler = this.#scalers.get(id) ?? new Autoscaler();
     this.#scalers.set(id, scaler);
-    const load = { running: running.length, asked: asked.length, cores };
+    const load = { running: running.length, sampled: sampled.length, cores };
     const next = scaler.evaluate(service, load, this.#port.clock.now());
     const mode = getMode(service.spec.Mode);
     if (next === undefined || mode.kind !== "replicated") return;

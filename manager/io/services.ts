@@ -125,8 +125,8 @@ function rootOf({ store, options }: Manager): string {
 function authorityPort(manager: Manager): Parameters<typeof issueCertificate>[0] {
   const { clock, random, trust } = manager.options;
   const signer = async (cluster: Cluster): Promise<Signer> => {
-    const { createSigner: signerOf } = await import("../ca/io/signer.ts");
-    return signerOf(cluster, { clock, random, credentials: () => trust.credentials });
+    const { createSigner } = await import("../ca/io/signer.ts");
+    return createSigner(cluster, { clock, random, credentials: () => trust.credentials });
   };
   const leaderless = () => (manager.hasLeader ? undefined : { view: manager.store.state, clock, signer });
   return { self: manager.self, leading: () => manager.leading(), leaderless, clock };

@@ -26,9 +26,9 @@ const quiet: SessionPort = {
   heartbeatMs: () => 1_000,
   spreadMs: () => 0,
   isCaughtUp: () => false,
-  heard: () => undefined,
+  recordHeartbeat: () => undefined,
   observe: () => Promise.withResolvers<void>().promise,
-  wantedOf: () => undefined,
+  getAssignments: () => undefined,
   managers: () => [],
 };
 
@@ -54,14 +54,14 @@ test("marks a node as down with its reported reason when it cannot run tasks", (
 });
 
 test("extends the timeout of a restarting node, and closes its session after committing that status", async () => {
-  const heard: number[] = [];
+  const recordHeartbeat: number[] = [];
   const seen: Observation[] = [];
   const written = Promise.withResolvers<void>();
   let isWritten = false;
   const line = new FakeStream();
   const port = {
     ...quiet,
-    heard: (_: unknown, periodMs: number) => heard.push(periodMs),
+    recordHeartbeat: (_: unknown, periodMs: number) => recordHeartbeat.push(periodMs),
     observe: (observation: Observation) => {
       seen.push(observation);
       return written.promise;
@@ -72,7 +72,7 @@ test("extends the timeout of a restarting node, and closes its session after com
   line.emit("data", { restarting: {} });
   const closed = once(line, "closed").then(() => isWritten);
   line.emit("end");
-  expect(heard).toEqual([1_000, 5_000]);
+  expect(recordHeartbeat).toEqual([1_000, 5_000]);
   expect(seen.at(-1)).toMatchObject({ nodeId: "w1", state: "unknown" });
   isWritten = true;
   written.resolve();
@@ -81,20 +81,20 @@ test("extends the timeout of a restarting node, and closes its session after com
 
 test("uses the heartbeat period last sent to the node for its lease", () => {
   let heartbeatMs = 5_000;
-  const heard: number[] = [];
+  const recordHeartbeat: number[] = [];
   const line = new FakeStream();
   const port = {
     ...quiet,
     heartbeatMs: () => heartbeatMs,
-    heard: (_: unknown, periodMs: number) => heard.push(periodMs),
+    recordHeartbeat: (_: unknown, periodMs: number) => recordHeartbeat.push(periodMs),
   };
   new Session(asId("w1"), line as unknown as SessionCall, port, () => undefined); // The cast is safe because the fake stream has everything that a session uses.
   line.emit("data", { hello: {} });
   heartbeatMs = 1_000;
   line.emit("data", { reports: { reports: [], sequence: 1 } });
-  expect(heard).toEqual([5_000, 5_000]);
+  expect(recordHeartbeat).toEqual([5_000, 5_000]);
   line.emit("data", { heartbeat: {} });
   line.emit("data", { reports: { reports: [], sequence: 2 } });
-  expect(heard).toEqual([5_000, 5_000, 1_000, 1_000]);
+  expect(recordHeartbeat).toEqual([5_000, 5_000, 1_000, 1_000]);
   expect(line.periods).toEqual([5_000, 1_000]);
 });

@@ -32,11 +32,11 @@ export interface SessionPort {
    */
   isCaughtUp(): boolean;
   /** Called for every message from a node. Its next heartbeat is due after `periodMs`. */
-  heard(node: NodeId, periodMs: number): void;
+  recordHeartbeat(node: NodeId, periodMs: number): void;
   /** Resolves when the observation is committed. */
   observe(observation: Observation): Promise<void>;
   /** Returns undefined if the node is no longer part of the swarm. */
-  wantedOf(node: NodeId): DesiredAssignments | undefined;
+  getAssignments(node: NodeId): DesiredAssignments | undefined;
   /** Returns the same array as long as nothing has changed. */
   managers(): ManagerAddresses;
 }
@@ -106,7 +106,7 @@ export class Session {
     if (stream === undefined || !this.#welcomed || this.#full || this.#ended || !this.#port.isCaughtUp()) return;
     this.#isBehind = this.#sender?.isIdle === false;
     if (this.#isBehind) return;
-    const desired = this.#port.wantedOf(this.node);
+    const desired = this.#port.getAssignments(this.node);
     if (desired === undefined) {
       this.end(new SkeinError("FORBIDDEN", { reason: `node ${this.node} is not part of this swarm` }));
       return;
@@ -147,7 +147,7 @@ export class Session {
     if (expectsResponse) this.#periodMs = this.#port.heartbeatMs();
     // Use the period that the worker has received or is about to receive. Responses to reports carry no period, so
     // reports do not change it.
-    this.#port.heard(this.node, restarting != null ? times.restartingHeartbeatMs : this.#periodMs);
+    this.#port.recordHeartbeat(this.node, restarting != null ? times.restartingHeartbeatMs : this.#periodMs);
     if (hello != null) this.#handleHello(hello);
     else if (!this.#welcomed) this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
     else if (describe != null) this.#observe(this.#nodeStatus({ description: describe.description ?? undefined }));

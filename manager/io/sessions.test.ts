@@ -21,42 +21,42 @@ afterEach(() => {
 });
 
 test("broadcasts the first join immediately and delays the next, but never delays node-specific changes", async () => {
-  const { world, told } = leader(["w1", "w2"], 10);
+  const { world, takeSent } = leader(["w1", "w2"], 10);
   await pass(1);
   join(world, "w3");
   await pass(1);
-  expect(told()).toEqual(["w1 peer/w3", "w2 peer/w3"]);
+  expect(takeSent()).toEqual(["w1 peer/w3", "w2 peer/w3"]);
   // Updating two workers took 20 ms, so the next broadcast is delayed by 2 s, however many nodes join in between.
   for (const name of ["w4", "w5"]) join(world, name);
   await pass(1_900);
-  expect(told()).toEqual([]);
+  expect(takeSent()).toEqual([]);
   world.mustRun({ kind: "updateNode", id: asId("w1"), version: versionOf(world, "w1"), spec: managerSpec });
   await pass(0);
-  expect(told()).toEqual(["w1 peer/w4,peer/w5,self"]);
+  expect(takeSent()).toEqual(["w1 peer/w4,peer/w5,self"]);
   await pass(100);
-  expect(told()).toEqual(["w2 peer/w4,peer/w5"]);
+  expect(takeSent()).toEqual(["w2 peer/w4,peer/w5"]);
 });
 
 test("broadcasts a published port after a short delay, together with pending joins", async () => {
-  const { world, told } = leader(["w1", "w2"], 10);
+  const { world, takeSent } = leader(["w1", "w2"], 10);
   join(world, "w3");
   await pass(1);
-  told();
+  takeSent();
   join(world, "w4");
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=0", "port=8080:80"]) });
   await pass(230);
-  expect(told()).toEqual([]);
+  expect(takeSent()).toEqual([]);
   await pass(10);
-  expect(told()).toEqual(["w1 peer/w4,port/tcp/8080", "w2 peer/w4,port/tcp/8080"]);
+  expect(takeSent()).toEqual(["w1 peer/w4,port/tcp/8080", "w2 peer/w4,port/tcp/8080"]);
 });
 
 test("batches the updates for starting tasks, but sends the removal of a task immediately", async () => {
   const script = new ScenarioRunner();
-  const { told } = leader(["w1"], 0, script.world);
+  const { takeSent } = leader(["w1"], 0, script.world);
   const run = async (ms: number, ...lines: readonly string[]): Promise<readonly string[]> => {
     for (const line of lines) script.run(line);
     await pass(ms);
-    return told().map((line) => line.replaceAll(/\w+\/\w+\/\w+/g, (key) => key.split("/", 1)[0] ?? ""));
+    return takeSent().map((line) => line.replaceAll(/\w+\/\w+\/\w+/g, (key) => key.split("/", 1)[0] ?? ""));
   };
   await run(0, "revive w1", "network blue", "create web replicas=8 network=blue");
   expect(await run(0, "report web.1a=running")).toEqual(["w1 service"]);
@@ -92,18 +92,18 @@ function leader(
   names: readonly string[],
   updateMs: number,
   world = new TestLeader(),
-): { world: TestLeader; told: () => readonly string[] } {
+): { world: TestLeader; takeSent: () => readonly string[] } {
   for (const name of names) join(world, name);
   const assigner = new Assigner(() => world.state);
   const port = {
     heartbeatMs: () => 1_000,
     spreadMs: () => 0,
     isCaughtUp: () => true,
-    heard: () => undefined,
+    recordHeartbeat: () => undefined,
     observe: () => Promise.resolve(),
-    wantedOf: (node: NodeId) => {
+    getAssignments: (node: NodeId) => {
       clockMs += updateMs;
-      return assigner.wantedOf(node);
+      return assigner.getAssignments(node);
     },
     managers: () => [],
   };
@@ -116,15 +116,15 @@ function leader(
   }
   lines.splice(0);
   world.onApplied = (changes) => sessions.onCommit(changes.map((change) => ({ ...change, at: 0 })));
-  return { world, told: () => lines.splice(0) };
+  return { world, takeSent: () => lines.splice(0) };
 }
 
 class FakeStream extends EventEmitter {
   readonly #told: (keys: string) => void;
 
-  constructor(told: (keys: string) => void) {
+  constructor(takeSent: (keys: string) => void) {
     super();
-    this.#told = told;
+    this.#told = takeSent;
   }
 
   write({ assignments }: { assignments?: AssignmentPart }): boolean {

@@ -28,13 +28,13 @@ export async function reissueCertificate(
 ): Promise<skein.v1.IssueResponse.$Properties | undefined> {
   const cluster = view.cluster();
   if (cluster === undefined || !expiredCertificate || !request) return undefined;
-  const [{ readRequestKey: publicKeyOf }, { verifyPresentedCertificate: shownCertificate }] = await Promise.all([
+  const [{ readRequestKey }, { verifyPresentedCertificate }] = await Promise.all([
     import("../ca/io/request.ts"),
     import("../ca/io/presented-certificate.ts"),
   ]);
-  const { identity, validity, isFormer, requireLatest } = shownCertificate(
+  const { identity, validity, isFormer, requireLatest } = verifyPresentedCertificate(
     expiredCertificate,
-    publicKeyOf(request),
+    readRequestKey(request),
     cluster,
   );
   const { nodeId, clusterId, role } = identity;

@@ -13,7 +13,7 @@ import type { Draft } from "../store/draft.ts";
 import { createState, stateOf } from "../store/state.ts";
 import { type Input, runPlanningCycle } from "./turn.ts";
 
-const onMistake = (error: unknown): never => {
+const onInternalError = (error: unknown): never => {
   throw error;
 };
 const context: Context = { now: 0, mint: () => asId("new"), voters: [] };
@@ -26,13 +26,21 @@ test("defers reports that do not fit into one entry to the next cycle, before pl
   };
   const half = limits.cycleReportsMax / 2;
   expect(
-    runPlanningCycle(createState(), [half, half, 1].map(reports), { context, plan, setAside: onMistake, onMistake })
-      .outcomes,
+    runPlanningCycle(createState(), [half, half, 1].map(reports), {
+      context,
+      plan,
+      quarantine: onInternalError,
+      onInternalError,
+    }).outcomes,
   ).toHaveLength(2);
   // A single message is always processed, regardless of its size.
   expect(
-    runPlanningCycle(createState(), [2 * half + 1, 1].map(reports), { context, plan, setAside: onMistake, onMistake })
-      .outcomes,
+    runPlanningCycle(createState(), [2 * half + 1, 1].map(reports), {
+      context,
+      plan,
+      quarantine: onInternalError,
+      onInternalError,
+    }).outcomes,
   ).toHaveLength(1);
   expect(plans).toBe(2);
 });
@@ -59,8 +67,8 @@ describe("an internal error", () => {
     const turn = runPlanningCycle(state, inputs, {
       context,
       plan,
-      setAside: ({ faultyRows: culprits }) => aside.push(...culprits.map(({ id }) => id)),
-      onMistake: ({ message }) => internalErrors.push(message),
+      quarantine: ({ faultyRows: culprits }) => aside.push(...culprits.map(({ id }) => id)),
+      onInternalError: ({ message }) => internalErrors.push(message),
     });
     return {
       outcomes: turn.outcomes.map((one) => (one.kind === "done" ? "done" : one.error.code)),
@@ -112,7 +120,7 @@ test("evicts old idempotency keys by age and by count when a new key is stored",
   const spec = { Name: "s", Labels: {}, Data: "" };
   const changed = (committed: readonly Change[], key: object) => {
     const inputs: readonly Input[] = [{ kind: "command", command: { kind: "createSecret", spec, ...key } }];
-    const options = { context: { ...context, now }, plan: () => never, setAside: onMistake, onMistake };
+    const options = { context: { ...context, now }, plan: () => never, quarantine: onInternalError, onInternalError };
     const { entry } = runPlanningCycle(stateOf(committed, 1), inputs, options);
     return entry?.changes
       .map(({ table, id, row: put }) => `${put === undefined ? "drop" : "put"} ${table} ${id}`)

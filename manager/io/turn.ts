@@ -33,7 +33,7 @@ export interface PlanningCycle {
   readonly wakeAt: Instant;
 }
 
-export interface TurnOptions {
+export interface CycleOptions {
   readonly context: Context;
   /**
    * Writes all consequences of the inputs to the draft, and returns the time of the next plan. May throw
@@ -41,9 +41,9 @@ export interface TurnOptions {
    */
   readonly plan: (draft: Draft) => Instant;
   /** Quarantines the rows that the error identifies. */
-  readonly setAside: (error: UnplannableError) => void;
+  readonly quarantine: (error: UnplannableError) => void;
   /** Called on an internal error. The cluster continues without the input that caused it. */
-  readonly onMistake: (error: Error) => void;
+  readonly onInternalError: (error: Error) => void;
   readonly entryBytesMax?: number;
 }
 
@@ -53,7 +53,7 @@ export interface TurnOptions {
  * inputs, down to a single input, which may use Raft's maximum entry size. The next cycle processes the remaining
  * inputs and continues an unfinished plan.
  */
-export function runPlanningCycle(state: State, inputs: readonly Input[], options: TurnOptions): PlanningCycle {
+export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
   for (let take = countFittingInputs(inputs); ; take = Math.ceil(take / 2)) {
     const cycle = attemptPlannable(state, inputs.slice(0, take), options);
     if (cycle === undefined) continue;
@@ -64,8 +64,8 @@ export function runPlanningCycle(state: State, inputs: readonly Input[], options
 }
 
 /** Returns undefined if one of several inputs makes planning fail. The caller then bisects the inputs to find it. */
-function attemptPlannable(state: State, inputs: readonly Input[], options: TurnOptions): PlanningCycle | undefined {
-  const { setAside, onMistake } = options;
+function attemptPlannable(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle | undefined {
+  const { quarantine, onInternalError } = options;
   for (;;) {
     const cycle = tryAttempt(state, inputs, options);
     if (!(cycle instanceof UnplannableError)) return cycle;
@@ -73,7 +73,7 @@ function attemptPlannable(state: State, inputs: readonly Input[], options: TurnO
     // the loop terminates.
     const before = cycle.isOld || inputs.length === 0 ? cycle : tryAttempt(state, [], options);
     if (before instanceof UnplannableError) {
-      setAside(before);
+      quarantine(before);
       continue;
     }
     if (inputs.length > 1) return undefined;
@@ -87,14 +87,14 @@ function attemptPlannable(state: State, inputs: readonly Input[], options: TurnO
       return { ...before, outcomes: [{ kind: "refused", error: cycle.cause }] };
     }
     if (isCommand) {
-      onMistake(cycle);
+      onInternalError(cycle);
       return { ...before, outcomes: [toRejection(cycle)] };
     }
-    setAside(cycle);
+    quarantine(cycle);
   }
 }
 
-function tryAttempt(state: State, inputs: readonly Input[], options: TurnOptions): PlanningCycle | UnplannableError {
+function tryAttempt(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle | UnplannableError {
   try {
     return attempt(state, inputs, options);
   } catch (error) {
@@ -114,14 +114,18 @@ function countFittingInputs(inputs: readonly Input[]): number {
   return tooMany < 0 ? inputs.length : Math.max(1, tooMany);
 }
 
-function attempt(state: State, inputs: readonly Input[], { context, plan, onMistake }: TurnOptions): PlanningCycle {
+function attempt(
+  state: State,
+  inputs: readonly Input[],
+  { context, plan, onInternalError }: CycleOptions,
+): PlanningCycle {
   const draft = createDraft(state);
   const size = new EntrySize();
   const outcomes: Outcome[] = [];
   for (const input of inputs) {
     // Otherwise a hundred large configs would be encoded and discarded in each of a hundred cycles.
     if (size.bytes >= limits.entryBytesMax) break;
-    outcomes.push(take(draft, input, { context, onMistake, size }));
+    outcomes.push(take(draft, input, { context, onInternalError, size }));
   }
   if (inputs.some(hasIdempotencyKey)) evictIdempotencyKeys(draft, context.now);
   if (inputs.some(isUserCommand) && context.now % auditPruneInterval === 0) trimAuditLog(draft, context.now);
@@ -173,7 +177,7 @@ function isUserCommand(input: Input): boolean {
 /** Old audit entries are pruned about once in this many cycles, because pruning scans all entries. */
 const auditPruneInterval = 32;
 
-type ApplyOptions = Pick<TurnOptions, "context" | "onMistake"> & { readonly size: EntrySize };
+type ApplyOptions = Pick<CycleOptions, "context" | "onInternalError"> & { readonly size: EntrySize };
 
 /** Applies one input. If a user's command is rejected, only the rejection is recorded, in the audit log. */
 function take(draft: Draft, input: Input, options: ApplyOptions): Outcome {
@@ -190,7 +194,7 @@ function take(draft: Draft, input: Input, options: ApplyOptions): Outcome {
   return outcome;
 }
 
-function tryInput(draft: Draft, input: Input, { context, onMistake, size }: ApplyOptions): Outcome {
+function tryInput(draft: Draft, input: Input, { context, onInternalError, size }: ApplyOptions): Outcome {
   const sub = createDraft(draft);
   try {
     const result = input.kind === "command" ? execute(sub, input.command, context) : noResult;
@@ -206,7 +210,7 @@ function tryInput(draft: Draft, input: Input, { context, onMistake, size }: Appl
     if (error instanceof SkeinError) return { kind: "refused", error };
     // Discard the input's draft. Crashing would not help: the client would retry and crash one manager after another.
     const internalError = error instanceof Error ? error : new Error(String(error));
-    onMistake(internalError);
+    onInternalError(internalError);
     return toRejection(internalError);
   }
 }

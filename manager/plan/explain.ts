@@ -24,8 +24,8 @@ import { taskSpecOf } from "./reconcile/outdated.ts";
  * from the rows, which is slow, so it runs only on user request and never in a planning cycle.
  */
 export function explainService(view: View, service: Service): readonly NodeFit[] {
-  const told = [...view.tasksOfService(service.id)].map((task) => getQuarantineReason(task.status?.error));
-  const quarantine = told.find((reason) => reason !== undefined);
+  const quarantineReasons = [...view.tasksOfService(service.id)].map((task) => getQuarantineReason(task.status?.error));
+  const quarantine = quarantineReasons.find((reason) => reason !== undefined);
   let evaluate: ((node: Node) => NodeFit) | undefined;
   return [...view.nodes()].map((node) => {
     const reject = (reason: string): NodeFit => {

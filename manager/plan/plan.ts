@@ -84,7 +84,7 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   }
   for (const { id, isSeen, rest } of settled) {
     try {
-      if (isSeen) reap(draft, id, rest, { cache, turn: cycle });
+      if (isSeen) reap(draft, id, rest, { cache, cycle });
     } catch (error) {
       errors.add("service", id, error);
     }
@@ -145,8 +145,8 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     const relocated = relocateWaiting(draft, service, dirty.tasks, cycle);
     if (relocated === undefined) return cut;
     if (relocated > 0) continue;
-    const allowance = createDisruptionBudget(service, () => cycle.clusterIndex.serviceLoad(draft, id).available);
-    const result = reconcile(draft, service, dirty, { now: cycle.now, allowance });
+    const disruptionBudget = createDisruptionBudget(service, () => cycle.clusterIndex.serviceLoad(draft, id).available);
+    const result = reconcile(draft, service, dirty, { now: cycle.now, disruptionBudget });
     if (!applyActions(draft, service, result.actions, cycle)) return cut;
     markReconciled(draft, cycle.clusterIndex, service, dirty);
     if (result.actions.length > 0) continue;
@@ -154,7 +154,7 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     if (!applyActions(draft, service, moves.actions, cycle)) return cut;
     if (moves.actions.length > 0) continue;
     cycle.clusterIndex.unconvergedCycles.delete(id);
-    return { wakeAt: Math.min(result.wakeAt, moves.wakeAt), isSeen: true, rest: allowance.held };
+    return { wakeAt: Math.min(result.wakeAt, moves.wakeAt), isSeen: true, rest: disruptionBudget.held };
   }
   addToCount(cycle.clusterIndex.unconvergedCycles, id, 1);
   assert(
@@ -167,17 +167,17 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
 function reconcile(
   draft: Draft,
   service: Service,
-  { tasks, nodes, others }: DirtySlots,
-  { now, allowance }: { readonly now: Instant; readonly allowance: DisruptionBudget },
+  { tasks, nodes, cleanSlots }: DirtySlots,
+  { now, disruptionBudget }: { readonly now: Instant; readonly disruptionBudget: DisruptionBudget },
 ): ReconcileResult {
   if (service.removedAt !== undefined) return { actions: setDesiredStates(tasks, "remove"), wakeAt: never };
   const settled = reconcileHalt(service, tasks) ?? reconcileAttachment(service, draft);
   if (settled !== undefined) return settled;
-  const input = { service, tasks, view: draft, now, allowance };
+  const input = { service, tasks, view: draft, now, disruptionBudget };
   const mode = getMode(service.spec.Mode);
   switch (mode.kind) {
     case "replicated":
-      return reconcileReplicated({ ...input, others, replicas: mode.replicas });
+      return reconcileReplicated({ ...input, cleanSlots, replicas: mode.replicas });
     case "global":
       return reconcileGlobal({ ...input, nodes });
     case "replicated-job":
@@ -193,7 +193,7 @@ function reap(
   draft: Draft,
   id: ServiceId,
   rest: Iterable<SlotKey> | undefined,
-  { cache, turn: cycle }: { readonly cache: PlanCache; readonly turn: PlanContext },
+  { cache, cycle }: { readonly cache: PlanCache; readonly cycle: PlanContext },
 ): void {
   const { clusterIndex, now } = cycle;
   const service = draft.service(id);

@@ -20,7 +20,7 @@ beforeEach(() => {
   assigner = new Assigner(() => world.state);
   world.onApplied = (changes) => {
     assigner.onCommit(changes);
-    assigner.wantedOf(m1);
+    assigner.getAssignments(m1);
   };
   world.mustRun(joinCommand("m2", "manager"));
   report(m2, "managers");
@@ -39,7 +39,7 @@ function report(nodeId: NodeId, meshReach: MeshReachability): void {
 
 /** Returns the result of m1's probes when no peer responds. */
 async function probeWithoutResponses(): Promise<MeshReachability> {
-  const { own, shared } = assertPresent(assigner.wantedOf(m1), "the assignments");
+  const { own, shared } = assertPresent(assigner.getAssignments(m1), "the assignments");
   const items = shared.flatMap((part) =>
     [...part.keys()].map((key) => [key, assertPresent(part.get(key), key).item] as const),
   );

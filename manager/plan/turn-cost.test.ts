@@ -103,7 +103,7 @@ class Cluster {
       this.#create(`waiting${number}`, ["replicas=0", "network=tiny"]);
     }
     this.#converge();
-    for (const { id } of this.world.state.nodes()) this.#assigner.wantedOf(id);
+    for (const { id } of this.world.state.nodes()) this.#assigner.getAssignments(id);
     this.world.onApplied = (changes) => this.#tell(changes);
   }
 
@@ -214,7 +214,7 @@ class Cluster {
     const affected = this.#assigner.onCommit(changes);
     const nodes = affected.affectsAll ? [...this.world.state.nodes()].map(({ id }) => id) : [...affected.nodes];
     this.#nodes += nodes.length;
-    for (const id of nodes) this.#assigner.wantedOf(id);
+    for (const id of nodes) this.#assigner.getAssignments(id);
     this.#told += CountingView.rows - before;
   }
 

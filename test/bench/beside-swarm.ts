@@ -56,7 +56,7 @@ async function atRest(): Promise<Row> {
   const [skein = "", swarm = ""] = clusters.map(({ lab }, index) => {
     return `${(((secondsOfAll(lab) - (before[index] ?? 0)) / restSeconds) * 100).toFixed(1)} %`;
   });
-  return { what: "five idle hosts without tasks", result: skein, beside: `of one core; Swarm ${swarm}` };
+  return { what: "five idle hosts without tasks", result: skein, details: `of one core; Swarm ${swarm}` };
 }
 
 /** Includes exited processes, through their parents' accounting. */
@@ -90,7 +90,7 @@ async function compare(scenario: Scenario, { rounds, reportProgress }: CompareOp
     const [skein, swarm, engines] = [times.skein, times.swarm, times.bare].map((all) => all.at(-1)?.toFixed(2));
     reportProgress(`Skein ${skein} s, Swarm ${swarm} s, bare engines ${engines} s`);
   }
-  const beside = (name: string, rest: readonly number[]): string => {
+  const details = (name: string, rest: readonly number[]): string => {
     // Compute the ratio per round, because background load affects all three runs of a round equally.
     const ratios = times.skein.map((seconds, round) => seconds / (rest[round] ?? Number.NaN));
     return `${name} ${quantile(rest, 0.5).toFixed(2)} s, ratio ${quantile(ratios, 0.5).toFixed(2)} (${range(ratios)})`;
@@ -98,7 +98,7 @@ async function compare(scenario: Scenario, { rounds, reportProgress }: CompareOp
   return {
     what: scenario.name,
     result: `${quantile(times.skein, 0.5).toFixed(2)} s`,
-    beside: `${beside("Swarm", times.swarm)}; ${beside("bare engines", times.bare)}`,
+    details: `${details("Swarm", times.swarm)}; ${details("bare engines", times.bare)}`,
   };
 }
 

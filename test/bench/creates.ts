@@ -19,7 +19,7 @@ export async function createsPerSecond(): Promise<readonly Row[]> {
     rows.push({
       what: `creates per second, ${clients} clients`,
       result: `${onLeader.perSecond.toFixed(0)}/s`,
-      beside: `p50 ${onLeader.p50.toFixed(1)} ms, p99 ${onLeader.p99.toFixed(1)} ms; through a follower ${onFollower.perSecond.toFixed(0)}/s`,
+      details: `p50 ${onLeader.p50.toFixed(1)} ms, p99 ${onLeader.p99.toFixed(1)} ms; through a follower ${onFollower.perSecond.toFixed(0)}/s`,
     });
   }
   return rows;

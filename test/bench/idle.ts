@@ -32,7 +32,7 @@ export async function idleCost(): Promise<readonly Row[]> {
     return {
       what: `idle skeind, ${role}`,
       result: `${residentMb(pid).toFixed(0)} MB`,
-      beside: `${(((cpuSecondsWithChildren(pid) - before) / seconds) * 100).toFixed(2)} % of one core`,
+      details: `${(((cpuSecondsWithChildren(pid) - before) / seconds) * 100).toFixed(2)} % of one core`,
     };
   });
   await deployment.remove();

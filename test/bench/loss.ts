@@ -61,5 +61,5 @@ export async function workerLoss(): Promise<readonly Row[]> {
 
 function row(what: string, times: readonly number[]): Row {
   const worst = Math.max(...times).toFixed(2);
-  return { what, result: `${quantile(times, 0.5).toFixed(2)} s`, beside: `worst ${worst} s of ${times.length}` };
+  return { what, result: `${quantile(times, 0.5).toFixed(2)} s`, details: `worst ${worst} s of ${times.length}` };
 }

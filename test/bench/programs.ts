@@ -58,7 +58,11 @@ async function whileIdle(): Promise<readonly Row[]> {
   const started = trace.end(`processes started by skeind in ${idleSeconds} idle seconds, ${idleTasks} tasks`);
   await deployment.remove();
   return [
-    { what: `idle worker with ${idleTasks} tasks`, result: all, beside: `of one core; ${own} without child processes` },
+    {
+      what: `idle worker with ${idleTasks} tasks`,
+      result: all,
+      details: `of one core; ${own} without child processes`,
+    },
     await started,
   ];
 }
@@ -87,7 +91,7 @@ async function traceOf(name: string, pid: number): Promise<Trace> {
       const counts = countStartedProcesses(readFileSync(file, "utf8"));
       rmSync(file);
       const total = counts.reduce((sum, [, count]) => sum + count, 0);
-      return { what, result: `${total}`, beside: counts.map(([program, count]) => `${program} ${count}`).join(", ") };
+      return { what, result: `${total}`, details: counts.map(([program, count]) => `${program} ${count}`).join(", ") };
     },
   };
 }

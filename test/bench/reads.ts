@@ -20,7 +20,7 @@ export async function readsPerSecond(): Promise<readonly Row[]> {
     rows.push({
       what: `reads per second, ${clients} clients`,
       result: `${median(([onLeader]) => onLeader).toFixed(0)}/s`,
-      beside: `through a follower ${median(([, onFollower]) => onFollower).toFixed(0)}/s, ratio ${ratio.toFixed(2)}`,
+      details: `through a follower ${median(([, onFollower]) => onFollower).toFixed(0)}/s, ratio ${ratio.toFixed(2)}`,
     });
   }
   await rest.requestOk("DELETE", "/services/read");

@@ -25,7 +25,7 @@ import { throughput } from "./throughput.ts";
 export interface Row {
   readonly what: string;
   readonly result: string;
-  readonly beside: string;
+  readonly details: string;
 }
 
 /** A benchmark that returns its table rows. It can report progress through the callback. */
@@ -85,7 +85,7 @@ async function runAll(measures: Benchmarks): Promise<readonly Row[]> {
   for (const [name, measure] of measures) {
     // A failed benchmark is reported in the table, and the remaining benchmarks still run.
     const failed = (error: unknown): readonly Row[] => [
-      { what: name, result: "failed", beside: getErrorMessage(error) },
+      { what: name, result: "failed", details: getErrorMessage(error) },
     ];
     rows.push(...(await steps.step(name, measure).catch(failed)));
   }
@@ -95,7 +95,7 @@ async function runAll(measures: Benchmarks): Promise<readonly Row[]> {
 function print(rows: readonly Row[]): void {
   const width = (key: keyof Row): number => Math.max(...rows.map((row) => row[key].length), key.length);
   console.log();
-  for (const row of [{ what: "benchmark", result: "result", beside: "details" }, ...rows]) {
-    console.log(`${row.what.padEnd(width("what"))}  ${row.result.padStart(width("result"))}  ${row.beside}`.trimEnd());
+  for (const row of [{ what: "benchmark", result: "result", details: "details" }, ...rows]) {
+    console.log(`${row.what.padEnd(width("what"))}  ${row.result.padStart(width("result"))}  ${row.details}`.trimEnd());
   }
 }

@@ -25,7 +25,7 @@ export async function timeToRunning(): Promise<readonly Row[]> {
     rows.push({
       what: `${tasks} tasks on five nodes to running`,
       result: `${median(ours).toFixed(2)} s`,
-      beside: `bare engines ${median(raw).toFixed(2)} s, ratio ${ratio.toFixed(2)}`,
+      details: `bare engines ${median(raw).toFixed(2)} s, ratio ${ratio.toFixed(2)}`,
     });
   }
   return rows;

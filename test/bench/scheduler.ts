@@ -20,7 +20,7 @@ placement: all tasks start as pending rows in the store, and end up assigned to 
   times are wall clock seconds and this thread's CPU seconds; wall clock time is inflated on a busy host`);
   measurePlacing({ nodes: 1_000, tasks: 10_000, isConstrained: true }); // Warm up the JIT compiler, as on a long-running leader.
   const cases = placingCases.filter(({ nodes }) => !small || nodes <= 1_000);
-  const rows = cases.map(measurePlacing).map(({ what, tasks, scheduling, turns, known, outcome: verdict }) => ({
+  const rows = cases.map(measurePlacing).map(({ what, tasks, scheduling, turns, known, outcome }) => ({
     what,
     scheduled: scheduling.seconds.toFixed(2),
     cpu: scheduling.cpuSeconds.toFixed(2),
@@ -31,7 +31,7 @@ placement: all tasks start as pending rows in the store, and end up assigned to 
     count: String(turns.count),
     "worst ms": turns.worstMs.toFixed(1),
     MB: turns.megabytes.toFixed(1),
-    result: verdict,
+    result: outcome,
   }));
   printTable(rows);
   console.log(`peak memory: ${Math.round(process.resourceUsage().maxRSS / 1_024)} MB`);
@@ -57,20 +57,20 @@ if (wants("turn")) {
   for (const [what, operation] of Object.entries(operations)) {
     const inLarge = await operation(benches.large);
     const inSmall = await operation(benches.small);
-    const beside = (key: keyof CycleCost, digits: number): string =>
+    const compare = (key: keyof CycleCost, digits: number): string =>
       `${inLarge[key].toFixed(digits)} | ${inSmall[key].toFixed(digits)}`;
     rows.push({
       "large | small": what,
-      turns: beside("turns", 0),
-      "p50 ms": beside("p50", 2),
-      "p99 ms": beside("p99", 2),
-      "max ms": beside("max", 1),
-      "mean cpu ms": beside("cpu", 2),
+      turns: compare("turns", 0),
+      "p50 ms": compare("p50", 2),
+      "p99 ms": compare("p99", 2),
+      "max ms": compare("max", 1),
+      "mean cpu ms": compare("cpu", 2),
       ratio: (inLarge.cpu / inSmall.cpu).toFixed(1),
-      "lag ms": beside("lagMs", 1),
+      "lag ms": compare("lagMs", 1),
       kB: [inLarge, inSmall].map(({ bytes }) => (bytes / 1_000).toFixed(1)).join(" | "),
-      computed: beside("computed", 1),
-      messages: beside("told", 1),
+      computed: compare("computed", 1),
+      messages: compare("messages", 1),
     });
   }
   printTable(rows);

@@ -76,18 +76,18 @@ const before = managers.map(({ process: { pid } }) => cpuSeconds(pid));
 for (const { process: child } of managers) group.add(child.pid);
 for (let count = 0; count < busy; count += 1) keepBusy();
 const over = AbortSignal.timeout(minutes * 60_000);
-const progress = setInterval(() => process.stderr.write(`  ${told()}\n`), 30_000);
+const progress = setInterval(() => process.stderr.write(`  ${summarize()}\n`), 30_000);
 const clients = managers.map((manager) => repeat(writeEveryMs, () => write(manager, smallConfig())));
 await Promise.all(values.payloads ? [...clients, repeat(payloadEveryMs, writePayload)] : clients);
 clearInterval(progress);
 const used = managers.map(({ process: { pid } }, at) => cpuSeconds(pid) - (before[at] ?? 0));
-process.stdout.write(`${minutes} minutes, ${busy} busy processes, ${cores} cores: ${told()}
+process.stdout.write(`${minutes} minutes, ${busy} busy processes, ${cores} cores: ${summarize()}
 manager CPU time: ${used.map((seconds) => `${seconds.toFixed(0)} s`).join(", ")}
 `);
 for (const [reason, count] of failures) process.stdout.write(`  ${count} × ${reason}\n`);
 process.exit();
 
-function told(): string {
+function summarize(): string {
   const lines = managers.flatMap(({ logFile }) => linesOf(logFile)).filter(({ time }) => time >= from);
   const elections = lines.filter(
     ({ message, role }) => message === "role or leader changed" && role === "leader",

@@ -57,8 +57,8 @@ function rowOf(what: string, own: Reports, rest: Readonly<Record<string, Reports
       median(own.map((report, round) => figure(report) / (reports.map(figure)[round] ?? Number.NaN)));
     return `relative to ${name}: throughput ${ratio(gigabits)}, CPU ${ratio(cost)}`;
   });
-  const beside = [`${median(own.map(cost))} CPU s/GB`, ...ratios].join("; ");
-  return { what: `TCP over ${what}`, result: `${median(own.map(gigabits))} Gbit/s`, beside };
+  const details = [`${median(own.map(cost))} CPU s/GB`, ...ratios].join("; ");
+  return { what: `TCP over ${what}`, result: `${median(own.map(gigabits))} Gbit/s`, details };
 }
 
 async function overOverlay(cluster: Cluster, options: Readonly<Record<string, string>> = {}): Promise<StreamReport> {

@@ -10,13 +10,13 @@ const detailsMax = 12;
 
 /** Formats the failures in at most `linesMax` lines. The more failures there are, the fewer lines each gets. */
 export function formatFailures(failures: readonly Failure[], linesMax: number): readonly string[] {
-  const told = failures.length > linesMax ? failures.slice(0, linesMax - 1) : failures;
+  const shown = failures.length > linesMax ? failures.slice(0, linesMax - 1) : failures;
   const detailsEach = Math.min(detailsMax, Math.floor(linesMax / Math.max(1, failures.length)) - 1);
-  const lines = told.flatMap(({ title, details }) => [
+  const lines = shown.flatMap(({ title, details }) => [
     title,
     ...details.slice(0, Math.max(0, detailsEach)).map((line) => `    ${line}`),
   ]);
-  const more = failures.length - told.length;
+  const more = failures.length - shown.length;
   return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].map(shortened);
 }
 

@@ -34,7 +34,7 @@ function countOf(clusterIndex: ClusterIndex, state: State) {
     failures: services.map(({ id, specVersion }) =>
       [...clusterIndex.serviceLoad(state, id).recentFailures(specVersion, 0)].sort(),
     ),
-    crowds: [...clusterIndex.overcommitted].sort(),
+    overcommitted: [...clusterIndex.overcommitted].sort(),
     waiting: clusterIndex.queue.waiting(),
     unaddressed: clusterIndex.missingVirtualIps.inOrder(),
     rosters: services.map(({ id }) => {

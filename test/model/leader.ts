@@ -73,8 +73,8 @@ export class Leader {
     const { outcomes, entry, wakeAt } = runPlanningCycle(this.state, inputs, {
       context,
       plan: (draft) => this.#planning.plan(draft, context),
-      setAside: (error) => this.log.push(...this.#planning.setAside(error, this.now)),
-      onMistake: ({ message }) => this.log.push(message),
+      quarantine: (error) => this.log.push(...this.#planning.quarantine(error, this.now)),
+      onInternalError: ({ message }) => this.log.push(message),
     });
     this.#planning.markCommitted();
     this.wakeAt = wakeAt;
@@ -95,7 +95,7 @@ export class Leader {
 
   #updateAssignments(changes: readonly AppliedChange[]): void {
     this.assigner.onCommit(changes);
-    for (const { id } of this.state.nodes()) this.assigner.wantedOf(id);
+    for (const { id } of this.state.nodes()) this.assigner.getAssignments(id);
   }
 
   readonly #mint = <Kind extends string>(): Id<Kind> => {

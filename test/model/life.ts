@@ -179,7 +179,7 @@ export class ClusterSimulation {
   }
 
   #sync(worker: Worker): void {
-    const desired = this.#assigner.wantedOf(worker.id);
+    const desired = this.#assigner.getAssignments(worker.id);
     if (desired === undefined) return;
     worker.take(desired);
     assertInvariant(worker.text === textOf(flattenAssignments(desired)), `${worker.id} has the wrong assignments`);

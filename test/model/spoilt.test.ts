@@ -70,7 +70,7 @@ function checkOthers(item: number): void {
   const isServed = (task: Task): boolean => {
     const { id, nodeId, away } = task;
     if (nodeId === undefined || away !== undefined || !isLive(task) || !isAssigned(task)) return false;
-    return assigner.wantedOf(nodeId)?.own.has(`task/${id}`) === true;
+    return assigner.getAssignments(nodeId)?.own.has(`task/${id}`) === true;
   };
   const served = ["calm", "new"].map((name) => {
     const tasks = state.tasksOfService(state.serviceByName(name)?.id ?? asId(""));

@@ -46,8 +46,8 @@ export class Worker {
       this.#earlier = this.#items;
       this.#items = this.#reader.read(this.#items, parseAssignmentPart(part)) ?? this.#items;
     }
-    const told = new Set(this.#assignedTasks().map(({ id }) => id));
-    for (const id of this.#containers.keys()) if (!told.has(id)) this.#containers.delete(id);
+    const assigned = new Set(this.#assignedTasks().map(({ id }) => id));
+    for (const id of this.#containers.keys()) if (!assigned.has(id)) this.#containers.delete(id);
   }
 
   /** All of the worker's assignments as a sorted string. */

@@ -175,8 +175,8 @@ function follow(harness: Swarm) {
   const urgent: boolean[] = [];
   harness.onApplied = (changes) => urgent.push(!assigner.onCommit(changes).canWait);
   const assigned = (node: string, key: string) =>
-    assigner.wantedOf(asId(node))?.shared.flatMap((part) => part.get(key)?.item ?? [])[0];
-  const self = (node: string) => assigner.wantedOf(asId(node))?.own.get("self");
+    assigner.getAssignments(asId(node))?.shared.flatMap((part) => part.get(key)?.item ?? [])[0];
+  const self = (node: string) => assigner.getAssignments(asId(node))?.own.get("self");
   return { told: assigned, urgent, self };
 }
 

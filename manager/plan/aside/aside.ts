@@ -176,8 +176,8 @@ export function getQuarantineReason(text: string | undefined): string | undefine
  * all.
  */
 function needsUpdate(text: string | undefined, reason: string | undefined): boolean {
-  const told = getQuarantineReason(text);
-  return told !== reason && (text === "" || told !== undefined);
+  const current = getQuarantineReason(text);
+  return current !== reason && (text === "" || current !== undefined);
 }
 
 function nameOf(view: IndexedView, table: FaultyRow["table"], id: string): string {

@@ -1,5 +1,5 @@
 import { findSchemaViolation } from "../../../model/node/schema-check.ts";
-import { whyAside } from "../../../scheduler/stand-in.ts";
+import { getNodeQuarantineReason } from "../../../scheduler/stand-in.ts";
 import type { Draft } from "../../store/draft.ts";
 import { type FaultyRow, UnplannableError } from "./unplannable.ts";
 
@@ -8,7 +8,7 @@ import { type FaultyRow, UnplannableError } from "./unplannable.ts";
  * row makes many healthy services fail.
  */
 export function findFaultyRows(error: unknown, draft: Draft): UnplannableError {
-  const nodes = [...draft.nodes()].filter((node) => whyAside(node) === undefined);
+  const nodes = [...draft.nodes()].filter((node) => getNodeQuarantineReason(node) === undefined);
   const violations = nodes.flatMap((node): readonly FaultyRow[] => {
     const violation = findSchemaViolation(node);
     return violation === undefined ? [] : [{ table: "node", id: node.id, cause: violation, isLasting: true }];

@@ -13,7 +13,7 @@ export interface DirtySlots {
   /** For a global service, the nodes to reconcile. */
   readonly nodes: Iterable<Node>;
   /** The remaining slots, which are filled and need no action. */
-  readonly others: CleanSlots;
+  readonly cleanSlots: CleanSlots;
 }
 
 export interface CleanSlots {
@@ -28,7 +28,7 @@ export function dirtySlotsOf(draft: Draft, clusterIndex: ClusterIndex, service: 
   const part = partOf(draft, clusterIndex, service);
   if (part !== undefined) return part;
   const nodes = getMode(service.spec.Mode).kind === "global" ? draft.nodes() : [];
-  return { tasks: draft.tasksOfService(service.id), nodes, others: noCleanSlots };
+  return { tasks: draft.tasksOfService(service.id), nodes, cleanSlots: noCleanSlots };
 }
 
 /** Records that these slots were reconciled, so that only changed slots are reconciled from now on. */
@@ -36,11 +36,11 @@ export function markReconciled(
   draft: Draft,
   clusterIndex: ClusterIndex,
   service: Service,
-  { tasks, others }: DirtySlots,
+  { tasks, cleanSlots }: DirtySlots,
 ): void {
   const { kind } = getMode(service.spec.Mode);
   if (kind !== "replicated" && kind !== "global") return;
-  if (tasks.length > clusterIndex.wholeMax || others !== noCleanSlots)
+  if (tasks.length > clusterIndex.wholeMax || cleanSlots !== noCleanSlots)
     clusterIndex.slotIndex(draft, service.id).reconciledFingerprint = serviceFingerprint(service);
 }
 
@@ -55,11 +55,14 @@ function partOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): Dir
   const tasks = slotIndex.tasksIn(slots).flatMap((id) => draft.task(id) ?? []);
   if (tasks.some((task) => task.specVersion !== service.specVersion && isDesiredAlive(task))) return undefined;
   const dirtyCount = [...slots].filter((slot) => slotIndex.has(slot)).length;
-  const others = { count: slotIndex.size - dirtyCount, has: (slot: number) => slotIndex.has(slot) && !slots.has(slot) };
+  const cleanSlots = {
+    count: slotIndex.size - dirtyCount,
+    has: (slot: number) => slotIndex.has(slot) && !slots.has(slot),
+  };
   const mode = getMode(service.spec.Mode);
   // With more slots than replicas, choosing which slots to remove requires all slots.
   if (mode.kind === "replicated" && slotIndex.size > mode.replicas) return undefined;
-  return { tasks, nodes: mode.kind === "global" ? nodesOf(draft, slots) : [], others };
+  return { tasks, nodes: mode.kind === "global" ? nodesOf(draft, slots) : [], cleanSlots };
 }
 
 const irrelevant = [

@@ -6,7 +6,7 @@ const minuteMs = 60_000;
 
 /** Builds a load of `running` tasks that each use `cores` cores. */
 function busy(running: number, cores: number): Load {
-  return { running, asked: running, cores: Array.from({ length: running }, () => cores) };
+  return { running, sampled: running, cores: Array.from({ length: running }, () => cores) };
 }
 
 /** Returns the service's replica count after each measurement, with one measurement per minute. */
@@ -61,15 +61,17 @@ test("handles a month of measurements every ten seconds without scaling down", (
 });
 
 test("does not scale because of tasks that are not running yet or do not respond", () => {
-  const starting = () => ({ running: 2, asked: 2, cores: [0.9] });
+  const starting = () => ({ running: 2, sampled: 2, cores: [0.9] });
   expect(replicasAfter("replicas=2 skein.autoscale=1..10", [starting])).toEqual([2]);
-  const idle = () => ({ running: 2, asked: 2, cores: [0.1] });
+  const idle = () => ({ running: 2, sampled: 2, cores: [0.1] });
   const settled = "skein.autoscale.settle=0s";
   expect(replicasAfter(`replicas=4 skein.autoscale=1..10 ${settled}`, [idle, idle])).toEqual([4, 4]);
-  expect(replicasAfter("replicas=4 skein.autoscale=1..10", [() => ({ running: 4, asked: 4, cores: [] })])).toEqual([4]);
+  expect(replicasAfter("replicas=4 skein.autoscale=1..10", [() => ({ running: 4, sampled: 4, cores: [] })])).toEqual([
+    4,
+  ]);
 });
 
 test("extrapolates from a sample of tasks in a large service", () => {
-  const some = () => ({ running: 100, asked: 50, cores: times(50, 1.2) });
+  const some = () => ({ running: 100, sampled: 50, cores: times(50, 1.2) });
   expect(replicasAfter("replicas=100 skein.autoscale=1..1000", [some])).toEqual([150]);
 });

@@ -8,7 +8,7 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 export interface Load {
   readonly running: number;
   /** The number of running tasks that were sampled. In a large service, only some are. */
-  readonly asked: number;
+  readonly sampled: number;
   /** The CPU usage in cores of each task that could be measured. */
   readonly cores: readonly number[];
 }
@@ -66,11 +66,11 @@ export class Autoscaler {
  * `targetCores` is the target usage per task. Tasks that could not be measured or are not running yet never cause
  * scaling.
  */
-function computeNeededReplicas(replicas: number, { running, asked, cores }: Load, targetCores: number): number {
+function computeNeededReplicas(replicas: number, { running, sampled, cores }: Load, targetCores: number): number {
   const used = cores.reduce((sum, usage) => sum + usage, 0) / targetCores;
-  const least = (used * running) / asked;
+  const least = (used * running) / sampled;
   if (least > replicas * (1 + tolerance)) return Math.min(roundUp(least), Math.max(replicas * 2, replicas + stepMin));
-  const most = ((used + asked - cores.length) * running) / asked + Math.max(0, replicas - running);
+  const most = ((used + sampled - cores.length) * running) / sampled + Math.max(0, replicas - running);
   return most < replicas * (1 - tolerance) ? roundUp(most) : replicas;
 }
 

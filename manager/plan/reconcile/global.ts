@@ -16,7 +16,7 @@ import { updateSlots } from "./update.ts";
 export function reconcileGlobal(
   input: ReconcileContext & { readonly tasks: readonly Task[]; readonly nodes: Iterable<Node> },
 ): ReconcileResult {
-  const { service, tasks, nodes, view, now, allowance } = input;
+  const { service, tasks, nodes, view, now, disruptionBudget } = input;
   const slots = slotsByNode(tasks);
   const suitable = suitableNodes(service, nodes);
   const kept = slots.filter(({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
@@ -41,7 +41,7 @@ export function reconcileGlobal(
       vacant: vacant.length,
       view,
       now,
-      allowance,
+      disruptionBudget,
     }),
     { actions, wakeAt: minOf(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);

@@ -17,7 +17,7 @@ export interface ReconcileContext {
   readonly service: Service;
   readonly view: View;
   readonly now: Instant;
-  readonly allowance: DisruptionBudget;
+  readonly disruptionBudget: DisruptionBudget;
 }
 
 /** Why a desired task must be replaced: it terminated, or its node cannot or should not run it any longer. */

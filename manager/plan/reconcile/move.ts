@@ -30,10 +30,10 @@ export function move(
   const leaving = displaced.at(-1);
   if (leaving === undefined) return withdraw(evaluations);
   const isFirst = startsReplacementFirst(context.service.spec) && allowsReplacement(leaving, slot);
-  if (!isFirst && context.allowance.take(displaced)) return undefined;
+  if (!isFirst && context.disruptionBudget.take(displaced)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displaced.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isLostAnyway(evaluation))) {
-    const spare = displaced.filter((task) => context.allowance.take([task]));
+    const spare = displaced.filter((task) => context.disruptionBudget.take([task]));
     return moving(setDesiredStates(spare, "shutdown"));
   }
   return isFirst ? ensureSuccessor(slot, leaving, otherTasks, context) : stopFailedSiblings(slot, otherTasks, context);

@@ -15,22 +15,26 @@ import { updateSlots } from "./update.ts";
  * action.
  */
 export function reconcileReplicated(
-  input: ReconcileContext & { readonly replicas: number; readonly tasks: readonly Task[]; readonly others: CleanSlots },
+  input: ReconcileContext & {
+    readonly replicas: number;
+    readonly tasks: readonly Task[];
+    readonly cleanSlots: CleanSlots;
+  },
 ): ReconcileResult {
-  const { service, replicas, tasks, others, view, now, allowance } = input;
+  const { service, replicas, tasks, cleanSlots, view, now, disruptionBudget } = input;
   const slots = slotsByNumber(tasks);
   const filled = slots.filter((slot) => slot.wanted.length > 0 || isSettled(slot, service));
-  const remaining = replicas - others.count;
+  const remaining = replicas - cleanSlots.count;
   const steadiest = filled.length <= remaining ? filled : sortByKeepPriority(filled).slice(0, remaining);
   const kept = steadiest.toSorted((left, right) => left.number - right.number);
   const used = new Set(kept.map(({ number }) => number));
-  const vacant = lowestUnused(1, remaining - kept.length, (number) => used.has(number) || others.has(number));
+  const vacant = lowestUnused(1, remaining - kept.length, (number) => used.has(number) || cleanSlots.has(number));
   const surplus = kept.length === slots.length ? [] : allBut(slots, kept, vacant);
-  const evaluations = kept.map((slot) => ({ slot, judged: evaluateSlot(slot, input) }));
-  if (allowance.isLimited) {
-    allowance.lose(surplus.flatMap(({ wanted }) => wanted));
-    const lost = evaluations.flatMap((slot) => slot.judged).filter(isLostAnyway);
-    allowance.lose(lost.map(({ task }) => task));
+  const evaluations = kept.map((slot) => ({ slot, evaluations: evaluateSlot(slot, input) }));
+  if (disruptionBudget.isLimited) {
+    disruptionBudget.lose(surplus.flatMap(({ wanted }) => wanted));
+    const lost = evaluations.flatMap((slot) => slot.evaluations).filter(isLostAnyway);
+    disruptionBudget.lose(lost.map(({ task }) => task));
   }
   const repairs = evaluations.map((slot) => repairOrMove(slot, input));
   const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
@@ -43,17 +47,26 @@ export function reconcileReplicated(
   ];
   return mergeResults([
     promote(steady, tasks, input, "running"), // This comes first, because an update may stop one of these tasks in the same cycle.
-    updateSlots({ service, slots: kept, steady: updatable, leaving, vacant: vacant.length, view, now, allowance }),
+    updateSlots({
+      service,
+      slots: kept,
+      steady: updatable,
+      leaving,
+      vacant: vacant.length,
+      view,
+      now,
+      disruptionBudget,
+    }),
     { actions, wakeAt: minOf(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);
 }
 
 interface EvaluatedSlot {
   readonly slot: Slot;
-  readonly judged: readonly TaskEvaluation[];
+  readonly evaluations: readonly TaskEvaluation[];
 }
 
-function repairOrMove({ slot, judged: evaluations }: EvaluatedSlot, context: ReconcileContext) {
+function repairOrMove({ slot, evaluations }: EvaluatedSlot, context: ReconcileContext) {
   if (isHealthy(evaluations)) return { slot, isMoving: false, ...noActions };
   return { slot, isMoving: false, ...(move(slot, evaluations, context) ?? repairSlot(slot, context, evaluations)) };
 }

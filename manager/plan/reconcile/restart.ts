@@ -17,14 +17,14 @@ export function repairSlot(
   context: ReconcileContext,
   evaluations = evaluateSlot(slot, context),
 ): ReconcileResult {
-  const { service, allowance } = context;
+  const { service, disruptionBudget } = context;
   const lost = evaluations.filter(({ loss }) => loss !== undefined);
   // An `away` task stays desired. If it is still running when its node returns, it is kept instead of its replacement.
   const [ended, staying] = [evaluations.filter(isOver), evaluations.filter((candidate) => !isOver(candidate))];
   const marks = markAway(staying);
   // Do not stop other tasks in the pass that marks a task as `away`.
   const surplus =
-    marks.length > 0 ? [] : surplusOf(staying.map(({ task }) => task)).filter((task) => allowance.take([task]));
+    marks.length > 0 ? [] : surplusOf(staying.map(({ task }) => task)).filter((task) => disruptionBudget.take([task]));
   const actions = [...marks, ...setDesiredStates([...ended.map(({ task }) => task), ...surplus], "shutdown")];
   const wakeAt = Math.min(never, ...evaluations.map((candidate) => getRecheckTime(candidate, context)));
   const newest = lost.at(-1);

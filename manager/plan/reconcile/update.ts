@@ -41,7 +41,7 @@ export interface UpdateInput {
   readonly vacant: number;
   readonly view: View;
   readonly now: Instant;
-  readonly allowance: DisruptionBudget;
+  readonly disruptionBudget: DisruptionBudget;
 }
 
 /**
@@ -80,7 +80,7 @@ function progress(
   const freeSlots =
     (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busy.length);
   const chosen = free.map((slot) => replace(slot, config, input));
-  const started = selectSteps(chosen, freeSlots, input.allowance);
+  const started = selectSteps(chosen, freeSlots, input.disruptionBudget);
   const announce: readonly Action[] = begun === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
     { actions: announce, wakeAt: never },
@@ -95,12 +95,12 @@ function progress(
 function selectSteps(
   steps: readonly ReconcileResult[],
   freeSlots: number,
-  allowance: DisruptionBudget,
+  disruptionBudget: DisruptionBudget,
 ): readonly ReconcileResult[] {
   const chosen: ReconcileResult[] = [];
   for (const step of steps) {
     const stopped = step.actions.flatMap((action) => (action.kind === "want" ? [action.task] : []));
-    if (chosen.length < freeSlots && step.actions.length > 0 && allowance.take(stopped)) chosen.push(step);
+    if (chosen.length < freeSlots && step.actions.length > 0 && disruptionBudget.take(stopped)) chosen.push(step);
   }
   return chosen;
 }
@@ -110,7 +110,7 @@ function selectSteps(
  * rule is rolled back, several tasks may match the current spec. The running task is kept, or the older task if both
  * are running.
  */
-function handOver(slot: Slot, { service, view, allowance }: UpdateInput): readonly Action[] {
+function handOver(slot: Slot, { service, view, disruptionBudget }: UpdateInput): readonly Action[] {
   const live = slot.wanted.filter(isLive);
   const old = live.filter((task) => isOutdated(task, service, view));
   const clean = live.filter((task) => !old.includes(task));
@@ -135,7 +135,7 @@ function handOver(slot: Slot, { service, view, allowance }: UpdateInput): readon
   };
   const done = [...old.filter(isOver), ...spare];
   return setDesiredStates(
-    done.filter((task) => allowance.take([task])),
+    done.filter((task) => disruptionBudget.take([task])),
     "shutdown",
   );
 }

@@ -6,7 +6,7 @@ import type { State } from "../../store/state.ts";
 
 /** Computes all of a node's items with a new assigner. */
 export function itemsFor(state: State, node: NodeId): Assignments {
-  return flattenAssignments(new Assigner(() => state).wantedOf(node));
+  return flattenAssignments(new Assigner(() => state).getAssignments(node));
 }
 
 /** Flattens the assignments into one map, as the worker stores them. */

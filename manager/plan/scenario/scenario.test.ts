@@ -21,7 +21,7 @@ test.each(files)("%s", (file) => {
   const want = readFileSync(new URL(file, directory), "utf8");
   // The leader applies its own rows without decoding its entry. Followers decode the entry, and must get identical
   // rows.
-  const got = told(want, { compare: (decided, read) => expect(read).toStrictEqual(decided) });
+  const got = replay(want, { compare: (decided, read) => expect(read).toStrictEqual(decided) });
   if (process.env["REWRITE"] === "1") writeFileSync(new URL(file, directory), got);
   expect(got).toBe(want);
 });
@@ -30,8 +30,8 @@ test.each(files)(
   "%s: gives the same result with per-slot reconciliation and a discarded plan before each cycle",
   (file) => {
     const want = readFileSync(new URL(file, directory), "utf8");
-    expect(told(want, { wholeMax: 0 })).toBe(want);
-    expect(told(want, { wholeMax: 0, rehearse: true })).toBe(want);
+    expect(replay(want, { wholeMax: 0 })).toBe(want);
+    expect(replay(want, { wholeMax: 0, rehearse: true })).toBe(want);
   },
 );
 
@@ -45,7 +45,7 @@ test.each(files)("%s: computes the same assignments incrementally as from scratc
       // A secret may be removed before the last container that uses it has stopped.
       const isThere = ([, item]: [string, AssignmentItem]): boolean =>
         item.kind !== "secret" || world.state.get("secret", item.id) !== undefined;
-      const items = new Map([...flattenAssignments(assigner.wantedOf(id))].filter(isThere));
+      const items = new Map([...flattenAssignments(assigner.getAssignments(id))].filter(isThere));
       expect(items).toEqual(itemsFor(world.state, id));
     }
   };
@@ -67,7 +67,7 @@ test.each(failures)("%s: does not depend on the wording of the scheduler's messa
   }
   const unsaid = (text: string): string => text.replace(/(no suitable node) \([^)]*\)/g, "$1");
   const want = readFileSync(new URL(file, directory), "utf8");
-  expect(unsaid(told(want, {}))).toBe(unsaid(want));
+  expect(unsaid(replay(want, {}))).toBe(unsaid(want));
 });
 
 test.each(failures)("%s: works with tasks from older versions that have only an error message", (file) => {
@@ -83,10 +83,10 @@ test.each(failures)("%s: works with tasks from older versions that have only an 
     },
   };
   const want = readFileSync(new URL(file, directory), "utf8");
-  expect(told(want, { wrapView: (state) => new MaskedView(state, cover) })).toBe(want);
+  expect(replay(want, { wrapView: (state) => new MaskedView(state, cover) })).toBe(want);
 });
 
-function told(text: string, options: TestLeaderOptions): string {
+function replay(text: string, options: TestLeaderOptions): string {
   return run(new ScenarioRunner(options), text);
 }
 

@@ -247,10 +247,10 @@ export class ScenarioRunner {
   /** Reconnects a node like a real worker, which starts its session by reporting the status of all its tasks. */
   #back(nodeId: NodeId): readonly string[] {
     const revived = this.#show(this.world.observe(nodeStatus(nodeId, "ready")));
-    const told = this.world.state
+    const accepted = this.world.state
       .tasksOfNode(nodeId)
       .filter((task) => compareStates(task.status.state, "accepted") >= 0);
-    const reports = told.map((task) => this.#reportOf(nodeId, task, task.status.state));
+    const reports = accepted.map((task) => this.#reportOf(nodeId, task, task.status.state));
     return [...revived, ...this.#show(this.world.observe(...reports))];
   }
 

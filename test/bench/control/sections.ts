@@ -20,11 +20,11 @@ const tasksPerWorkerMax = 253;
 
 /** Returns false if the workers did not all join in time. */
 export async function joinAll(cluster: Cluster, phases: Phases, { workers, add }: SectionSettings): Promise<boolean> {
-  const told = async (): Promise<string> => `(${await cluster.joined()} of ${workers} have joined)`;
-  const joined = await phases.run("join", () => cluster.join(workers, joiningAtOnce), told);
+  const progress = async (): Promise<string> => `(${await cluster.joined()} of ${workers} have joined)`;
+  const joined = await phases.run("join", () => cluster.join(workers, joiningAtOnce), progress);
   if (joined === undefined) return false;
-  const beside = `all ready after ${joined.result.toFixed(1)} s, ${joined.cost}`;
-  add({ what: "workers joined", value: workers / joined.result, unit: "/s", beside, known: "join" });
+  const details = `all ready after ${joined.result.toFixed(1)} s, ${joined.cost}`;
+  add({ what: "workers joined", value: workers / joined.result, unit: "/s", details, known: "join" });
   return true;
 }
 
@@ -32,7 +32,7 @@ async function measureIdle(cluster: Cluster, phases: Phases, { add }: SectionSet
   const idle = await phases.run("idle", async () => await idleCost(await cluster.leader()));
   if (idle === undefined) return;
   const { percent, mb } = idle.result;
-  add({ what: "idle leader", value: percent, unit: "%", beside: `${mb.toFixed(0)} MB, ${idle.cost}` });
+  add({ what: "idle leader", value: percent, unit: "%", details: `${mb.toFixed(0)} MB, ${idle.cost}` });
 }
 
 async function measureCreates(cluster: Cluster, phases: Phases, { add }: SectionSettings): Promise<void> {
@@ -52,8 +52,8 @@ async function measureCreates(cluster: Cluster, phases: Phases, { add }: Section
     const created = await phases.run(`create-${clients}`, work);
     if (created === undefined) continue;
     const { perSecond, p50Ms, p99Ms, ids } = created.result;
-    const beside = `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${created.cost}`;
-    const line: Line = { what: `creates, ${clients} clients`, value: perSecond, unit: "/s", beside };
+    const details = `p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${created.cost}`;
+    const line: Line = { what: `creates, ${clients} clients`, value: perSecond, unit: "/s", details };
     add(clients === 32 ? { ...line, known: "create 32" } : line);
     await phases.run(`removal-${clients}`, async () => await removeServices(await cluster.leader(), ids));
   }
@@ -71,7 +71,7 @@ async function measureTasks(cluster: Cluster, phases: Phases, { workers, add }: 
     const running = await phases.run(`tasks-${name}`, work);
     if (running === undefined) continue;
     const { seconds, id } = running.result;
-    add({ what: `${name} tasks running`, value: seconds, unit: "s", beside: running.cost, known: `${tasks} tasks` });
+    add({ what: `${name} tasks running`, value: seconds, unit: "s", details: running.cost, known: `${tasks} tasks` });
     const mb = residentMb((await cluster.leader()).process.pid);
     if (tasks === 10_000) add({ what: "leader memory afterwards", value: mb, unit: "MB", known: "memory" });
     await phases.run(`removal-${name}`, async () => await removeServices(await cluster.leader(), [id]));
@@ -85,6 +85,6 @@ async function measureRecovery(cluster: Cluster, phases: Phases, { add }: Sectio
   add({ what: "first write, leader killed", value: firstWriteSeconds, unit: "s", known: "write" });
   const recovered = await phases.run("recovery", replaced);
   if (recovered === undefined) return;
-  const beside = `${replacements} of 1000, with 10% of the workers also killed, ${recovered.cost}`;
-  add({ what: "all replacements running", value: recovered.result, unit: "s", beside });
+  const details = `${replacements} of 1000, with 10% of the workers also killed, ${recovered.cost}`;
+  add({ what: "all replacements running", value: recovered.result, unit: "s", details });
 }

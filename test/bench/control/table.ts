@@ -12,7 +12,7 @@ export interface Line {
   readonly what: string;
   readonly value: number;
   readonly unit: "/s" | "s" | "MB" | "%";
-  readonly beside?: string;
+  readonly details?: string;
   readonly known?: keyof typeof known;
 }
 
@@ -35,11 +35,11 @@ function print(cells: readonly string[]): void {
   );
 }
 
-function cellsOf({ what, value, unit, beside = "", known: name }: Line): readonly string[] {
+function cellsOf({ what, value, unit, details = "", known: name }: Line): readonly string[] {
   const digits = unit === "s" ? 2 : unit === "%" ? 1 : 0;
   const here = `${value.toFixed(digits)}${unit === "/s" ? "" : " "}${unit}`;
-  if (name === undefined) return [what, here, "", "", beside];
+  if (name === undefined) return [what, here, "", "", details];
   // A ratio above 1 means that Skein is better, for both rates and costs.
   const ratio = unit === "/s" ? value / known[name].value : known[name].value / value;
-  return [what, here, known[name].text, `${ratio.toFixed(1)} ×`, beside];
+  return [what, here, known[name].text, `${ratio.toFixed(1)} ×`, details];
 }

@@ -62,8 +62,8 @@ export class Leader {
     const { entry, wakeAt } = runPlanningCycle(this.#store.state, inputs, {
       context,
       plan,
-      setAside: rethrow,
-      onMistake: rethrow,
+      quarantine: rethrow,
+      onInternalError: rethrow,
     });
     this.wakeAt = wakeAt;
     if (entry === undefined) return 0;

@@ -52,7 +52,7 @@ export function measurePlacing(item: Case): PlacingRow {
     scheduling: middle(scheduled),
     turns: middle(turned),
     ...(item.known === undefined ? {} : { known: item.known }),
-    outcome: [...new Set([...scheduled, ...turned].map(({ verdict: outcome }) => outcome))].join(", "),
+    outcome: [...new Set([...scheduled, ...turned].map(({ outcome }) => outcome))].join(", "),
   };
 }
 
@@ -68,7 +68,7 @@ function run(item: Case, through: ApplyMode) {
     count: turns.length,
     worstMs: Math.max(...turns.map(({ ms }) => ms)),
     megabytes: sum(({ bytes }) => bytes) / 1e6,
-    verdict: verifyPlacement(store, layout),
+    outcome: verifyPlacement(store, layout),
   };
 }
 

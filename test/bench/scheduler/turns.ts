@@ -24,7 +24,7 @@ export interface CycleCost {
   readonly bytes: number;
   /** Per operation: the nodes whose assignments were computed, and the messages sent to nodes. */
   readonly computed: number;
-  readonly told: number;
+  readonly messages: number;
 }
 
 export const large: ClusterLayout = createLayout(10_000, 1_000, 10_000);
@@ -73,7 +73,7 @@ export class Bench {
     lag.disable();
     const times = sorted(this.#turns.map(({ ms }) => ms));
     const cpu = this.#turns.reduce((sum, turn) => sum + turn.cpuMs, 0) / times.length;
-    const { computed, told } = this.#workers.take();
+    const { computed, messages } = this.#workers.take();
     const bytes = this.#turns.reduce((sum, turn) => sum + turn.bytes, 0);
     return {
       turns: times.length / rounds,
@@ -86,7 +86,7 @@ export class Bench {
       },
       bytes: bytes / rounds,
       computed: computed / rounds,
-      told: told / rounds,
+      messages: messages / rounds,
     };
   }
 

@@ -20,10 +20,10 @@ export class Workers {
       heartbeatMs: () => 1_000,
       spreadMs: () => 0,
       isCaughtUp: () => true,
-      heard: () => undefined,
+      recordHeartbeat: () => undefined,
       observe: () => Promise.resolve(),
-      wantedOf: (node: NodeId) => {
-        const selected = assigner.wantedOf(node);
+      getAssignments: (node: NodeId) => {
+        const selected = assigner.getAssignments(node);
         if (selected?.own !== known.get(node)) this.#computed += 1;
         known.set(node, selected?.own);
         return selected;
@@ -41,8 +41,8 @@ export class Workers {
     this.#stop = store.onCommit((changes) => sessions.onCommit(changes));
   }
 
-  take(): { readonly computed: number; readonly told: number } {
-    const taken = { computed: this.#computed, told: this.#messages };
+  take(): { readonly computed: number; readonly messages: number } {
+    const taken = { computed: this.#computed, messages: this.#messages };
     this.#computed = 0;
     this.#messages = 0;
     return taken;
