@@ -1,6 +1,6 @@
 /** A user-facing error. The message is printed to stderr unchanged, and the process exits with `exitCode`. */
 export class CliError extends Error {
-  override readonly name = "CliFailure";
+  override readonly name = "CliError";
   readonly exitCode: number;
   constructor(message: string, exitCode = 1) {
     super(message);

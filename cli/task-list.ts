@@ -27,7 +27,7 @@ export async function printTasks(
 
 const errorWidthMax = 30;
 
-/** Flags of every command that lists tasks. */
+/** Flags shared by all commands that list tasks. */
 export const taskListFlags = {
   filter: stringListFlag("Filter output by id, name, node or desired-state (KEY=VALUE)", {
     short: "f",

@@ -15,7 +15,7 @@ import {
 import { readChunks } from "../api/client.ts";
 import { UnavailableError } from "../api/outage.ts";
 import type { Context } from "../command.ts";
-import { type Frame, frameReader, parseLogLine } from "./log-frames.ts";
+import { createFrameReader, type Frame, parseLogLine } from "./log-frames.ts";
 
 type Query = Readonly<Record<string, string>>;
 
@@ -42,7 +42,7 @@ export async function* followFrames(
       progress ??= new LogProgress(query, Date.parse(response.headers.date ?? "") || Date.now());
       if (!isConnected) terminal.warn("skein: warning: reconnected to the daemon; resuming logs\n");
       isConnected = true;
-      const framesIn = frameReader();
+      const framesIn = createFrameReader();
       for await (const chunk of readChunks(response)) yield* progress.accept(framesIn(chunk));
       return;
     } catch (error) {

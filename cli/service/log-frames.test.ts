@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { frameReader, parseLogLine } from "./log-frames.ts";
+import { createFrameReader, parseLogLine } from "./log-frames.ts";
 
 function frame(stream: number, text: string): Buffer {
   const payload = Buffer.from(text);
@@ -8,10 +8,10 @@ function frame(stream: number, text: string): Buffer {
   return Buffer.concat([header, payload]);
 }
 
-test("frames are the same wherever the stream is cut", () => {
+test("decodes the same frames wherever the stream is split", () => {
   const whole = Buffer.concat([frame(1, "out ✓\n"), frame(2, "err\n"), frame(3, "bad\n")]);
   for (let cut = 0; cut <= whole.length; cut += 1) {
-    const framesIn = frameReader();
+    const framesIn = createFrameReader();
     expect([...framesIn(whole.subarray(0, cut)), ...framesIn(whole.subarray(cut))]).toEqual([
       { stream: "stdout", text: "out ✓\n" },
       { stream: "stderr", text: "err\n" },
@@ -20,11 +20,11 @@ test("frames are the same wherever the stream is cut", () => {
   }
 });
 
-test("something else than frames is refused", () => {
-  expect(() => frameReader()(Buffer.from("plain text, no frames"))).toThrow("not in Docker's multiplexed format");
+test("rejects a stream that is not multiplexed", () => {
+  expect(() => createFrameReader()(Buffer.from("plain text, no frames"))).toThrow("not in Docker's multiplexed format");
 });
 
-test("a line's own details are taken out, others stay", () => {
+test("extracts the swarm IDs from a line's details and keeps the other details", () => {
   const details = "a=b%2Cc,com.docker.swarm.node.id=n,com.docker.swarm.service.id=s,com.docker.swarm.task.id=t";
   expect(parseLogLine(`2026-01-01T00:00:00.000000000Z ${details} hello  world\n`, true)).toEqual({
     timestamp: "2026-01-01T00:00:00.000000000Z",

@@ -10,7 +10,7 @@ export interface Frame {
 }
 
 /** Returns a function that takes the next chunk of a log stream and returns the frames that the chunk completes. */
-export function frameReader(): (chunk: Buffer) => readonly Frame[] {
+export function createFrameReader(): (chunk: Buffer) => readonly Frame[] {
   const frames = new LogFrameDecoder({
     createError: () => new CliError("the log stream is not in Docker's multiplexed format"),
   });
@@ -22,38 +22,38 @@ export interface LogLine {
   readonly nodeId: string;
   readonly taskId: string;
   readonly serviceId: string;
-  /** The details that Skein has not added itself, as "k=v,k=v". */
+  /** The details other than the swarm IDs, as "k=v,k=v". */
   readonly details: string;
-  /** The text with its line end. */
+  /** The log text, including its newline. */
   readonly text: string;
 }
 
-/** Splits a line that was asked for with details into its parts: [timestamp] details text. */
+/** Parses a log line in the format "[timestamp] details text". */
 export function parseLogLine(line: string, hasTimestamp: boolean): LogLine {
   const pattern = hasTimestamp ? /^(\S+) (\S*) ([\s\S]*)$/ : /^()(\S*) ([\s\S]*)$/;
   const [, timestamp, details = "", text = ""] = pattern.exec(line) ?? [];
   if (timestamp === undefined) throw new CliError(`invalid context in log message: ${line}`);
-  if (details.length > detailsLengthMax) throw new CliError("a log message has too many details");
-  const given = new Map(
+  if (details.length > detailsLengthMax) throw new CliError("invalid log message: the details are too long");
+  const detailsByKey = new Map(
     details.split(",").map((pair): [string, string] => {
       const [key = "", value = ""] = pair.split("=");
-      return [decoded(key), decoded(value)];
+      return [decodeDetail(key), decodeDetail(value)];
     }),
   );
-  const own = (name: string): string => {
-    const value = given.get(`com.docker.swarm.${name}`) ?? "";
-    given.delete(`com.docker.swarm.${name}`);
+  const takeSwarmId = (name: string): string => {
+    const value = detailsByKey.get(`com.docker.swarm.${name}`) ?? "";
+    detailsByKey.delete(`com.docker.swarm.${name}`);
     return value;
   };
-  const ids = { nodeId: own("node.id"), serviceId: own("service.id"), taskId: own("task.id") };
-  const others = [...given].filter(([key]) => key !== "").map(([key, value]) => `${key}=${value}`);
-  return { timestamp: hasTimestamp ? timestamp : undefined, ...ids, details: others.toSorted().join(","), text };
+  const ids = { nodeId: takeSwarmId("node.id"), serviceId: takeSwarmId("service.id"), taskId: takeSwarmId("task.id") };
+  const otherDetails = [...detailsByKey].filter(([key]) => key !== "").map(([key, value]) => `${key}=${value}`);
+  return { timestamp: hasTimestamp ? timestamp : undefined, ...ids, details: otherDetails.toSorted().join(","), text };
 }
 
-function decoded(text: string): string {
+function decodeDetail(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    return text; // Some log drivers do not encode it.
+    return text; // Some log drivers do not URL-encode details.
   }
 }

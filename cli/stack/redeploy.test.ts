@@ -190,7 +190,7 @@ describe("--prune", () => {
     expect(names()).toEqual(all);
   });
 
-  test("is required for the removal", async () => {
+  test("removes nothing when the flag is omitted", async () => {
     await deploy("skein", before);
     await deploy("skein", after);
     expect(names()).toEqual(all);

@@ -1,101 +1,104 @@
 import { CliError } from "../error.ts";
 import { escapeControls } from "../text/escape.ts";
-import { goText, isTrue } from "./value.ts";
+import { formatGoValue, isTrue } from "./value.ts";
 
 type Inputs = readonly unknown[];
 
-const textMax = 100_000_000;
+const stringLengthMax = 100_000_000;
 
-/**
- * Calls a template function by name: one of those in docker's documentation of --format, or one of Go's comparisons.
- */
-export function call(name: string, inputs: Inputs): unknown {
-  const known = makesText(name) ? texts[name] : Object.hasOwn(functions, name) ? functions[name] : undefined;
-  if (known === undefined) throw new CliError(`template parsing error: function "${name}" not defined`, 64);
-  return known(inputs);
+/** Calls a template function by name. Supports Docker's --format functions and Go's comparison functions. */
+export function callTemplateFunction(name: string, inputs: Inputs): unknown {
+  const implementation = isStringFunction(name)
+    ? stringFunctions[name]
+    : Object.hasOwn(functions, name)
+      ? functions[name]
+      : undefined;
+  if (implementation === undefined) throw new CliError(`template parsing error: function "${name}" not defined`, 64);
+  return implementation(inputs);
 }
 
-/** Whether the function makes a new text from its inputs. */
-export function makesText(name: string): boolean {
-  return Object.hasOwn(texts, name);
+/** Whether the function builds a new string from its inputs. */
+export function isStringFunction(name: string): boolean {
+  return Object.hasOwn(stringFunctions, name);
 }
 
 type Functions = Readonly<Record<string, (inputs: Inputs) => unknown>>;
 
-const texts: Functions = {
-  join: ([list, separator]) => joined(listOf(list).map(goText), text(separator)),
-  title: ([value]) => text(value).replace(/\b\w/g, (letter) => letter.toUpperCase()),
-  lower: ([value]) => text(value).toLowerCase(),
-  upper: ([value]) => text(value).toUpperCase(),
-  pad: ([value, before, after]) => " ".repeat(width(before)) + text(value) + " ".repeat(width(after)),
-  truncate: ([value, length]) => text(value).slice(0, number(length)),
-  print: (inputs) => inputs.map(goText).join(" "),
-  println: (inputs) => `${inputs.map(goText).join(" ")}\n`,
-  printf: ([format, ...rest]) => printed(text(format), rest),
+const stringFunctions: Functions = {
+  join: ([list, separator]) => joinWithLimit(toList(list).map(formatGoValue), toText(separator)),
+  title: ([value]) => toText(value).replace(/\b\w/g, (letter) => letter.toUpperCase()),
+  lower: ([value]) => toText(value).toLowerCase(),
+  upper: ([value]) => toText(value).toUpperCase(),
+  pad: ([value, before, after]) => " ".repeat(toWidth(before)) + toText(value) + " ".repeat(toWidth(after)),
+  truncate: ([value, length]) => toText(value).slice(0, toNumber(length)),
+  print: (inputs) => inputs.map(formatGoValue).join(" "),
+  println: (inputs) => `${inputs.map(formatGoValue).join(" ")}\n`,
+  printf: ([format, ...rest]) => formatPrintf(toText(format), rest),
 };
 
 const functions: Functions = {
   nil: () => null,
-  // JSON leaves some characters as they are that a terminal would obey.
+  // JSON.stringify leaves some terminal control characters unescaped.
   json: ([value]) => escapeControls(JSON.stringify(value ?? null)),
-  split: ([value, separator]) => text(value).split(text(separator)),
-  len: ([value]) => lengthOf(value),
-  index: ([value, ...keys]) => keys.reduce((at, key) => itemOf(at, key), value),
+  split: ([value, separator]) => toText(value).split(toText(separator)),
+  len: ([value]) => getLength(value),
+  index: ([value, ...keys]) => keys.reduce((at, key) => getItem(at, key), value),
   eq: ([first, ...rest]) => rest.some((value) => value === first),
   ne: ([left, right]) => left !== right,
-  lt: ([left, right]) => number(left) < number(right),
-  le: ([left, right]) => number(left) <= number(right),
-  gt: ([left, right]) => number(left) > number(right),
-  ge: ([left, right]) => number(left) >= number(right),
+  lt: ([left, right]) => toNumber(left) < toNumber(right),
+  le: ([left, right]) => toNumber(left) <= toNumber(right),
+  gt: ([left, right]) => toNumber(left) > toNumber(right),
+  ge: ([left, right]) => toNumber(left) >= toNumber(right),
   and: (inputs) => inputs.find((value) => !isTrue(value)) ?? inputs.at(-1),
   or: (inputs) => inputs.find(isTrue) ?? inputs.at(-1),
   not: ([value]) => !isTrue(value),
 };
 
-function printed(format: string, inputs: Inputs): string {
+function formatPrintf(format: string, inputs: Inputs): string {
   const rest = [...inputs];
   return format.replace(/%([-+0-9.]*)([sdvqtf%])/g, (_, size: string, verb: string) => {
     if (verb === "%") return "%";
     const value = rest.shift();
-    const shown = verb === "q" ? JSON.stringify(value) : goText(value);
-    const wanted = width(Math.abs(Number.parseInt(size, 10) || 0));
-    return size.startsWith("-") ? shown.padEnd(wanted) : shown.padStart(wanted);
+    const formatted = verb === "q" ? JSON.stringify(value) : formatGoValue(value);
+    const width = toWidth(Math.abs(Number.parseInt(size, 10) || 0));
+    return size.startsWith("-") ? formatted.padEnd(width) : formatted.padStart(width);
   });
 }
 
-const widthMax = 1_000_000; // As Go's.
+const widthMax = 1_000_000; // Validates a padding width against the same limit as Go.
 
-function width(given: unknown): number {
-  const wanted = Math.trunc(number(given)) || 0;
-  if (wanted >= 0 && wanted <= widthMax) return wanted;
-  throw new CliError(`template: a width of ${text(given)} is none of 0 to ${widthMax}`, 64);
+function toWidth(input: unknown): number {
+  const width = Math.trunc(toNumber(input)) || 0;
+  if (width >= 0 && width <= widthMax) return width;
+  throw new CliError(`template: invalid width ${toText(input)}: must be between 0 and ${widthMax}`, 64);
 }
 
-function joined(parts: readonly string[], separator: string): string {
+function joinWithLimit(parts: readonly string[], separator: string): string {
   const length = parts.reduce((sum, part) => sum + part.length + separator.length, 0);
-  if (length > textMax) throw new CliError(`template: join would make a text of ${length} characters`, 64);
+  if (length > stringLengthMax)
+    throw new CliError(`template: the result of join is too large (${length} characters)`, 64);
   return parts.join(separator);
 }
 
-function itemOf(value: unknown, key: unknown): unknown {
-  if (Array.isArray(value)) return (value as readonly unknown[])[number(key)];
+function getItem(value: unknown, key: unknown): unknown {
+  if (Array.isArray(value)) return (value as readonly unknown[])[toNumber(key)];
   if (typeof value !== "object" || value === null) return undefined;
-  return (value as Readonly<Record<string, unknown>>)[text(key)]; // Any object can be asked for a property.
+  return (value as Readonly<Record<string, unknown>>)[toText(key)]; // Any object can be indexed by a string.
 }
 
-function lengthOf(value: unknown): number {
+function getLength(value: unknown): number {
   if (typeof value === "string" || Array.isArray(value)) return value.length;
   return typeof value === "object" && value !== null ? Object.keys(value).length : 0;
 }
 
-function listOf(value: unknown): readonly unknown[] {
+function toList(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-function text(value: unknown): string {
-  return value === undefined || value === null ? "" : goText(value);
+function toText(value: unknown): string {
+  return value === undefined || value === null ? "" : formatGoValue(value);
 }
 
-function number(value: unknown): number {
+function toNumber(value: unknown): number {
   return Number(value);
 }

@@ -3,11 +3,11 @@ import { escapeControls, escapeLine } from "../text/escape.ts";
 import { alignColumns } from "../text/table.ts";
 import { render } from "./render.ts";
 
-/** One line of a list: docker's field names with what they show. */
+/** One row of a list, keyed by the docker CLI's field names. */
 export type Row = Readonly<Record<string, unknown>>;
 
 export interface Listing {
-  /** The column titles of all fields. Which of them the default table has, and in which order, is said by `table`. */
+  /** The column titles of all fields. `table` selects and orders the default columns. */
   readonly titles: Readonly<Record<string, string>>;
   /** The default table: a template whose cells are separated by \t. */
   readonly table: string;
@@ -15,44 +15,41 @@ export interface Listing {
 }
 
 export interface ListOptions {
-  /** "table", "table TEMPLATE", "json", or a template; absent: the default table. */
+  /** "table", "table TEMPLATE", "json" or a template. Defaults to "table". */
   readonly format?: string | undefined;
   readonly quiet?: boolean | undefined;
 }
 
-/** Prints a list. As with docker's command, another program gets the exact texts that a user's template asks for. */
+/** Prints a list. As in the docker CLI, piped output of a custom template is not escaped. */
 export function printList(terminal: Terminal, listing: Listing, options: ListOptions): void {
   terminal.exact.print(formatList(listing, options, terminal.isInteractive ? escapeLine : undefined));
 }
 
-/**
- * Prints an object through a template, and ends the line. As with docker's command, another program gets the exact
- * texts.
- */
+/** Prints an object with a template, followed by a newline. As in the docker CLI, piped output is not escaped. */
 export function printTemplate(terminal: Terminal, template: string, object: unknown): void {
-  terminal.exact.print(`${render(template, object, terminal.isInteractive ? { show: escapeControls } : {})}\n`);
+  terminal.exact.print(`${render(template, object, terminal.isInteractive ? { sanitize: escapeControls } : {})}\n`);
 }
 
 /**
- * A list as text, every line ended: a table with titles, or one line per row. Quiet shows only ids. `show` makes texts
- * fit for a terminal. In tables they always are, because people read them wherever they go.
+ * Formats a list as a table with titles, or as one line per row. Quiet mode prints only IDs. `sanitize` escapes values
+ * for a terminal. Tables are always escaped, because they are meant for people even when piped.
  */
-export function formatList(listing: Listing, options: ListOptions, show?: (text: string) => string): string {
+export function formatList(listing: Listing, options: ListOptions, sanitize?: (text: string) => string): string {
   const format = options.format ?? "table";
-  if (options.quiet === true && format === "table") return linesOf("{{.ID}}", listing, escapeLine);
-  if (format === "json") return linesOf("{{json .}}", listing, escapeLine);
-  if (!format.startsWith("table")) return linesOf(unescaped(format), listing, show);
-  const template = format === "table" ? listing.table : unescaped(format.slice("table".length).trim());
+  if (options.quiet === true && format === "table") return renderRows("{{.ID}}", listing, escapeLine);
+  if (format === "json") return renderRows("{{json .}}", listing, escapeLine);
+  if (!format.startsWith("table")) return renderRows(unescapeFormat(format), listing, sanitize);
+  const template = format === "table" ? listing.table : unescapeFormat(format.slice("table".length).trim());
   const title = render(template.replaceAll(/\{\{json /g, "{{"), listing.titles, { strict: true });
-  const lines = listing.rows.map((row) => render(template, row, { strict: true, show: escapeLine }));
+  const lines = listing.rows.map((row) => render(template, row, { strict: true, sanitize: escapeLine }));
   return `${alignColumns([title, ...lines])}\n`;
 }
 
-function linesOf(template: string, listing: Listing, show: ((text: string) => string) | undefined): string {
-  return listing.rows.map((row) => `${render(template, row, { strict: true, show })}\n`).join("");
+function renderRows(template: string, listing: Listing, sanitize: ((text: string) => string) | undefined): string {
+  return listing.rows.map((row) => `${render(template, row, { strict: true, sanitize })}\n`).join("");
 }
 
-/** Shells hand \t and \n over as two characters. */
-function unescaped(format: string): string {
+/** Shells pass \t and \n as two literal characters. */
+function unescapeFormat(format: string): string {
   return format.replaceAll("\\t", "\t").replaceAll("\\n", "\n");
 }

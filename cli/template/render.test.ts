@@ -52,11 +52,11 @@ test.each([
   ["{{.Name !}}", 'unexpected "!"'],
   ["{{$x = .Count}}", 'undefined variable "$x"'],
   ["{{.Name | }}", "missing value"],
-])("%s is refused", (template, message) => {
+])("rejects %s", (template, message) => {
   expect(() => render(template, data)).toThrow(message);
 });
 
-test("a list's row refuses fields that it does not have, and names those it has", () => {
+test("rejects an unknown row field and lists the available fields", () => {
   expect(() => render("{{.Nope}}", { Name: "x" }, { strict: true })).toThrow(
     "unknown field .Nope; available fields: Name",
   );

@@ -2,8 +2,8 @@ import { type Dialect, evaluateParts } from "../../base/template/evaluator.ts";
 import { type Part, type Pipe, parseTemplate } from "../../base/template/parse.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import { CliError } from "../error.ts";
-import { call, makesText } from "./functions.ts";
-import { goText, isTrue, mapTexts } from "./value.ts";
+import { callTemplateFunction, isStringFunction } from "./functions.ts";
+import { formatGoValue, isTrue, mapStrings } from "./value.ts";
 
 type Sanitizer = (text: string) => string;
 
@@ -11,7 +11,7 @@ interface Options {
   /** Makes an unknown top-level field an error, as in the list commands of the docker CLI. */
   readonly strict?: boolean;
   /** Sanitizes the strings from `data` that reach the output. Text written in the template is left unchanged. */
-  readonly show?: Sanitizer | undefined;
+  readonly sanitize?: Sanitizer | undefined;
 }
 
 /** The work limit for one template, in characters of output. */
@@ -19,10 +19,10 @@ const maxCost = 100_000_000;
 const stepCost = 100;
 
 /** Renders a `--format` template with `data`. */
-export function render(source: string, data: unknown, { strict = false, show }: Options = {}): string {
+export function render(source: string, data: unknown, { strict = false, sanitize }: Options = {}): string {
   const parts = parse(source);
   try {
-    return evaluateParts(parts, strict ? rejectUnknownFields(data) : data, createDialect(show));
+    return evaluateParts(parts, strict ? rejectUnknownFields(data) : data, createDialect(sanitize));
   } catch (error) {
     throw error instanceof TemplateError ? new CliError(`template: ${error.message}`, 64) : error;
   }
@@ -49,13 +49,13 @@ function createDialect(sanitize: Sanitizer | undefined): Dialect<unknown> {
     callMethod,
     countSteps: (steps) => addCost(steps * stepCost),
     countOutput: addCost,
-    format: (value, pipe) => goText(isGeneratedText(pipe) ? value : mapTexts(value, sanitize)),
+    format: (value, pipe) => formatGoValue(isGeneratedText(pipe) ? value : mapStrings(value, sanitize)),
     callFunction: (name, args) => {
       // String functions get sanitized arguments, because the newlines and tabs that they add must reach the output.
       const values = args.map(({ value, isLiteral }) =>
-        isLiteral || !makesText(name) ? value : mapTexts(value, sanitize),
+        isLiteral || !isStringFunction(name) ? value : mapStrings(value, sanitize),
       );
-      const result = call(name, values);
+      const result = callTemplateFunction(name, values);
       addCost(stepCost + (typeof result === "string" ? result.length : 0));
       return result;
     },
@@ -65,7 +65,7 @@ function createDialect(sanitize: Sanitizer | undefined): Dialect<unknown> {
 /** Checks whether a pipeline ends in a literal or a string function, so that its result is no longer raw data. */
 function isGeneratedText({ commands }: Pipe): boolean {
   const head = commands.at(-1)?.[0];
-  return head?.kind === "literal" || (head?.kind === "call" && (makesText(head.name) || head.name === "json"));
+  return head?.kind === "literal" || (head?.kind === "call" && (isStringFunction(head.name) || head.name === "json"));
 }
 
 function getEntries(value: unknown): readonly (readonly [unknown, unknown])[] {
@@ -74,12 +74,12 @@ function getEntries(value: unknown): readonly (readonly [unknown, unknown])[] {
   if (typeof value === "object" && value !== null) {
     return Object.entries(value).sort(([left], [right]) => (left < right ? -1 : 1));
   }
-  throw new TemplateError(`range can't iterate over ${goText(value)}`);
+  throw new TemplateError(`range can't iterate over ${formatGoValue(value)}`);
 }
 
 function getField(value: unknown, name: string): unknown {
   if (value === null || value === undefined) return undefined;
-  if (typeof value !== "object") throw new TemplateError(`can't evaluate field ${name} in ${goText(value)}`);
+  if (typeof value !== "object") throw new TemplateError(`can't evaluate field ${name} in ${formatGoValue(value)}`);
   return Reflect.get(value, name);
 }
 

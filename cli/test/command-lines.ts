@@ -1,6 +1,6 @@
 /**
  * Command lines for which docker and skein must send the same requests. `before` is setup, and only the requests of
- * `words` are compared. No line has two secrets or a port range in one flag, because docker sends those in random
+ * `args` are compared. No line has two secrets or a port range in one flag, because docker sends those in random
  * order.
  */
 export interface CommandLine {

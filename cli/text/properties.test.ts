@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { frameReader } from "../service/log-frames.ts";
+import { createFrameReader } from "../service/log-frames.ts";
 import { dedupeEnvironment } from "../service/spec/environment.ts";
 import { escapeControls, escapeLine } from "./escape.ts";
 import { splitCsvFields, splitShellWords } from "./strings.ts";
@@ -39,7 +39,7 @@ test("decodes the same frames regardless of chunk boundaries", () => {
   fc.assert(
     fc.property(fc.array(fc.string()), fc.integer({ min: 1, max: 20 }), (texts, size) => {
       const bytes = Buffer.concat(texts.map(frameOf));
-      const framesIn = frameReader();
+      const framesIn = createFrameReader();
       const found: string[] = [];
       for (let at = 0; at < bytes.length; at += size) {
         found.push(...framesIn(bytes.subarray(at, at + size)).map(({ text }) => text));

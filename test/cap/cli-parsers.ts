@@ -13,7 +13,7 @@ import {
   stringListFlag,
   uintFlag,
 } from "../../cli/flag.ts";
-import { frameReader, parseLogLine } from "../../cli/service/log-frames.ts";
+import { createFrameReader, parseLogLine } from "../../cli/service/log-frames.ts";
 import {
   parseCredentialSpec,
   parseFile,
@@ -90,7 +90,7 @@ const files: Rows = {
 
 /** Parsers for daemon responses. */
 const responseParsers: Rows = {
-  "log frames": (given) => frameReader()(Buffer.from(given)),
+  "log frames": (given) => createFrameReader()(Buffer.from(given)),
   "a log message": (given) => [parseLogLine(given, false), parseLogLine(given, true)],
   "terminal output": (given) => [
     escapeControls(given),

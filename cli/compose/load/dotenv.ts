@@ -79,7 +79,7 @@ function parseAssignments({ name, text }: NamedText, budget: ParseBudget): reado
 }
 
 /**
- * Parses a quoted value that starts in `first` and may continue from `lines[next]`. `more` is the number of extra lines
+ * Parses a quoted value that starts in `first` and may continue from `lines[next]`. `extraLines` is the number of extra lines
  * consumed. Returns "open" if the quote is never closed, and undefined if anything but a comment follows it.
  */
 export function parseQuotedValue(

@@ -33,7 +33,7 @@ export function resolveExtends(services: Services, file: ParsedFile): Services {
   return Object.fromEntries(entries);
 }
 
-/** `above` lists the services that extend this service, directly or indirectly. */
+/** `ancestors` lists the services that extend this service, directly or indirectly. */
 function resolveService(service: Service, name: string, origin: ExtendsSource, ancestors: readonly string[]): Service {
   const { extends: base, ...own } = service;
   if (base === undefined) return own;

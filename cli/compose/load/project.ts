@@ -14,7 +14,7 @@ type Include = NonNullable<Compose["include"]>[number];
 
 /**
  * Merges files, resolving `extends` and `include` in each. A later file is merged over an earlier file's includes, so
- * an override file can change included services. `above` lists the files that include these files.
+ * an override file can change included services. `ancestors` lists the files that include these files.
  */
 export function readProject(files: readonly ParsedFile[], ancestors: readonly SourceFile[] = []): Compose {
   let merged: Compose | undefined;

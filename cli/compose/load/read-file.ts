@@ -37,7 +37,7 @@ export function readService(file: ParsedFile, name: string): NonNullable<Compose
   return readFile({ ...file, value: { services: { [name]: services[name] } } }).services?.[name];
 }
 
-/** Opens a file that another file references at `location`. `setting` overrides the referencing file's context. */
+/** Opens a file that another file references at `location`. `overrides` replaces parts of the referencing file's context. */
 export function openReferencedFile(
   path: string,
   location: SourceLocation,

@@ -3,7 +3,7 @@ import type { Path } from "../source-location.ts";
 
 /**
  * Returns the paths of values whose tag disables merging with earlier files. `!override` replaces the earlier value.
- * `!reset` removes it, and the tagged value is deleted from the document here. `misplaced` must throw.
+ * `!reset` removes it, and the tagged value is deleted from the document here. `onMisplacedTag` must throw.
  */
 export function findReplacedPaths(
   node: unknown,

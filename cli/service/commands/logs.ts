@@ -9,7 +9,7 @@ import { escapeLine, escapeLogText, indentContinuationLines } from "../../text/e
 import { parseSinceFlag } from "../../text/since.ts";
 import { shortId } from "../../text/table.ts";
 import { followFrames } from "../follow-logs.ts";
-import { type Frame, frameReader, type LogLine, parseLogLine } from "../log-frames.ts";
+import { createFrameReader, type Frame, type LogLine, parseLogLine } from "../log-frames.ts";
 
 const flags = {
   details: boolFlag("Show extra details provided to logs"),
@@ -103,7 +103,7 @@ function createFramePrinter(
 }
 
 function createChunkPrinter(print: (frame: Frame) => Promise<void>): (chunk: Buffer) => Promise<void> {
-  const decodeFrames = frameReader();
+  const decodeFrames = createFrameReader();
   return async (chunk) => {
     for (const frame of decodeFrames(chunk)) await print(frame);
   };

@@ -13,7 +13,7 @@ test.each<[readonly string[], readonly string[], readonly string[]]>([
     ["disk=3", "gpu=u2", "gpu=u1"],
   ],
   [["gpu=u1", "gpu=u2"], ["gpu=1"], ["gpu=1"]],
-])("%j with %j is %j", (before, add, after) => {
+])("updates %j with %j to %j", (before, add, after) => {
   expect(updateGenericResources(read(before), read(add), [])).toEqual(read(after));
 });
 

@@ -9,21 +9,20 @@ export interface LogLine {
   /** RFC 3339. */
   readonly at: string;
   readonly text: string;
-  /** Whether a manager wrote the line, with the manager's time. */
+  /** Whether the line is a warning from a manager. Its timestamp comes from the manager's clock. */
   readonly isWarning: boolean;
-  /** Whether the line ends the previous warning with the same node. */
+  /** Whether the line resolves the previous warning about the same node. */
   readonly isResumed: boolean;
   readonly node: string;
 }
 
-/** An application that draws on a terminal may never end its line. The line is shown in parts, instead of buffered without limit. */
+/**
+ * A full-screen terminal application may never end its line, so long lines are split instead of buffered without limit.
+ */
 const lineBytesMax = 64 * 1024;
 let linesRead = 0;
 
-/**
- * Follows the logs of a service or a task. Each line comes in a frame: one byte for the stream, three empty ones, four for
- * the length; then details such as the task's id, the time and the text.
- */
+/** Streams the logs of a service or task. Each line contains a timestamp, details such as the task ID, and the text. */
 export async function* followLogs(path: string, signal: AbortSignal): AsyncGenerator<readonly LogLine[]> {
   const query = "stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=500";
   const response = await fetch(`/api${path}/logs?${query}`, { signal, headers: getAuthHeaders() });
@@ -32,7 +31,7 @@ export async function* followLogs(path: string, signal: AbortSignal): AsyncGener
   const reader = response.body.getReader();
   const decode = hasFrames ? createFrameReader() : createLineReader();
   for (let part = await reader.read(); !part.done; part = await reader.read()) {
-    yield decode(part.value).map((frame) => ({ ...lineOf(frame), key: linesRead++ }));
+    yield decode(part.value).map((frame) => ({ ...parseLine(frame), key: linesRead++ }));
   }
 }
 
@@ -63,13 +62,13 @@ function createLineReader(): (chunk: Uint8Array) => readonly Frame[] {
   let rest: Uint8Array = new Uint8Array();
   return (chunk) => {
     const bytes = concatBytes([rest, chunk]);
-    const { frames, used } = linesOf(bytes);
+    const { frames, used } = splitLines(bytes);
     rest = bytes.slice(used);
     return frames;
   };
 }
 
-function linesOf(bytes: Uint8Array): Frames {
+function splitLines(bytes: Uint8Array): Frames {
   const used = bytes.lastIndexOf(10) + 1;
   if (used === 0 && bytes.length > lineBytesMax) {
     // Cuts before the last character, which may be incomplete.
@@ -83,11 +82,11 @@ function linesOf(bytes: Uint8Array): Frames {
   return { frames: lines.map((text) => ({ stream: "stdout", text })), used };
 }
 
-/** Codes that terminals obey, such as colours. They are removed, because pages show text alone. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: These are the characters that begin such codes.
-const codes = /\u001b\[[0-9;?]*[A-Za-z]|\u001b\][^\u0007]*\u0007|[\u0000-\u0008\u000b-\u001f\u007f]/g;
+/** Terminal control sequences, such as colors. They are removed because the dashboard shows plain text. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: These characters start the control sequences.
+const controlSequences = /\u001b\[[0-9;?]*[A-Za-z]|\u001b\][^\u0007]*\u0007|[\u0000-\u0008\u000b-\u001f\u007f]/g;
 
-function lineOf({ stream, text }: Frame): Omit<LogLine, "key"> {
+function parseLine({ stream, text }: Frame): Omit<LogLine, "key"> {
   const [, at = "", details = "", message = text] = /^(\S+T\S+) (\S*) ?(.*)$/s.exec(text) ?? [];
   const task = /com\.docker\.swarm\.task\.id=(\w+)/.exec(details)?.[1] ?? "";
   return {
@@ -97,6 +96,6 @@ function lineOf({ stream, text }: Frame): Omit<LogLine, "key"> {
     at,
     isWarning: details.includes("skein.warning=true"),
     isResumed: details.includes("skein.resumed=true"),
-    text: message.replace(codes, "").trimEnd(),
+    text: message.replace(controlSequences, "").trimEnd(),
   };
 }
