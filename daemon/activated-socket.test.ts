@@ -38,8 +38,8 @@ test("serves a read-only API on the second activated socket", async () => {
   const view = { socket: viewSocketOf(socket), timeoutMs: 20_000 };
   expect(await call({ ...view, path: "/_ping" })).toMatchObject({ status: 200, body: "OK" });
   expect(await call({ ...view, path: "/services" })).toMatchObject({ status: 503 }); // The node is not in a swarm.
-  const refused = await call({ ...view, method: "POST", path: "/swarm/init" });
-  expect(refused).toMatchObject({ status: 403, body: expect.stringContaining("skein.docker-socket=view") });
+  const rejected = await call({ ...view, method: "POST", path: "/swarm/init" });
+  expect(rejected).toMatchObject({ status: 403, body: expect.stringContaining("skein.docker-socket=view") });
   await systemd.kill();
 });
 

@@ -4,19 +4,19 @@ import { LeaderSearch } from "./leader-search.ts";
 const randomOf = (fraction: number) => ({ fraction: () => fraction });
 
 /** Returns the addresses of all managers that are dialed at time `now`. */
-function dialedAt(candidates: LeaderSearch, now: number): string[] {
+function dialedAt(leaderSearch: LeaderSearch, now: number): string[] {
   const addresses: string[] = [];
   for (;;) {
-    const { dial } = candidates.next(now);
+    const { dial } = leaderSearch.next(now);
     if (dial === undefined) return addresses;
     addresses.push(dial.address);
   }
 }
 
 function searching(known: readonly string[], fraction = 0): LeaderSearch {
-  const candidates = new LeaderSearch(known, randomOf(fraction));
-  candidates.begin(0);
-  return candidates;
+  const leaderSearch = new LeaderSearch(known, randomOf(fraction));
+  leaderSearch.begin(0);
+  return leaderSearch;
 }
 
 describe("dial order", () => {
@@ -25,8 +25,8 @@ describe("dial order", () => {
       [0, ["a", "b", "c"]],
       [0.5, ["b", "c", "a"]],
     ] as const) {
-      const candidates = searching(["a", "b", "c"], fraction);
-      expect([0, 199, 200, 399, 400, 900].map((now) => dialedAt(candidates, now))).toEqual([
+      const leaderSearch = searching(["a", "b", "c"], fraction);
+      expect([0, 199, 200, 399, 400, 900].map((now) => dialedAt(leaderSearch, now))).toEqual([
         [order[0]],
         [],
         [order[1]],
@@ -42,10 +42,10 @@ describe("dial order", () => {
       [0.25, 50],
       [0.75, 150],
     ] as const) {
-      const candidates = new LeaderSearch(["a", "b"], randomOf(fraction));
-      candidates.begin(0, 200);
-      expect(candidates.next(0)).toEqual({ wakeAt: from });
-      expect(dialedAt(candidates, from)).toHaveLength(1);
+      const leaderSearch = new LeaderSearch(["a", "b"], randomOf(fraction));
+      leaderSearch.begin(0, 200);
+      expect(leaderSearch.next(0)).toEqual({ wakeAt: from });
+      expect(dialedAt(leaderSearch, from)).toHaveLength(1);
     }
   });
 
@@ -55,12 +55,12 @@ describe("dial order", () => {
       [[0.5, 0.1, 0.3], "b"],
     ] as const) {
       const left: number[] = [];
-      const candidates = new LeaderSearch(["a", "b", "c"], { fraction: () => left.shift() ?? 0 });
-      candidates.markConnected(0);
-      candidates.markFailed("a", 5_000);
+      const leaderSearch = new LeaderSearch(["a", "b", "c"], { fraction: () => left.shift() ?? 0 });
+      leaderSearch.markConnected(0);
+      leaderSearch.markFailed("a", 5_000);
       left.push(0, ...draws);
-      candidates.begin(5_000);
-      expect(dialedAt(candidates, 5_000)).toEqual([first]);
+      leaderSearch.begin(5_000);
+      expect(dialedAt(leaderSearch, 5_000)).toEqual([first]);
     }
   });
 
@@ -72,104 +72,104 @@ describe("dial order", () => {
       [6_000, 3_000, 12_000],
       [15_000, 4_000, 30_000],
     ] as const) {
-      const candidates = new LeaderSearch(["a", "b"], randomOf(0));
-      candidates.begin(0, spreadMs);
-      expect(candidates.next(0).dial).toEqual({ address: "a", timeoutMs });
-      expect([staggerMs - 1, staggerMs].map((now) => dialedAt(candidates, now))).toEqual([[], ["b"]]);
+      const leaderSearch = new LeaderSearch(["a", "b"], randomOf(0));
+      leaderSearch.begin(0, spreadMs);
+      expect(leaderSearch.next(0).dial).toEqual({ address: "a", timeoutMs });
+      expect([staggerMs - 1, staggerMs].map((now) => dialedAt(leaderSearch, now))).toEqual([[], ["b"]]);
     }
   });
 
   test("dials the next manager immediately when the first has responded", () => {
-    const candidates = searching(["a", "b"]);
-    expect(dialedAt(candidates, 0)).toEqual(["a"]);
-    candidates.markFailed("a", 3);
-    expect(dialedAt(candidates, 3)).toEqual(["b"]);
+    const leaderSearch = searching(["a", "b"]);
+    expect(dialedAt(leaderSearch, 0)).toEqual(["a"]);
+    leaderSearch.markFailed("a", 3);
+    expect(dialedAt(leaderSearch, 3)).toEqual(["b"]);
   });
 
   test("dials nothing until a manager address is known", () => {
-    const candidates = searching([], 0.9);
-    expect(candidates.next(0)).toEqual({ wakeAt: Number.POSITIVE_INFINITY });
-    candidates.hint("x");
-    expect(dialedAt(candidates, 1)).toEqual(["x"]);
+    const leaderSearch = searching([], 0.9);
+    expect(leaderSearch.next(0)).toEqual({ wakeAt: Number.POSITIVE_INFINITY });
+    leaderSearch.hint("x");
+    expect(dialedAt(leaderSearch, 1)).toEqual(["x"]);
   });
 
   test("dials a confirmed leader first, and delays the other dials", () => {
-    const candidates = new LeaderSearch(["a", "b"], randomOf(0));
-    candidates.confirmLeader("b");
-    candidates.begin(0);
-    expect([0, 1_499, 1_500, 2_000].map((now) => dialedAt(candidates, now))).toEqual([["b"], [], ["a"], []]);
-    candidates.markFailed("b", 2_000);
-    expect([2_100, 2_300, 2_500].map((now) => dialedAt(candidates, now))).toEqual([["b"], [], []]);
+    const leaderSearch = new LeaderSearch(["a", "b"], randomOf(0));
+    leaderSearch.confirmLeader("b");
+    leaderSearch.begin(0);
+    expect([0, 1_499, 1_500, 2_000].map((now) => dialedAt(leaderSearch, now))).toEqual([["b"], [], ["a"], []]);
+    leaderSearch.markFailed("b", 2_000);
+    expect([2_100, 2_300, 2_500].map((now) => dialedAt(leaderSearch, now))).toEqual([["b"], [], []]);
   });
 
   test("dials a hinted leader next, even if its address is new", () => {
-    const candidates = searching(["a", "b"]);
-    dialedAt(candidates, 0);
-    candidates.hint("x");
-    candidates.markFailed("a", 5);
-    expect(dialedAt(candidates, 5)).toEqual(["x"]);
+    const leaderSearch = searching(["a", "b"]);
+    dialedAt(leaderSearch, 0);
+    leaderSearch.hint("x");
+    leaderSearch.markFailed("a", 5);
+    expect(dialedAt(leaderSearch, 5)).toEqual(["x"]);
   });
 
   test("does not dial a manager that already has an attempt or a session", () => {
-    const candidates = searching(["a"]);
-    dialedAt(candidates, 0);
-    candidates.hint("a");
-    expect(dialedAt(candidates, 5_000)).toEqual([]);
-    candidates.markConnected(5_000);
-    candidates.begin(9_000);
-    expect(dialedAt(candidates, 9_000)).toEqual([]);
+    const leaderSearch = searching(["a"]);
+    dialedAt(leaderSearch, 0);
+    leaderSearch.hint("a");
+    expect(dialedAt(leaderSearch, 5_000)).toEqual([]);
+    leaderSearch.markConnected(5_000);
+    leaderSearch.begin(9_000);
+    expect(dialedAt(leaderSearch, 9_000)).toEqual([]);
   });
 
   test("does not loop between two managers that redirect to each other", () => {
-    const candidates = searching(["a", "b"]);
+    const leaderSearch = searching(["a", "b"]);
     const other = { a: "b", b: "a" } as Readonly<Record<string, string>>;
     let dials = 0;
     for (let now = 0; now < 1_000; now += 1) {
-      for (const address of dialedAt(candidates, now)) {
+      for (const address of dialedAt(leaderSearch, now)) {
         dials += 1;
-        candidates.markFailed(address, now);
-        candidates.hint(other[address] ?? "");
+        leaderSearch.markFailed(address, now);
+        leaderSearch.hint(other[address] ?? "");
       }
     }
     expect(dials).toBeLessThanOrEqual(25);
   });
 
   test("dials the lost leader last", () => {
-    const candidates = searching(["a", "b", "c"]);
-    dialedAt(candidates, 0);
-    candidates.markConnected(1);
-    candidates.markFailed("a", 60_000);
-    candidates.begin(60_000);
-    expect([0, 200, 400].flatMap((later) => dialedAt(candidates, 60_000 + later))).toEqual(["b", "c", "a"]);
+    const leaderSearch = searching(["a", "b", "c"]);
+    dialedAt(leaderSearch, 0);
+    leaderSearch.markConnected(1);
+    leaderSearch.markFailed("a", 60_000);
+    leaderSearch.begin(60_000);
+    expect([0, 200, 400].flatMap((later) => dialedAt(leaderSearch, 60_000 + later))).toEqual(["b", "c", "a"]);
   });
 
   test("adopts the leader's manager list unless it is empty", () => {
-    const candidates = searching(["a"]);
-    candidates.setManagers([]);
-    expect(candidates.known).toEqual(["a"]);
-    candidates.setManagers(["b", "c"]);
-    expect([0, 200, 400].flatMap((now) => dialedAt(candidates, now))).toEqual(["b", "c"]);
+    const leaderSearch = searching(["a"]);
+    leaderSearch.setManagers([]);
+    expect(leaderSearch.known).toEqual(["a"]);
+    leaderSearch.setManagers(["b", "c"]);
+    expect([0, 200, 400].flatMap((now) => dialedAt(leaderSearch, now))).toEqual(["b", "c"]);
   });
 });
 
 describe("backoff", () => {
   /** Returns the delays between each failure and the next attempt. */
-  function retryDelays(candidates: LeaderSearch, from: number, count: number): number[] {
+  function retryDelays(leaderSearch: LeaderSearch, from: number, count: number): number[] {
     let now = from;
     return Array.from({ length: count }, () => {
-      candidates.markFailed("a", now);
-      const { wakeAt } = candidates.next(now);
+      leaderSearch.markFailed("a", now);
+      const { wakeAt } = leaderSearch.next(now);
       const pause = wakeAt - now;
       now = wakeAt;
-      expect(dialedAt(candidates, now)).toEqual(["a"]);
+      expect(dialedAt(leaderSearch, now)).toEqual(["a"]);
       return pause;
     });
   }
 
   test("retries quickly during a new leader's reconnect grace period, and slowly afterwards", () => {
-    const candidates = searching(["a"], 0.5);
-    expect(retryDelays(candidates, 0, 5)).toEqual([100, 200, 300, 300, 300]);
-    expect(retryDelays(candidates, 20_000, 2)).toEqual([2_000, 2_000]);
+    const leaderSearch = searching(["a"], 0.5);
+    expect(retryDelays(leaderSearch, 0, 5)).toEqual([100, 200, 300, 300, 300]);
+    expect(retryDelays(leaderSearch, 20_000, 2)).toEqual([2_000, 2_000]);
   });
 
   test("resets after a stable session, but not after a short-lived session", () => {
@@ -177,19 +177,19 @@ describe("backoff", () => {
       { lasted: 1_999, pause: 2_000 },
       { lasted: 2_000, pause: 100 },
     ]) {
-      const candidates = searching(["a"], 0.5);
-      retryDelays(candidates, 20_000, 6);
-      candidates.markConnected(40_000);
-      candidates.begin(40_000 + lasted);
-      expect(retryDelays(candidates, 40_000 + lasted, 1)).toEqual([pause]);
+      const leaderSearch = searching(["a"], 0.5);
+      retryDelays(leaderSearch, 20_000, 6);
+      leaderSearch.markConnected(40_000);
+      leaderSearch.begin(40_000 + lasted);
+      expect(retryDelays(leaderSearch, 40_000 + lasted, 1)).toEqual([pause]);
     }
   });
 
   test("increases the timeout for a manager that timed out", () => {
-    const candidates = searching(["a"], 0.5);
+    const leaderSearch = searching(["a"], 0.5);
     const timeouts = [0, 10_000, 40_000, 80_000].map((now) => {
-      const { dial } = candidates.next(now);
-      candidates.markTimedOut("a", now + (dial?.timeoutMs ?? 0));
+      const { dial } = leaderSearch.next(now);
+      leaderSearch.markTimedOut("a", now + (dial?.timeoutMs ?? 0));
       return dial?.timeoutMs;
     });
     expect(timeouts).toEqual([8_000, 16_000, 32_000, 32_000]);
@@ -200,35 +200,35 @@ describe("backoff", () => {
 type Host = (now: number) => { readonly afterMs: number; readonly says: "welcome" | { readonly leader?: string } };
 
 /** Runs the search in virtual time, and returns the time at which a manager sent its welcome. */
-function search(candidates: LeaderSearch, hosts: Readonly<Record<string, Host>>, from: number): number {
-  const coming: { readonly at: number; readonly happen: () => "welcome" | undefined }[] = [];
+function search(leaderSearch: LeaderSearch, hosts: Readonly<Record<string, Host>>, from: number): number {
+  const scheduled: { readonly at: number; readonly happen: () => "welcome" | undefined }[] = [];
   const start = (address: string, timeoutMs: number, now: number): void => {
-    const answer = hosts[address]?.(now);
-    const isInTime = answer !== undefined && answer.afterMs < timeoutMs;
-    const at = now + (isInTime ? answer.afterMs : timeoutMs);
+    const response = hosts[address]?.(now);
+    const isInTime = response !== undefined && response.afterMs < timeoutMs;
+    const at = now + (isInTime ? response.afterMs : timeoutMs);
     const happen = (): "welcome" | undefined => {
-      if (!isInTime) candidates.markTimedOut(address, at);
-      else if (answer.says === "welcome") return "welcome";
+      if (!isInTime) leaderSearch.markTimedOut(address, at);
+      else if (response.says === "welcome") return "welcome";
       else {
-        candidates.markFailed(address, at);
-        if (answer.says.leader !== undefined) candidates.hint(answer.says.leader);
+        leaderSearch.markFailed(address, at);
+        if (response.says.leader !== undefined) leaderSearch.hint(response.says.leader);
       }
       return undefined;
     };
-    coming.push({ at, happen });
+    scheduled.push({ at, happen });
   };
-  candidates.begin(from);
+  leaderSearch.begin(from);
   for (let now = from; now < from + 3_600_000; ) {
-    const { dial, wakeAt } = candidates.next(now);
+    const { dial, wakeAt } = leaderSearch.next(now);
     if (dial !== undefined) {
       start(dial.address, dial.timeoutMs, now);
       continue;
     }
-    coming.sort((left, right) => left.at - right.at);
-    const first = coming[0];
+    scheduled.sort((left, right) => left.at - right.at);
+    const first = scheduled[0];
     now = Math.min(wakeAt, first?.at ?? Number.POSITIVE_INFINITY);
     if (first === undefined || first.at > now) continue;
-    coming.shift();
+    scheduled.shift();
     if (first.happen() === "welcome") return now;
   }
   throw new Error("never found");
@@ -259,12 +259,12 @@ describe("when the leader's host disappears", () => {
   test.each(fractions)(
     "finds the new leader as quickly when the old session ended first (random value %d)",
     (fraction) => {
-      const candidates = new LeaderSearch(["old", "follower", "next"], randomOf(fraction));
+      const leaderSearch = new LeaderSearch(["old", "follower", "next"], randomOf(fraction));
       const alone: Host = () => ({ afterMs: 20, says: "welcome" });
-      candidates.markConnected(search(candidates, { old: alone, follower: alone, next: alone }, 0));
-      for (const address of ["old", "follower", "next"]) candidates.markCanceled(address, 100_000);
-      candidates.markFailed("old", 100_000);
-      expect(search(candidates, createHosts(101_500), 100_000) - 101_500).toBeLessThanOrEqual(600);
+      leaderSearch.markConnected(search(leaderSearch, { old: alone, follower: alone, next: alone }, 0));
+      for (const address of ["old", "follower", "next"]) leaderSearch.markCanceled(address, 100_000);
+      leaderSearch.markFailed("old", 100_000);
+      expect(search(leaderSearch, createHosts(101_500), 100_000) - 101_500).toBeLessThanOrEqual(600);
     },
   );
 

@@ -291,7 +291,7 @@ function timeline(start: TaskContext, ends: (signal: string) => boolean): string
   const lines: string[] = [];
   let current = start;
   let at = now;
-  for (let turns = 0; turns < 20; turns += 1) {
+  for (let steps = 0; steps < 20; steps += 1) {
     const next = nextStep(current, at);
     if (next.do === "wait") {
       if (next.until === never) return lines;
@@ -338,21 +338,21 @@ describe("stopping", () => {
   test("reports once when the container is still running a minute after SIGKILL", () => {
     const lines = timeline(stopping, () => false);
     const killedAt = times.drainMs + times.stopGraceMs;
-    const said = lines.filter((line) => line.includes("running: "));
-    expect(said).toEqual([`+${killedAt + times.unkillableMs} running: started (${unkillableError})`]);
+    const runningReports = lines.filter((line) => line.includes("running: "));
+    expect(runningReports).toEqual([`+${killedAt + times.unkillableMs} running: started (${unkillableError})`]);
     expect(lines.at(-1)).toMatch(/SIGKILL$/);
   });
 
   test("reports an unkillable container when the engine keeps rejecting the stop signal", () => {
     const stop = { because: "wanted", since: now, signalAt: now } as const;
-    const refused = { ...stopping, stop: afterFailedSignal(stopping, stop, now) };
+    const afterRejection = { ...stopping, stop: afterFailedSignal(stopping, stop, now) };
     const dueAt = now + times.stopGraceMs + times.unkillableMs;
-    expect(formatStep(nextStep(refused, dueAt - 1))).toBe("signal SIGTERM");
-    expect(formatStep(nextStep(refused, dueAt))).toBe(`running: started (${unkillableError})`);
+    expect(formatStep(nextStep(afterRejection, dueAt - 1))).toBe("signal SIGTERM");
+    expect(formatStep(nextStep(afterRejection, dueAt))).toBe(`running: started (${unkillableError})`);
     // Once the signal is finally sent, the container gets its full grace period.
-    const asked = nextStep(refused, now + 1);
-    expect(asked).toMatchObject({ do: "signal", stop: { signaledAt: now + 1 } });
-    expect(asked).not.toHaveProperty("stop.overdueSince");
+    const next = nextStep(afterRejection, now + 1);
+    expect(next).toMatchObject({ do: "signal", stop: { signaledAt: now + 1 } });
+    expect(next).not.toHaveProperty("stop.overdueSince");
   });
 
   test("uses the spec's stop signal and grace period", () => {
@@ -418,7 +418,11 @@ test("includes the container's details and host ports in reports", () => {
 });
 
 test("reports an error as rejected before the start, and as failed afterwards", () => {
-  const verdict = (state: TaskState): string => failureReport(context({ state }), "no").state;
-  expect([verdict("accepted"), verdict("preparing"), verdict("ready")]).toEqual(["rejected", "rejected", "rejected"]);
-  expect([verdict("starting"), verdict("running")]).toEqual(["failed", "failed"]);
+  const failureState = (state: TaskState): string => failureReport(context({ state }), "no").state;
+  expect([failureState("accepted"), failureState("preparing"), failureState("ready")]).toEqual([
+    "rejected",
+    "rejected",
+    "rejected",
+  ]);
+  expect([failureState("starting"), failureState("running")]).toEqual(["failed", "failed"]);
 });

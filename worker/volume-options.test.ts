@@ -19,8 +19,8 @@ test.each([
   ["the same options in a different order", { o: "nfsvers=4,addr=192.0.2.7", device: ":/data", type: "nfs" }],
   ["explicit defaults and aliases", { ...nfs, o: "addr=192.0.2.7, vers=4,defaults", device: ":/data/" }],
   ["a driver without options", {}],
-])("matches: %s", (_, asked) => {
-  expect(matchesRequest(volume(nfs), volume(asked))).toBe(true);
+])("matches: %s", (_, requested) => {
+  expect(matchesRequest(volume(nfs), volume(requested))).toBe(true);
 });
 
 test.each([
@@ -28,8 +28,8 @@ test.each([
   ["another directory", nfs, { ...nfs, device: ":/other" }],
   ["a read-only mount", nfs, { ...nfs, o: `${nfs.o},ro` }],
   ["a remote file system instead of a local directory", {}, nfs],
-])("does not match: %s", (_, has, asked) => {
-  expect(matchesRequest(volume(has), volume(asked))).toBe(false);
+])("does not match: %s", (_, has, requested) => {
+  expect(matchesRequest(volume(has), volume(requested))).toBe(false);
 });
 
 test("normalizes the units of a tmpfs size", () => {
@@ -40,10 +40,10 @@ test("normalizes the units of a tmpfs size", () => {
 });
 
 test("compares a plugin volume's driver name, and its options only if the engine reports them", () => {
-  const asked = volume({ size: "10" }, "vieux/sshfs");
-  expect(matchesRequest(volume({}, "vieux/sshfs:latest"), asked)).toBe(true);
-  expect(matchesRequest(volume({ size: "20" }, "vieux/sshfs:latest"), asked)).toBe(false);
-  expect(matchesRequest(volume({}), asked)).toBe(false);
+  const requested = volume({ size: "10" }, "vieux/sshfs");
+  expect(matchesRequest(volume({}, "vieux/sshfs:latest"), requested)).toBe(true);
+  expect(matchesRequest(volume({ size: "20" }, "vieux/sshfs:latest"), requested)).toBe(false);
+  expect(matchesRequest(volume({}), requested)).toBe(false);
 });
 
 test("allows recreating only volumes that point to data elsewhere", () => {

@@ -3,7 +3,7 @@ import { asId, type NodeId } from "../../base/id.ts";
 import { getItemKey } from "../../model/task/assignment.ts";
 import { drainOlderNodeMs, drainTimeoutMs } from "../../model/task/drain.ts";
 import { noopDataPlane } from "../../worker/data-plane.ts";
-import { DataPath } from "../../worker/io/network/data-plane-sync.ts";
+import { DataPlaneSync } from "../../worker/io/network/data-plane-sync.ts";
 import { replyTo } from "../../worker/io/session/reply.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { ScenarioRunner } from "../plan/scenario/script.ts";
@@ -27,7 +27,7 @@ class TestNode {
   isConnected = true;
   applyMs = 0;
   #version = 0;
-  readonly #path = new DataPath({
+  readonly #path = new DataPlaneSync({
     dataplane: { ...noopDataPlane, apply: () => new Promise((resolve) => setTimeout(resolve, this.applyMs)) },
     clock: { monotonic: () => performance.now() },
     log: () => undefined,

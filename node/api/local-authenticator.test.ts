@@ -14,9 +14,9 @@ describe("over a real socket", () => {
   const callerOf = createLocalAuthenticator(new FakeNode());
   const agent = new Agent({ keepAlive: true });
   const callers: Caller[] = [];
-  const server = createServer((asked, answer) => {
+  const server = createServer((asked, response) => {
     callers.push(callerOf(asked));
-    answer.end(JSON.stringify(callerOf(asked)));
+    response.end(JSON.stringify(callerOf(asked)));
   });
   let directory = "";
 
@@ -36,8 +36,8 @@ describe("over a real socket", () => {
   /** Returns the caller as identified by the server. Starts connecting synchronously. */
   function fetchCaller(): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const sent = request({ socketPath: join(directory, "skein.sock"), agent }, async (answer) => {
-        resolve(JSON.parse((await answer.toArray()).join("")));
+      const sent = request({ socketPath: join(directory, "skein.sock"), agent }, async (response) => {
+        resolve(JSON.parse((await response.toArray()).join("")));
       });
       sent.once("error", reject).end();
     });
@@ -54,9 +54,9 @@ describe("over a real socket", () => {
   test.runIf(isRoot)("identifies a different Unix user by that user's name", async () => {
     const nobody = 65_534;
     process.seteuid?.(nobody);
-    const answer = fetchCaller();
+    const response = fetchCaller();
     process.seteuid?.(0);
-    expect(await answer).toMatchObject({ name: "nobody" });
+    expect(await response).toMatchObject({ name: "nobody" });
   });
 });
 
@@ -76,12 +76,12 @@ describe("peerName", () => {
   const node = new FakeNode();
   const manager = new FakeManager();
   const proxy = sample.service("proxy", sample.spec("shop_proxy"));
-  const byHand = sample.service("hand", sample.spec("attached"), { attachedTo: asId("n") });
+  const standalone = sample.service("hand", sample.spec("attached"), { attachedTo: asId("n") });
   manager.put("service", proxy);
-  manager.put("service", byHand);
+  manager.put("service", standalone);
   const status = { state: "running", timestamp: 0, message: "" } as const;
   manager.put("task", sample.task("t1", proxy, { status: { ...status, containerId: container("b") } }));
-  manager.put("task", sample.task("t2", byHand, { status: { ...status, containerId: container("d") } }));
+  manager.put("task", sample.task("t2", standalone, { status: { ...status, containerId: container("d") } }));
   node.rows = manager.view();
 
   test.each([

@@ -65,18 +65,18 @@ test("signs a user in with a token, and applies its permissions until it is revo
 test("signs in automatically with a client certificate, but only from the dashboard's origin", async () => {
   const bob = endpoint.client("bob");
   endpoint.grant("bob", { kind: "key", digest: bob.digest });
-  const shown = { cert: readFileSync(bob.cert), key: readFileSync(bob.key) };
-  expect((await sendRequest("/api/services", fromPage, shown)).status).toBe(200);
+  const clientTls = { cert: readFileSync(bob.cert), key: readFileSync(bob.key) };
+  expect((await sendRequest("/api/services", fromPage, clientTls)).status).toBe(200);
   for (const site of ["cross-site", "same-site"]) {
-    expect((await sendRequest("/api/services", { "sec-fetch-site": site }, shown)).status).not.toBe(200);
+    expect((await sendRequest("/api/services", { "sec-fetch-site": site }, clientTls)).status).not.toBe(200);
   }
 });
 
 test("`skein dashboard` shows a remote cluster to a user with a client certificate", async () => {
   const bob = endpoint.client("bob");
   endpoint.grant("bob", { kind: "key", digest: bob.digest });
-  const shown = { ca: endpoint.root.certificate, cert: readFileSync(bob.cert), key: readFileSync(bob.key) };
-  const api = { connect: () => connect({ host: "127.0.0.1", port, ...shown }), headers: {} };
+  const clientTls = { ca: endpoint.root.certificate, cert: readFileSync(bob.cert), key: readFileSync(bob.key) };
+  const api = { connect: () => connect({ host: "127.0.0.1", port, ...clientTls }), headers: {} };
   const local = await openDashboard({
     uiDirectory: `${endpoint.base.directory}/pages`,
     api,

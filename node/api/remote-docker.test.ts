@@ -51,8 +51,8 @@ describe.runIf(hasDocker)("the docker CLI over TLS", () => {
       out: "active\n",
       err: "",
     });
-    const refused = await waitForExit(start(mallory, "service", "ls"));
-    expect(refused).toMatchObject({
+    const rejected = await waitForExit(start(mallory, "service", "ls"));
+    expect(rejected).toMatchObject({
       code: 1,
       err: expect.stringContaining("the certificate is invalid or has been revoked"),
     });

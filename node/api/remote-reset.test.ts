@@ -16,8 +16,8 @@ test.each([
 ])("survives a connection reset by a client %s", async (_, token) => {
   const port = await endpoint.listen();
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
-  const { promise: known, resolve: tell } = Promise.withResolvers<void>();
-  const asked = new Promise<void>((resolve) => {
+  const { promise: known, resolve: finishLookup } = Promise.withResolvers<void>();
+  const lookupStarted = new Promise<void>((resolve) => {
     endpoint.node.access = async () => {
       resolve();
       await known;
@@ -30,11 +30,11 @@ test.each([
   const socket = connect({ host: "127.0.0.1", port });
   const upgrade = "Connection: Upgrade\r\nUpgrade: tcp\r\n";
   socket.write(`POST /exec/e1/start HTTP/1.1\r\nHost: localhost\r\n${upgrade}Authorization: Bearer ${token}\r\n\r\n`);
-  await asked;
+  await lookupStarted;
   const connection = await served;
   const closed = new Promise((resolve) => connection.once("close", resolve));
   socket.resetAndDestroy();
   await closed;
-  tell();
+  finishLookup();
   expect(endpoint.base.engine.requests).toEqual([]);
 });

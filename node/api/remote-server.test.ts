@@ -63,8 +63,8 @@ describe("over TLS", () => {
       status: 200,
       text: "[]\n",
     });
-    const refused = await requestOverTls(port, "/services/create", { method: "POST", ...clientCertificate(alice) });
-    expect(refused).toMatchObject({ status: 403, text: expect.stringContaining("alice has the role view") });
+    const rejected = await requestOverTls(port, "/services/create", { method: "POST", ...clientCertificate(alice) });
+    expect(rejected).toMatchObject({ status: 403, text: expect.stringContaining("alice has the role view") });
   });
 
   test("gives a bearer token the grant's permissions, and does not forward the token", async () => {
@@ -78,19 +78,19 @@ describe("over TLS", () => {
 
   test("rejects all other clients with a hint, in Docker's error format", async () => {
     const port = await endpoint.listen({});
-    const stranger = endpoint.client("stranger");
+    const unknownClient = endpoint.client("stranger");
     endpoint.grant("former", { kind: "token", digest: sha256("skein_2") }, { expiresAt: Date.UTC(2020, 0, 1) });
     endpoint.grant("ci", { kind: "key", digest: sha256("skein_1") });
-    const refused = [
+    const rejected = [
       [await requestOverTls(port, "/_ping"), "a client certificate or bearer token is required"],
       [
-        await requestOverTls(port, "/images/json", clientCertificate(stranger)),
+        await requestOverTls(port, "/images/json", clientCertificate(unknownClient)),
         "the certificate is invalid or has been revoked",
       ],
       [await requestOverTls(port, "/services", bearer("skein_1")), "the token is invalid or has been revoked"],
       [await requestOverTls(port, "/services", bearer("skein_2")), "access for former expired at 2020-01-01"],
     ] as const;
-    for (const [{ status, text, headers }, reason] of refused) {
+    for (const [{ status, text, headers }, reason] of rejected) {
       expect({ status, ...headers }).toMatchObject({ status: 401, "www-authenticate": "Bearer", connection: "close" });
       const { message } = JSON.parse(text) as { message: string }; // Docker's error format.
       expect(message).toContain(reason);
@@ -100,9 +100,9 @@ describe("over TLS", () => {
   });
 
   test("treats a client certified by --tlscacert as an admin, with or without a leader", async () => {
-    const company = endpoint.client("company");
-    const port = await endpoint.listen({ clientCa: company.cert });
-    const [bob, other] = [endpoint.client("bob", company), endpoint.client("other")];
+    const companyCa = endpoint.client("company");
+    const port = await endpoint.listen({ clientCa: companyCa.cert });
+    const [bob, other] = [endpoint.client("bob", companyCa), endpoint.client("other")];
     expect(await requestOverTls(port, "/images/json", clientCertificate(bob))).toMatchObject({ status: 200 });
     await requestOverTls(port, "/secrets/create", { method: "POST", ...clientCertificate(bob) });
     expect(await requestOverTls(port, "/images/json", clientCertificate(other))).toMatchObject({ status: 401 });

@@ -46,8 +46,8 @@ test("serves an untrusted certificate and logs the reason until the node joins a
   for (let times = 0; times < 3; times += 1) {
     await expect(openConnection(port)).rejects.toThrow();
   }
-  const refusals = endpoint.logged.filter((line) => line.includes("the API has no trusted certificate"));
-  expect(refusals).toEqual([expect.stringContaining("this node is not part of a swarm: create or join a swarm")]);
+  const warnings = endpoint.logged.filter((line) => line.includes("the API has no trusted certificate"));
+  expect(warnings).toEqual([expect.stringContaining("this node is not part of a swarm: create or join a swarm")]);
   endpoint.node.credentials = credentials;
   await openConnection(port);
 });

@@ -39,10 +39,10 @@ export async function openIdentity(
   const responses = await fetchPreviousKey(identity, unlockKey, options);
   const [previousKey] = responses.flatMap(({ key = [] }) => key);
   if (previousKey !== undefined) return decryptIdentity(identity, previousKey);
-  const removed = responses.find(({ refusal }) => refusal?.code === "CONFLICT")?.refusal;
+  const removed = responses.find(({ rejection }) => rejection?.code === "CONFLICT")?.rejection;
   if (removed !== undefined) throw removed;
   const unresponsive = responses.filter(
-    ({ refusal }) => refusal === undefined || !wrongKeyCodes.includes(refusal.code),
+    ({ rejection }) => rejection === undefined || !wrongKeyCodes.includes(rejection.code),
   ).length;
   const hint = "If the key was rotated while this manager was down, enter the previous key";
   const suffix = unresponsive === 0 ? "" : `. ${hint}: ${unresponsive} of the other managers did not respond`;
@@ -59,7 +59,7 @@ function decryptIdentity(identity: LockedIdentity, unlockKey: string): Identity 
 
 interface PreviousKeyResponse {
   readonly key?: string;
-  readonly refusal?: SkeinError;
+  readonly rejection?: SkeinError;
 }
 
 /**
@@ -82,9 +82,12 @@ async function fetchPreviousKey(
       return key === undefined ? {} : { key };
     } catch (error) {
       signal.throwIfAborted();
-      const refusal = fromServiceError(error);
-      log.info("failed to fetch the previous unlock key from a manager", { address, error: getErrorMessage(refusal) });
-      return refusal instanceof SkeinError ? { refusal } : {};
+      const rejection = fromServiceError(error);
+      log.info("failed to fetch the previous unlock key from a manager", {
+        address,
+        error: getErrorMessage(rejection),
+      });
+      return rejection instanceof SkeinError ? { rejection } : {};
     }
   };
   const responses = managers.filter((address) => address !== advertiseAddress).map(query);

@@ -38,7 +38,7 @@ interface FakeAuthorityOptions {
 
 interface Authority {
   readonly address: string;
-  readonly asked: string[];
+  readonly calls: string[];
   /** The remote port of each connection. */
   readonly connections: ReadonlySet<string>;
 }
@@ -53,19 +53,19 @@ async function startAuthority({
   chain = "",
   trusted = "",
 }: FakeAuthorityOptions): Promise<Authority> {
-  const asked: string[] = [];
+  const calls: string[] = [];
   const connections = new Set<string>();
   const server = new grpc.Server();
   const clusterId = asId<"cluster">("c");
   const validity = { notBefore: now - 60_000, notAfter: until };
   server.addService(authority, {
     getRoot: (call: grpc.ServerUnaryCall<object, object>, reply: grpc.sendUnaryData<object>) => {
-      asked.push("getRoot");
+      calls.push("getRoot");
       connections.add(call.getPeer());
       reply(null, { certificate: root.certificate });
     },
     issue: (call: grpc.ServerUnaryCall<IssueRequest, object>, reply: grpc.sendUnaryData<object>) => {
-      asked.push(`issue ${call.request.token}`);
+      calls.push(`issue ${call.request.token}`);
       connections.add(call.getPeer());
       const node = { nodeId: asId<"node">("new"), role: "worker", clusterId } as const;
       const validity = { notBefore: now + aheadMs - 60_000, notAfter: now + aheadMs + 60_000 };
@@ -87,7 +87,7 @@ async function startAuthority({
   const trust = new Trust({ certificate: signNode(by, node, realRandom) + chain, key, root: by.certificate });
   const address = `127.0.0.1:${await freePort()}`;
   listeners.push(await ManagerListener.open(address, trust, () => server));
-  return { address, asked, connections };
+  return { address, calls, connections };
 }
 
 interface IssueRequest {
@@ -106,10 +106,10 @@ const join = (remote: string) =>
   });
 
 test("fetches the root CA and requests the certificate on the same connection", async () => {
-  const { address, asked, connections } = await startAuthority({ root: genuine, by: genuine });
+  const { address, calls, connections } = await startAuthority({ root: genuine, by: genuine });
   const certified = await join(address);
   expect(certified).toMatchObject({ nodeId: "new", role: "worker", clusterId: "c", root: genuine.certificate });
-  expect(asked).toEqual(["getRoot", `issue ${token}`]);
+  expect(calls).toEqual(["getRoot", `issue ${token}`]);
   expect(connections.size).toBe(1);
 });
 
@@ -137,10 +137,10 @@ const impostors = {
   ],
 } as const satisfies Record<string, readonly [FakeAuthorityOptions, string]>;
 
-test.each(Object.entries(impostors))("rejects %s before sending the token", async (_, [shown, why]) => {
-  const { address, asked } = await startAuthority(shown);
-  await expect(join(address)).rejects.toThrow(why);
-  expect(asked).toEqual(["getRoot"]);
+test.each(Object.entries(impostors))("rejects %s before sending the token", async (_, [options, message]) => {
+  const { address, calls } = await startAuthority(options);
+  await expect(join(address)).rejects.toThrow(message);
+  expect(calls).toEqual(["getRoot"]);
 });
 
 test.each([1, -1])("rejects the issued certificate when the leader's clock is off by %i day", async (days) => {

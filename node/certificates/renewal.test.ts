@@ -39,7 +39,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-const gets = (root: string) => () => {
+const issueWithRoot = (root: string) => () => {
   identity = { ...identity, root };
 };
 
@@ -50,7 +50,7 @@ test("sends no request while the certificate is not due for renewal", async () =
 });
 
 test("renews for a new root CA within the rotation's spread period", async () => {
-  respond = gets("second");
+  respond = issueWithRoot("second");
   renewal.setTrustedRoots({ roots: "second", spreadMs: 60_000 });
   await vi.advanceTimersByTimeAsync(29_000);
   expect(requests).toEqual([]);
@@ -62,7 +62,7 @@ test("renews for a new root CA within the rotation's spread period", async () =>
 
 test("renews again when the root CAs change during a request", async () => {
   respond = () => {
-    respond = gets("third");
+    respond = issueWithRoot("third");
     renewal.setTrustedRoots({ roots: "third", spreadMs: 0 });
     identity = { ...identity, root: "second" };
   };
@@ -73,7 +73,7 @@ test("renews again when the root CAs change during a request", async () => {
 });
 
 test("trusts the leader's response over root CAs from a lagging manager", async () => {
-  respond = gets("second");
+  respond = issueWithRoot("second");
   renewal.setTrustedRoots({ roots: "outdated", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(hourMs);
   expect(requests).toEqual(["first"]);
@@ -101,7 +101,7 @@ test("retries a failed renewal and reports the cause", async () => {
   expect(renewal.lastError).toBe("no manager responded");
   await vi.advanceTimersByTimeAsync(16_000);
   expect(requests).toHaveLength(3);
-  respond = gets("first");
+  respond = issueWithRoot("first");
   await vi.advanceTimersByTimeAsync(60_000);
   expect(renewal.lastError).toBeUndefined();
   expect(requests).toHaveLength(4);

@@ -76,8 +76,8 @@ describe.runIf(process.getuid?.() === 0)("on a host with a stable and a temporar
     const program = `import { chooseAddresses } from "${new URL("address.ts", import.meta.url)}";
       for (const request of ${JSON.stringify(requests.map((one) => ({ ...defaults, defaults, ...one })))})
         console.log(await chooseAddresses(request).then(({ dataPath }) => dataPath, String));`;
-    const words = ["--net", "sh", "-ec", setup, "sh", process.execPath, "-e", program];
-    return execFileSync("unshare", words, { encoding: "utf8", timeout: 30_000 }).trim().split("\n");
+    const args = ["--net", "sh", "-ec", setup, "sh", process.execPath, "-e", program];
+    return execFileSync("unshare", args, { encoding: "utf8", timeout: 30_000 }).trim().split("\n");
   }
   const requests = [
     {},

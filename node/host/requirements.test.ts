@@ -40,7 +40,7 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
   let directory: string;
   const lines: string[] = [];
   const log = createLogger({ level: "info", now: () => 0, print: (line) => lines.push(JSON.parse(line).message) });
-  const have = (...names: readonly string[]): void => {
+  const installCommands = (...names: readonly string[]): void => {
     for (const name of names) {
       symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(directory, name));
     }
@@ -49,7 +49,7 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
   beforeEach(() => {
     lines.length = 0;
     directory = mkdtempSync(join(tmpdir(), "skein-needs-"));
-    have("unshare", "sh", "uname");
+    installCommands("unshare", "sh", "uname");
   });
   afterEach(() => {
     vi.unstubAllEnvs();
@@ -57,14 +57,14 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
   });
 
   test("passes when all commands are installed", async () => {
-    have("ip", "nft", "iptables");
+    installCommands("ip", "nft", "iptables");
     vi.stubEnv("PATH", directory);
     await checkHost(log, false);
     expect(lines).toEqual([]);
   });
 
   test("reports a missing nft once, and fails unless the node is in a swarm", async () => {
-    have("ip");
+    installCommands("ip");
     vi.stubEnv("PATH", directory);
     const reason =
       "this host is missing the nft command, version 0.9.8 or newer; found: none; fix: install or upgrade nftables";
@@ -75,7 +75,7 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
   });
 
   test("reports an outdated nft instead of an outdated kernel", async () => {
-    have("ip", "iptables");
+    installCommands("ip", "iptables");
     const old = `[ "$1" = --version ] && echo "nftables v0.9.0 (Fearless Fosdick)" && exit
       case $1 in */24*) echo "Error: syntax error, unexpected /" >&2; exit 1 ;; esac`;
     writeFileSync(join(directory, "nft"), `#!/bin/sh\n${old}\n`);

@@ -66,31 +66,39 @@ function issue(
   call: grpc.ServerUnaryCall<{ request: string; expiredCertificate: string }, object>,
   reply: grpc.sendUnaryData<object>,
 ): void {
-  const shown = call.getAuthContext().sslPeerCertificate;
-  const from = String(shown?.subject.CN ?? "w1");
+  const presented = call.getAuthContext().sslPeerCertificate;
+  const from = String(presented?.subject.CN ?? "w1");
   const { promise: isOver, resolve } = Promise.withResolvers();
   call.on("cancelled", resolve);
-  const who = { nodeId: asId<"node">(from), clusterId, role: "worker" } as const;
+  const subject = { nodeId: asId<"node">(from), clusterId, role: "worker" } as const;
   const publicKey = readRequestKey(call.request.request);
-  const certificate = signNode(root, { ...who, publicKey, validity: getNodeValidity(realClock.now(), 0) }, realRandom);
-  before({ from, shows: shown?.fingerprint256 ?? "", isOver }).then(
-    () => reply(null, { ...who, certificate, rootCertificate: root.certificate, managers: [] }),
+  const certificate = signNode(
+    root,
+    { ...subject, publicKey, validity: getNodeValidity(realClock.now(), 0) },
+    realRandom,
+  );
+  before({ from, shows: presented?.fingerprint256 ?? "", isOver }).then(
+    () => reply(null, { ...subject, certificate, rootCertificate: root.certificate, managers: [] }),
     () => undefined, // The test has finished.
   );
 }
 
 async function identityOf(id: string, role: Role, signedAt: Instant = realClock.now()): Promise<Identity> {
-  const who = { nodeId: asId<"node">(id), clusterId, role };
+  const subject = { nodeId: asId<"node">(id), clusterId, role };
   const clock = { ...realClock, now: () => signedAt };
-  const own = await signOwnCertificate(who, { rootCa: root, spec: defaultSwarmSpec }, { clock, random: realRandom });
+  const own = await signOwnCertificate(
+    subject,
+    { rootCa: root, spec: defaultSwarmSpec },
+    { clock, random: realRandom },
+  );
   const addresses = { advertiseAddress: address, listenAddress: address, dataPathAddress: "", managers: [address] };
-  return { ...who, ...own, ...addresses };
+  return { ...subject, ...own, ...addresses };
 }
 
 /** Starts a worker. Returns the callbacks that deliver the leader's instructions. */
 async function startMember(identity: Identity): Promise<WorkerContext> {
   const { promise, resolve } = Promise.withResolvers<WorkerContext>();
-  const nothing = () => Promise.resolve();
+  const noop = () => Promise.resolve();
   member = new Member(identity, {
     stateDir,
     clock: realClock,
@@ -106,8 +114,8 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
         reportContainer: noTask,
         hostPorts: () => new Map(),
         switchLeader: () => undefined,
-        stop: nothing,
-        leave: nothing,
+        stop: noop,
+        leave: noop,
       };
     },
     handle: () => Promise.reject(new Error("unexpected request")),
@@ -118,37 +126,37 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
 }
 
 test("serializes the requests for a role change and a CA rotation, and authenticates each with the latest certificate", async () => {
-  const told = await startMember(await identityOf("w1", "worker"));
+  const context = await startMember(await identityOf("w1", "worker"));
   const other = new Trust(await identityOf("w2", "worker"));
-  const shown: string[] = [];
+  const presented: string[] = [];
   const both = Promise.withResolvers<void>();
   before = async ({ from, shows }) => {
     if (from === "w2") return;
-    shown.push(shows);
-    if (shown.length === 2) both.resolve();
-    if (shown.length > 1) return;
-    told.onDesiredRole("manager");
+    presented.push(shows);
+    if (presented.length === 2) both.resolve();
+    if (presented.length > 1) return;
+    context.onDesiredRole("manager");
     // Issuing two certificates to another node leaves enough time for a second request to be sent.
     for (let times = 0; times < 2; times += 1) await renew(other, [address], AbortSignal.timeout(5_000));
-    expect(shown).toHaveLength(1);
+    expect(presented).toHaveLength(1);
   };
-  told.onRoots({ roots: "another", spreadMs: 0 });
+  context.onRoots({ roots: "another", spreadMs: 0 });
   await both.promise;
-  expect(new Set(shown).size).toBe(2);
+  expect(new Set(presented).size).toBe(2);
 });
 
 test("stores no certificate when the node stops with one request in flight and another queued", async () => {
-  const asked = Promise.withResolvers<Call>();
+  const requested = Promise.withResolvers<Call>();
   before = async (call) => {
     // The first request replaces the expired certificate, and the second rotates the key.
     if (call.shows === "") return;
-    asked.resolve(call);
+    requested.resolve(call);
     await call.isOver;
   };
   const expired = await identityOf("w1", "worker", realClock.now() - 200 * dayMs);
-  const told = await startMember(expired);
-  const { isOver } = await asked.promise;
-  told.onDesiredRole("manager"); // This request is queued.
+  const context = await startMember(expired);
+  const { isOver } = await requested.promise;
+  context.onDesiredRole("manager"); // This request is queued.
   await member.stop();
   await isOver;
   expect(member.identity).toEqual(expired);
@@ -156,14 +164,14 @@ test("stores no certificate when the node stops with one request in flight and a
 
 test("keeps a concurrent identity change when a certificate cannot be saved", async () => {
   before = () => Promise.resolve();
-  const told = await startMember(await identityOf("w1", "worker"));
+  const context = await startMember(await identityOf("w1", "worker"));
   const [writes, fails] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   disk.beforeWrite = async () => {
     disk.beforeWrite = () => Promise.resolve();
     writes.resolve();
     await fails.promise;
   };
-  told.onRoots({ roots: "another", spreadMs: 0 });
+  context.onRoots({ roots: "another", spreadMs: 0 });
   await writes.promise;
   const locked = member.lockWith({ unlockKeys: ["key"], version: 1 }, [address]);
   fails.reject(new Error("the disk is full"));

@@ -23,14 +23,14 @@ const root = createRoot(realClock.now(), realRandom);
 const clusterId = asId<"cluster">("c1");
 
 async function identityOf(id: string, role: Role, address: string): Promise<Identity> {
-  const who = { nodeId: asId<"node">(id), clusterId, role };
+  const subject = { nodeId: asId<"node">(id), clusterId, role };
   const own = await signOwnCertificate(
-    who,
+    subject,
     { rootCa: root, spec: defaultSwarmSpec },
     { clock: realClock, random: realRandom },
   );
   return {
-    ...who,
+    ...subject,
     ...own,
     advertiseAddress: address,
     listenAddress: address,
@@ -42,17 +42,17 @@ async function identityOf(id: string, role: Role, address: string): Promise<Iden
 test("keeps a role update that arrives while a certificate for the previous role is being issued", async () => {
   const address = `127.0.0.1:${await freePort()}`;
   const stateDir = mkdtempSync(join(tmpdir(), "skein-role-"));
-  let say: (role: Role) => void = () => undefined;
-  let asked = 0;
-  const askedAgain = Promise.withResolvers<void>();
+  let assignRole: (role: Role) => void = () => undefined;
+  let requestCount = 0;
+  const secondRequest = Promise.withResolvers<void>();
   const server = new grpc.Server();
   server.addService(
     { issue: authority.issue },
     {
       issue: (call: grpc.ServerUnaryCall<{ request: string }, object>, reply: grpc.sendUnaryData<object>) => {
-        asked += 1;
-        if (asked === 1) say("manager");
-        else askedAgain.resolve();
+        requestCount += 1;
+        if (requestCount === 1) assignRole("manager");
+        else secondRequest.resolve();
         const who = { nodeId: asId<"node">("w1"), clusterId, role: "worker" } as const;
         const subject = {
           ...who,
@@ -75,8 +75,8 @@ test("keeps a role update that arrives while a certificate for the previous role
     random: realRandom,
     log: createLogger({ level: "error", now: realClock.now, print: () => undefined }),
     startWorker: ({ onDesiredRole }) => {
-      say = onDesiredRole;
-      const nothing = () => Promise.resolve();
+      assignRole = onDesiredRole;
+      const noop = () => Promise.resolve();
       const noTask = () => Promise.reject(new Error("this fake has no containers"));
       return Promise.resolve({
         managers: () => [],
@@ -85,8 +85,8 @@ test("keeps a role update that arrives while a certificate for the previous role
         reportContainer: noTask,
         hostPorts: () => new Map(),
         switchLeader: () => undefined,
-        stop: nothing,
-        leave: nothing,
+        stop: noop,
+        leave: noop,
       });
     },
     handle: () => Promise.reject(new Error("unexpected request")),
@@ -94,12 +94,12 @@ test("keeps a role update that arrives while a certificate for the previous role
   });
   try {
     await member.run();
-    say("manager");
-    await askedAgain.promise;
+    assignRole("manager");
+    await secondRequest.promise;
   } finally {
     await member.stop();
     listener.close();
     rmSync(stateDir, { recursive: true });
   }
-  expect(asked).toBe(2);
+  expect(requestCount).toBe(2);
 });

@@ -35,34 +35,34 @@ afterEach(() => {
 
 const problems: string[] = [];
 const log = createLogger({ level: "error", now: () => 0, print: (line) => void problems.push(line) });
-const place = (wanted: WorkerStorage): Promise<void> => moveWorkerDirectory(stateDir, wanted, log);
+const place = (storage: WorkerStorage): Promise<void> => moveWorkerDirectory(stateDir, storage, log);
 const config = (): string => readFileSync(join(worker, "configs", "tasks", "motd"), "utf8");
 const isInMemory = (): boolean => lstatSync(worker).isSymbolicLink();
 
 test("moves the directory to memory and back, keeping its path and file modes", async () => {
-  for (const wanted of ["memory", "memory", "disk", "disk", "memory"] as const) {
-    await place(wanted);
-    expect([isInMemory(), config()]).toEqual([wanted === "memory", "hello"]);
+  for (const storage of ["memory", "memory", "disk", "disk", "memory"] as const) {
+    await place(storage);
+    expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
     expect(lstatSync(join(worker, "configs", "tasks", "motd")).mode & 0o777).toBe(0o440);
   }
 });
 
-test.each(["disk", "memory"] as const)("completes a move to %s that was interrupted at any step", async (wanted) => {
-  const other = wanted === "disk" ? "memory" : "disk";
+test.each(["disk", "memory"] as const)("completes a move to %s that was interrupted at any step", async (storage) => {
+  const other = storage === "disk" ? "memory" : "disk";
   const [former, next] = [`${worker}.former`, `${worker}.former.next`];
   // Simulates a partial copy, then a renamed directory, then the new directory next to the old one.
   await place(other);
   mkdirSync(next);
-  await place(wanted);
-  expect([isInMemory(), config()]).toEqual([wanted === "memory", "hello"]);
+  await place(storage);
+  expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
   await place(other);
   renameSync(worker, former);
   symlinkSync(memory, next);
-  await place(wanted);
-  expect([isInMemory(), config()]).toEqual([wanted === "memory", "hello"]);
+  await place(storage);
+  expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
   cpSync(worker, former, { recursive: true });
-  await place(wanted);
-  expect([isInMemory(), config()]).toEqual([wanted === "memory", "hello"]);
+  await place(storage);
+  expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
   expect(() => lstatSync(former)).toThrow("ENOENT");
 });
 

@@ -37,8 +37,8 @@ test("delays init and join until the stored identity has been read", async () =>
   const resumed = node.resume();
   const { signal } = new AbortController();
   const addresses = { listenAddress: "", advertiseAddress: "", dataPathAddress: "" };
-  const wish = { ...addresses, remoteAddresses: ["127.0.0.1:1"], token: "", availability: "active" } as const;
-  await expect(node.join(wish, signal)).rejects.toThrow("already part of a swarm");
+  const joinRequest = { ...addresses, remoteAddresses: ["127.0.0.1:1"], token: "", availability: "active" } as const;
+  await expect(node.join(joinRequest, signal)).rejects.toThrow("already part of a swarm");
   await resumed;
   expect((await readIdentity(stateDir))?.nodeId).toBe("w1");
   await node.stop({ handOver: false });
@@ -47,9 +47,9 @@ test("delays init and join until the stored identity has been read", async () =>
 test("delays API requests until the stored identity has been read", async () => {
   await writeWorkerIdentity();
   const node = createNode(() => Promise.resolve(fakeWorker().part));
-  const answer = expect(node.access(new AbortController().signal)).rejects.toThrow("Worker nodes can't be used");
+  const response = expect(node.access(new AbortController().signal)).rejects.toThrow("Worker nodes can't be used");
   await node.resume();
-  await answer;
+  await response;
   await node.waitUntilSettled();
   expect(node.state().local).toBe("active");
   await node.stop({ handOver: false });

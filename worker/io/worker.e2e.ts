@@ -97,8 +97,11 @@ test("reports the engine's own error message", async () => {
 test("reports a task as running only when it is healthy", async () => {
   const check = { Test: ["CMD-SHELL", "test -e /well"], Interval: 200_000_000, Retries: 50 };
   const slow = { Command: ["/bin/sh", "-c", "sleep 0.5; touch /well; exec sleep 1000"], Init: true };
-  const sick = { Test: ["CMD-SHELL", "false"], Interval: 100_000_000, Retries: 1 };
-  leader.change([task("well", 1, { ...slow, Healthcheck: check }), task("sick", 2, { ...sleeper, Healthcheck: sick })]);
+  const failingCheck = { Test: ["CMD-SHELL", "false"], Interval: 100_000_000, Retries: 1 };
+  leader.change([
+    task("well", 1, { ...slow, Healthcheck: check }),
+    task("sick", 2, { ...sleeper, Healthcheck: failingCheck }),
+  ]);
   await harness.untilState("well", "running");
   expect((await engine.inspect("web.1.well"))?.health).toBe("healthy");
   await harness.untilState("sick", "failed");
@@ -142,12 +145,12 @@ test("mounts readable secrets, and streams logs", async () => {
 });
 
 test("applies labels, owners and modes, and keeps secrets and configs that include them in memory only", async () => {
-  const look =
+  const inspectScript =
     "stat -c '%u:%g %a %n' $FILES; stat -f -c %T /run/secrets/key /etc/app; cat /etc/app; echo; exec sleep 1000";
   const secret = { Name: "key", UID: "1000", GID: "100", Mode: 0o400 };
   const config = { Name: "/etc/app", UID: "5", GID: "6", Mode: 0o640 };
-  const looker = {
-    Command: ["/bin/sh", "-c", look],
+  const inspector = {
+    Command: ["/bin/sh", "-c", inspectScript],
     Env: ["FILES=/run/secrets/key /etc/app /plain"],
     Labels: { tier: "front" },
     StopGracePeriod: 100_000_000,
@@ -162,7 +165,7 @@ test("applies labels, owners and modes, and keeps secrets and configs that inclu
     { kind: "secret", id: "s2", name: "key", data: data("opensesame") },
     { kind: "config", id: "c2", name: "app", data: data('{{.Task.Slot}} {{secret "key"}}'), template: true },
     { kind: "config", id: "c3", name: "plain", data: data("{{.Task.Slot}}") },
-    task("looker", 7, looker),
+    task("looker", 7, inspector),
   ]);
   await harness.untilState("looker", "running");
   expect((await engine.inspect("web.7.looker"))?.labels).toMatchObject({ tier: "front", [label.taskId]: "looker" });

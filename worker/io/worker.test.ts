@@ -296,8 +296,8 @@ test("connects a partly created container to its second network before starting 
   Object.assign(path, { broken: false, network: sampleNetwork, gateway: { ...sampleNetwork, name: "gateway" } });
   await harness.start();
   await harness.untilState("t1", "running");
-  const made = engine.calls.filter((call) => call.includes("web.1.t1"));
-  expect(made).toEqual(["create web.1.t1", "connect web.1.t1 gateway", "start web.1.t1"]);
+  const calls = engine.calls.filter((call) => call.includes("web.1.t1"));
+  expect(calls).toEqual(["create web.1.t1", "connect web.1.t1 gateway", "start web.1.t1"]);
 });
 
 test("writes secrets to memory and configs to disk, for the lifetime of the task", async () => {
@@ -346,15 +346,15 @@ test("expands a config template that includes a secret, and keeps it in memory",
 test("returns a standalone container's networks once its attachment has been assigned", async () => {
   path.network = sampleNetwork;
   const worker = await harness.start();
-  const asked = worker.attachedTask(asId("t1"), undefined, AbortSignal.timeout(10_000));
+  const pending = worker.attachedTask(asId("t1"), undefined, AbortSignal.timeout(10_000));
   const { spec } = sampleTask("t1");
   harness.leader.assign(sampleTask("t1", { spec: { ...spec, Runtime: "attachment" } }));
-  expect((await asked).networking.attachments.map(({ network }) => network)).toEqual([sampleNetwork]);
+  expect((await pending).networking.attachments.map(({ network }) => network)).toEqual([sampleNetwork]);
   expect(await engine.networks(label.managed)).toMatchObject([{ name: sampleNetwork.name }]);
   expect(engine.containers.size).toBe(0);
-  const givenUp = new AbortController();
-  const other = worker.attachedTask(asId("t2"), undefined, givenUp.signal);
-  givenUp.abort(new Error("canceled by the caller"));
+  const cancel = new AbortController();
+  const other = worker.attachedTask(asId("t2"), undefined, cancel.signal);
+  cancel.abort(new Error("canceled by the caller"));
   await expect(other).rejects.toThrow("canceled by the caller");
 });
 

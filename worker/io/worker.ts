@@ -23,7 +23,7 @@ import { ImageCleaner } from "./images/cleaner.ts";
 import type { Log } from "./log.ts";
 import { LogRequestHandler } from "./logs/request-handler.ts";
 import { type AwaitedChange, ConnectedContainerWatcher, hasChange, isTaskOf } from "./network/connected-containers.ts";
-import { DataPath } from "./network/data-plane-sync.ts";
+import { DataPlaneSync } from "./network/data-plane-sync.ts";
 import { EndpointMonitor, type ReadSandbox } from "./network/endpoint-monitor.ts";
 import { buildInventory } from "./session/bucket-digests.ts";
 import { NodeHealth } from "./session/node-health.ts";
@@ -116,7 +116,7 @@ class WorkerImpl implements Worker {
   readonly #options: WorkerOptions;
   readonly #store: StateStore;
   readonly #abort = new AbortController();
-  readonly #dataPath: DataPath;
+  readonly #dataPlaneSync: DataPlaneSync;
   readonly #actions: ContainerActions;
   readonly #imageCleaner: ImageCleaner;
   readonly #executor: Executor;
@@ -153,7 +153,7 @@ class WorkerImpl implements Worker {
     const { engine, dataplane, clock, random, log, nodeId } = options;
     const { signal } = this.#abort;
     const common = { engine, dataplane, clock, random, log, nodeId, signal };
-    this.#dataPath = new DataPath({
+    this.#dataPlaneSync = new DataPlaneSync({
       ...common,
       onChange: (version) => {
         this.#executor.advanceNewer(version);
@@ -183,7 +183,7 @@ class WorkerImpl implements Worker {
     this.#executor = new Executor({
       ...common,
       actions: this.#actions,
-      dataPath: this.#dataPath,
+      dataPlaneSync: this.#dataPlaneSync,
       processes: options.processes ?? "/proc",
       openPorts: options.openPorts,
       onReport: (report) => this.#onReport(report),
@@ -244,7 +244,7 @@ class WorkerImpl implements Worker {
       logs: this.#logs,
       topics: {
         ...this.#usage.topics,
-        ...this.#dataPath.topics,
+        ...this.#dataPlaneSync.topics,
         ...doctorTopics(options),
         ...new VolumeReporter(common).topics,
       },
@@ -343,7 +343,7 @@ class WorkerImpl implements Worker {
       if (task?.kind === "task" && report?.state === "running") {
         const isReady =
           awaited === undefined ||
-          (hasChange(task, awaited, this.#assignments) && this.#dataPath.context(version).ready);
+          (hasChange(task, awaited, this.#assignments) && this.#dataPlaneSync.getStatus(version).ready);
         if (isReady) return { task, networking: await this.#actions.attach(task) };
       }
       if (report !== undefined && isTerminal({ status: report }))
@@ -374,7 +374,13 @@ class WorkerImpl implements Worker {
 
   async #halt(): Promise<void> {
     this.#abort.abort(new Error("the node is shutting down"));
-    await Promise.all([this.#ended, this.#recording, this.#executor.idle(), this.#dataPath.idle(), this.#logs.idle()]);
+    await Promise.all([
+      this.#ended,
+      this.#recording,
+      this.#executor.idle(),
+      this.#dataPlaneSync.idle(),
+      this.#logs.idle(),
+    ]);
     clearTimeout(this.#saving);
   }
 
@@ -403,7 +409,7 @@ class WorkerImpl implements Worker {
     this.#assignments = after;
     this.#version += 1;
     // Terminated tasks are omitted, because a running task may have reused their address.
-    this.#dataPath.set(this.#activeAssignments(), this.#version);
+    this.#dataPlaneSync.set(this.#activeAssignments(), this.#version);
     for (const item of changed) if (item.kind === "task") this.#onTaskChanged(item);
     for (const item of dropped) if (item.kind === "task") this.#onTaskDropped(item);
     if (changed.some(({ kind }) => kind === "port")) this.#runInBackground(this.#openPorts());

@@ -57,7 +57,7 @@ beforeAll(async () => {
     name: services.find((service) => service.ID === ServiceID).Spec.Name,
   }));
   const all = [...objects, ...taskIds];
-  const idsOf = (wanted: boolean) => all.filter(({ name }) => isHidden(name) === wanted).map(({ id }) => id);
+  const idsOf = (desired: boolean) => all.filter(({ name }) => isHidden(name) === desired).map(({ id }) => id);
   ids = { hidden: idsOf(true), own: idsOf(false) };
   const follower = await cluster.start("m2");
   const { JoinTokens } = (await testNode.request("GET", "/swarm")).body;
@@ -80,12 +80,12 @@ afterAll(async () => {
 /** Creates a stack with one object of each kind, as an admin. */
 async function deploy(stack: string, port: number, subnet: string) {
   const Labels = { "com.docker.stack.namespace": stack, team: `${stack}-team` };
-  const made: { id: string; name: string }[] = [];
+  const created: { id: string; name: string }[] = [];
   const create = async (noun: string, body: { readonly Name: string }): Promise<string> => {
     const reply = await testNode.request("POST", `/${noun}/create`, body);
     expect(reply.status, JSON.stringify(reply.body)).toBe(201);
     const id = reply.body.ID ?? reply.body.Id;
-    made.push({ id, name: body.Name });
+    created.push({ id, name: body.Name });
     return id;
   };
   const Data = Buffer.from("opal").toString("base64");
@@ -104,7 +104,7 @@ async function deploy(stack: string, port: number, subnet: string) {
   const EndpointSpec = { Ports: [{ TargetPort: 80, PublishedPort: port, Protocol: "tcp" }] };
   testNode.engine.images.add(`${stack}/api:1`);
   await create("services", { Name: `${stack}_api`, Labels, TaskTemplate, EndpointSpec } as { Name: string });
-  return made;
+  return created;
 }
 
 const names = ["granite_api", "granite_net", "granite_key", "granite_conf", "granite_data", "granite/api:1", "basalt"];
@@ -112,7 +112,9 @@ const ownNames = [
   ...["proxy", "shared"],
   ...["walnut_api", "walnut_net", "walnut_key", "walnut_conf", "walnut_data", "walnut/api:1"],
 ];
-const ours = ["runs", "history", "explain", "rebalance", "usage"].map((what) => `GET /skein/v1/services/{id}/${what}`);
+const skeinRoutes = ["runs", "history", "explain", "rebalance", "usage"].map(
+  (what) => `GET /skein/v1/services/{id}/${what}`,
+);
 const changes = ["stop", "start", "restart", "rebalance", "rollback?to=1"];
 const routes = [
   // Excludes routes with streaming responses.
@@ -121,7 +123,7 @@ const routes = [
   ...["status", "metrics", "usage/nodes", "usage/tasks", "usage/tasks?services={id}", "tasks/{id}/usage"].map(
     (what) => `GET /skein/v1/${what}`,
   ),
-  ...ours,
+  ...skeinRoutes,
   ...changes.map((what) => `POST /skein/v1/services/{id}/${what}`),
 ];
 
@@ -183,10 +185,15 @@ describe("a caller limited to one stack", () => {
     caller = walnutDeployer;
     const TaskTemplate = { ContainerSpec: { Image: "busybox" } };
     const Labels = { "com.docker.stack.namespace": "walnut" };
-    const { status, said } = await ask("POST", path, { Name: "walnut_more", Labels, TaskTemplate, ...more });
+    const { status, said: responseText } = await sendRequest("POST", path, {
+      Name: "walnut_more",
+      Labels,
+      TaskTemplate,
+      ...more,
+    });
     expect(status).toBe(400);
-    expect(said).toContain("(of another stack)");
-    expect(said).not.toMatch(/granite|10\.77\.0\.0\/24/);
+    expect(responseText).toContain("(of another stack)");
+    expect(responseText).not.toMatch(/granite|10\.77\.0\.0\/24/);
   });
 
   test.each([
@@ -205,11 +212,11 @@ describe("a caller limited to one stack", () => {
     ["/system/df", "c-walnut"],
     ["/info", '"ContainersRunning":1'],
     ["/events?since=1&until=2", "c-walnut"],
-  ])("sees only its own objects in %s", async (path, wanted) => {
+  ])("sees only its own objects in %s", async (path, desired) => {
     caller = { ...walnutDeployer, role: "view" };
     for (const manager of managers) {
-      const reply = await ask("GET", path, undefined, manager);
-      expect(reply).toEqual({ status: 200, said: expect.stringContaining(wanted) });
+      const reply = await sendRequest("GET", path, undefined, manager);
+      expect(reply).toEqual({ status: 200, said: expect.stringContaining(desired) });
       expect(reply.said).not.toMatch(/granite|basalt/);
     }
   });
@@ -224,15 +231,15 @@ test("hides a conflicting IPv6 subnet from a caller limited to one stack", async
   expect(await testNode.request("POST", "/networks/create", network("granite", "fd77:0:0:7::/64"))).toMatchObject({
     status: 201,
   });
-  const { status, said } = await ask("POST", "/networks/create", network("walnut", "fd77::/32"));
+  const { status, said: responseText } = await sendRequest("POST", "/networks/create", network("walnut", "fd77::/32"));
   expect(status).toBe(400);
-  expect(said).toContain("fd77::/32 and (of another stack)");
+  expect(responseText).toContain("fd77::/32 and (of another stack)");
 });
 
 test("hides other stacks' tags in an image's history from a caller limited to one stack", async () => {
   caller = walnutDeployer;
-  const { said } = await ask("GET", "/images/walnut/api:1/history");
-  expect(JSON.parse(said)).toEqual([{ Id: "sha256:walnut", Tags: ["walnut/api:1"] }]);
+  const { said: responseText } = await sendRequest("GET", "/images/walnut/api:1/history");
+  expect(JSON.parse(responseText)).toEqual([{ Id: "sha256:walnut", Tags: ["walnut/api:1"] }]);
 });
 
 test("hides the values of all stacks from a read-only caller", async () => {
@@ -241,8 +248,8 @@ test("hides the values of all stacks from a read-only caller", async () => {
   for (const route of routes.filter((one) => one.startsWith("GET "))) {
     for (const key of route.includes("{") ? keys : [""]) {
       const url = route.slice(4).replace(/\{\w+\}/g, key);
-      const { said } = await ask("GET", url.includes("?") ? url : `${url}?stdout=1`);
-      expect(said, url).not.toMatch(secretValue);
+      const { said: responseText } = await sendRequest("GET", url.includes("?") ? url : `${url}?stdout=1`);
+      expect(responseText, url).not.toMatch(secretValue);
     }
   }
 });
@@ -260,11 +267,16 @@ test("never lets a caller limited to one stack see or change another stack", asy
       const [method = "", pattern = ""] = route.split(" ");
       const path = pattern.replace(/\{\w+\}/g, key);
       const url = query === "" || path.includes("?") ? path : `${path}?${query}`;
-      const { said } = await ask(method, url, /^(?:GET|HEAD|DELETE)$/.test(method) ? undefined : body, manager);
-      const asked = `${decodeURIComponent(url)} ${JSON.stringify(body)}`;
-      const words = [...(said.match(hidden) ?? []), ...ids.hidden.filter((id) => said.includes(id))];
+      const { said: responseText } = await sendRequest(
+        method,
+        url,
+        /^(?:GET|HEAD|DELETE)$/.test(method) ? undefined : body,
+        manager,
+      );
+      const requestText = `${decodeURIComponent(url)} ${JSON.stringify(body)}`;
+      const leaks = [...(responseText.match(hidden) ?? []), ...ids.hidden.filter((id) => responseText.includes(id))];
       // A denial suggests the requested name with the caller's stack as prefix.
-      expect(words.filter((word) => !asked.includes(word.replace(/^walnut_/, "")))).toEqual([]);
+      expect(leaks.filter((word) => !requestText.includes(word.replace(/^walnut_/, "")))).toEqual([]);
     }),
     { numRuns: 300 },
   );
@@ -280,7 +292,7 @@ async function specsOf(stack: string): Promise<unknown> {
   return await Promise.all(found);
 }
 
-async function ask(
+async function sendRequest(
   method: string,
   path: string,
   body?: unknown,
@@ -290,7 +302,7 @@ async function ask(
   const headers = { "content-type": "application/json" };
   const { promise, resolve, reject } = Promise.withResolvers<{ status: number; said: string }>();
   const sent = request({ socketPath: socket, method, path, headers, agent: false }, (reply) => {
-    text(reply).then((said) => resolve({ status: reply.statusCode ?? 0, said }), reject);
+    text(reply).then((responseText) => resolve({ status: reply.statusCode ?? 0, said: responseText }), reject);
   });
   sent.once("error", reject).end(body === undefined ? undefined : JSON.stringify(body));
   return await promise;

@@ -54,7 +54,7 @@ function replyTo(url: string): ReturnType<FakeEngine["replyTo"]> {
 }
 
 describe.each(["leader", "follower", "worker"])("Dozzle on a %s", (name) => {
-  const ask = (method: string, path: string) =>
+  const sendRequest = (method: string, path: string) =>
     new Promise<{ status: number; said: string }>((resolve, reject) => {
       const socketPath = join(cluster.directory, `${name}.view`);
       const headers = { "user-agent": "Docker-Client/Dozzle" };
@@ -65,20 +65,22 @@ describe.each(["leader", "follower", "worker"])("Dozzle on a %s", (name) => {
     });
 
   test("can identify its node", async () => {
-    expect(await ask("HEAD", "/_ping")).toMatchObject({ status: 200 });
-    expect(await ask("GET", "/v1.50/version")).toMatchObject({ status: 200 });
-    const { Swarm, NCPU } = JSON.parse((await ask("GET", "/v1.50/info")).said);
+    expect(await sendRequest("HEAD", "/_ping")).toMatchObject({ status: 200 });
+    expect(await sendRequest("GET", "/v1.50/version")).toMatchObject({ status: 200 });
+    const { Swarm, NCPU } = JSON.parse((await sendRequest("GET", "/v1.50/info")).said);
     expect([Swarm.NodeID, NCPU]).toEqual([nodes.get(name)?.machine.node.state().nodeId, 2]);
   });
 
   test("can find its own service, the node's containers and their events", async () => {
-    const { Config } = JSON.parse((await ask("GET", `/v1.50/containers/${short}/json`)).said);
+    const { Config } = JSON.parse((await sendRequest("GET", `/v1.50/containers/${short}/json`)).said);
     expect(Config).toEqual({ Labels, Env: ["TOKEN="] });
     const filters = encodeURIComponent(JSON.stringify({ label: { "com.docker.swarm.service.name": true } }));
     for (const query of ["all=1", `all=1&filters=${filters}`]) {
-      expect(JSON.parse((await ask("GET", `/v1.50/containers/json?${query}`)).said)).toEqual([{ Id: id, Labels }]);
+      expect(JSON.parse((await sendRequest("GET", `/v1.50/containers/json?${query}`)).said)).toEqual([
+        { Id: id, Labels },
+      ]);
     }
-    expect(JSON.parse((await ask("GET", "/v1.50/events")).said)).toEqual(started);
+    expect(JSON.parse((await sendRequest("GET", "/v1.50/events")).said)).toEqual(started);
   });
 
   test.each([
@@ -86,16 +88,16 @@ describe.each(["leader", "follower", "worker"])("Dozzle on a %s", (name) => {
     "logs?follow=1&since=1700000000.950000000&stderr=1&stdout=1&tail=100&timestamps=1",
     "logs?since=1700000000.000000000&stderr=1&stdout=1&tail=&timestamps=1&until=1700000060.000000000",
   ])("receives %s from the engine", async (rest) => {
-    const { said } = await ask("GET", `/v1.50/containers/${short}/${rest}`);
+    const { said } = await sendRequest("GET", `/v1.50/containers/${short}/${rest}`);
     expect(JSON.parse(said).url).toBe(`/v1.41/containers/${id}/${rest}`);
   });
 
   test("cannot run container actions or open a shell", async () => {
     const changes = ["start", "stop", "restart", "exec", "attach"].map((verb) => `/containers/${short}/${verb}`);
     for (const path of [...changes, "/images/create?fromImage=dozzle", "/services/dozzle/update?version=1"]) {
-      expect(await ask("POST", `/v1.50${path}`), path).toMatchObject({ status: 403 });
+      expect(await sendRequest("POST", `/v1.50${path}`), path).toMatchObject({ status: 403 });
     }
-    expect(await ask("DELETE", `/v1.50/containers/${short}`)).toMatchObject({ status: 403 });
+    expect(await sendRequest("DELETE", `/v1.50/containers/${short}`)).toMatchObject({ status: 403 });
     expect(nodes.get(name)?.engine.requests.filter((line) => !line.startsWith("GET "))).toEqual([]);
   });
 });

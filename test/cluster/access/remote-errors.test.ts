@@ -33,11 +33,11 @@ async function errorsOf({ port }: TcpApi, root: string): Promise<readonly string
   const host = `tcp://127.0.0.1:${port}`;
   const environment = { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: cluster.directory, DOCKER_CONFIG: cluster.directory };
   const env = { ...environment, DOCKER_HOST: host, DOCKER_CUSTOM_HEADERS: "Authorization=Bearer skein_1" };
-  const ofDocker = await new Promise<string>((resolve) => {
+  const dockerError = await new Promise<string>((resolve) => {
     execFile(docker, ["node", "ls"], { env }, (_error, _stdout, stderr) => resolve(stderr));
   });
   const { stderr } = await skein(["node", "ls"], { host, environment: { ...environment, SKEIN_TOKEN: "skein_1" } });
-  return [ofDocker, stderr];
+  return [dockerError, stderr];
 }
 
 async function expectResponse(api: TcpApi, root: string, message: string): Promise<void> {

@@ -100,10 +100,10 @@ test("streams a remote exec in both directions, and forwards the end of its inpu
     `POST /v1.41/exec/e1/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n\r\n{}`,
   );
   await session.until("body:{};");
-  const much = "x".repeat(3_000_000);
-  session.end(much);
+  const largeOutput = "x".repeat(3_000_000);
+  session.end(largeOutput);
   await session.until("after the end");
-  expect(session.text().length).toBeGreaterThan(much.length);
+  expect(session.text().length).toBeGreaterThan(largeOutput.length);
   expect((await follower.request("GET", "/v1.41/exec/e1/json")).body.url).toBe("/v1.41/exec/e1/json");
   expect(remoteEngine.requests).toContain("UPGRADE POST /v1.41/exec/e1/start");
 });

@@ -95,39 +95,41 @@ test("returns the same responses from a follower as from the leader", async () =
   const leader = await until("a leader", async () => testNodes.find(({ node }) => node.isLeader));
   const objects = await createTestObjects(leader);
   for (const path of Object.values(examples).flatMap((of) => of(objects))) {
-    const said = await getResponse(leader, path);
-    expect([200, "NOT_FOUND", "BAD_REQUEST"], `${path}: ${said.text}`).toContain(said.status ?? said.code);
+    const leaderResponse = await getResponse(leader, path);
+    expect([200, "NOT_FOUND", "BAD_REQUEST"], `${path}: ${leaderResponse.text}`).toContain(
+      leaderResponse.status ?? leaderResponse.code,
+    );
     for (const follower of testNodes.filter((testNode) => testNode !== leader)) {
-      expect(await getResponse(follower, path), path).toEqual(said);
+      expect(await getResponse(follower, path), path).toEqual(leaderResponse);
     }
   }
   // Repeats the check over the socket, for a service whose previous spec only the leader stores.
-  const shown = await Promise.all(testNodes.map(({ request }) => request("GET", `/services/${objects.same}`)));
-  for (const { body } of shown) expect(body.PreviousSpec).toEqual(body.Spec);
+  const responses = await Promise.all(testNodes.map(({ request }) => request("GET", `/services/${objects.same}`)));
+  for (const { body } of responses) expect(body.PreviousSpec).toEqual(body.Spec);
 });
 
 test("shows an acknowledged write in the next read on every manager", async () => {
   const testNodes = await threeManagers();
   for (let at = 0; at < 30; at += 1) {
     const objects = await testNodes[at % 3]?.request("POST", "/secrets/create", { Name: `s${at}`, Data: "YQ==" });
-    const asked = await Promise.all(testNodes.map(({ request }) => request("GET", `/secrets/${objects?.body.ID}`)));
-    expect(asked.map(({ body }) => body.Spec?.Name)).toEqual([`s${at}`, `s${at}`, `s${at}`]);
+    const requests = await Promise.all(testNodes.map(({ request }) => request("GET", `/secrets/${objects?.body.ID}`)));
+    expect(requests.map(({ body }) => body.Spec?.Name)).toEqual([`s${at}`, `s${at}`, `s${at}`]);
   }
 });
 
 test("probes an older leader once, then forwards reads to it", async () => {
   const testNodes = await threeManagers();
   const unknown = new SkeinError("NOT_IMPLEMENTED", { reason: "no such method" });
-  const asked = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(unknown);
+  const requests = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(unknown);
   try {
     const follower = assertPresent(
       await until("a follower", async () => testNodes.find(({ node }) => !node.isLeader)),
       "it",
     );
     for (let at = 0; at < 3; at += 1) expect((await follower.request("GET", "/nodes")).body).toHaveLength(3);
-    expect(asked).toHaveBeenCalledTimes(1);
+    expect(requests).toHaveBeenCalledTimes(1);
   } finally {
-    asked.mockRestore();
+    requests.mockRestore();
   }
 });
 
@@ -197,17 +199,17 @@ async function getResponse({ node }: TestNode, url: string): Promise<object> {
     ...{ body: new Uint8Array(), minor: 50, signal },
   };
   const access = await node.access(signal);
-  const handed = () => access.forward({ method: "GET", path: url, headers: {}, body: call.body }, signal);
+  const forwarded = () => access.forward({ method: "GET", path: url, headers: {}, body: call.body }, signal);
   const own = async () => {
     const rows = assertPresent(await access.rows(signal), "rows that are up to date");
     return await route
       .read(rows, call)
-      .catch((error) => (error.code === "NO_LEADER" ? handed() : Promise.reject(error)));
+      .catch((error) => (error.code === "NO_LEADER" ? forwarded() : Promise.reject(error)));
   };
-  const answer =
-    access.kind === "leader" ? route.handle(access.manager, call) : route.read === undefined ? handed() : own();
+  const response =
+    access.kind === "leader" ? route.handle(access.manager, call) : route.read === undefined ? forwarded() : own();
   try {
-    const { status, headers, body } = await answer;
+    const { status, headers, body } = await response;
     return { status, headers, text: (await readBody({ status, headers, body })).toString() };
   } catch (error) {
     return { code: error.code, text: error.message };

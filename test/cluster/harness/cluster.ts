@@ -120,7 +120,7 @@ export class TestCluster {
       engineSocket,
       socket,
       announcedLeaders,
-      request: (method, path, body) => ask(socket, method, path, body),
+      request: (method, path, body) => sendRequest(socket, method, path, body),
       stop: async () => {
         this.#machines.delete(name);
         await api.close();
@@ -181,7 +181,7 @@ export async function until<Value>(
   }
 }
 
-function ask(socketPath: string, method: string, path: string, body: unknown): Promise<Reply> {
+function sendRequest(socketPath: string, method: string, path: string, body: unknown): Promise<Reply> {
   const { promise, resolve, reject } = Promise.withResolvers<Reply>();
   const headers = body === undefined ? {} : { "content-type": "application/json" };
   const call = request({ socketPath, method, path, headers }, (response) => {

@@ -35,12 +35,12 @@ const concurrentKinds = weightedKinds.filter((kind) => !exclusiveKinds.includes(
 
 /** Generates random events as lines of text. Events on the same line run concurrently. */
 export function generateEvents(random: Random): readonly string[] {
-  const one = (from: readonly string[]): string => {
+  const pickEvent = (from: readonly string[]): string => {
     const [verb, object = random.pick(names)] = (random.pick(from) ?? "rest").split(" ");
     return verb === "join" ? `join ${random.pick(names)} ${object}` : `${verb} ${object}`;
   };
   const line = (): string =>
-    random.chance(0.3) ? `${one(concurrentKinds)} & ${one(concurrentKinds)}` : one(weightedKinds);
+    random.chance(0.3) ? `${pickEvent(concurrentKinds)} & ${pickEvent(concurrentKinds)}` : pickEvent(weightedKinds);
   return Array.from({ length: 6 + random.below(10) }, line);
 }
 
@@ -293,13 +293,15 @@ export class RandomSwarm {
     if (states.length !== replicas || states.some((state) => state !== "running"))
       return `unexpected task states: ${states}`;
     const containers = this.#running.flatMap(({ name, engine }) =>
-      [...engine.containers.values()].filter(({ state }) => state === "running").map((one) => `${name} ${one.name}`),
+      [...engine.containers.values()]
+        .filter(({ state }) => state === "running")
+        .map((pickEvent) => `${name} ${pickEvent.name}`),
     );
-    const wanted = running.map(({ ID, NodeID }) => {
+    const desired = running.map(({ ID, NodeID }) => {
       const on = this.#running.find(({ node }) => node.state().nodeId === NodeID);
       return containers.find((container) => container.startsWith(`${on?.name} `) && container.endsWith(ID));
     });
-    if (containers.length === replicas && !wanted.includes(undefined)) return undefined;
+    if (containers.length === replicas && !desired.includes(undefined)) return undefined;
     return `containers (${containers}) do not match tasks (${running.map(({ ID }) => ID)})`;
   }
 

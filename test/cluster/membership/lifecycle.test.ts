@@ -39,12 +39,12 @@ describe("swarm lifecycle", () => {
   test("creates a swarm that survives a restart", async () => {
     const first = await cluster.start("m1");
     expect(first.node.state().local).toBe("inactive");
-    const founded = await first.request("POST", "/swarm/init", {});
-    expect(founded.status).toBe(200);
+    const initResponse = await first.request("POST", "/swarm/init", {});
+    expect(initResponse.status).toBe(200);
     expect(first.node.state()).toMatchObject({
       local: "active",
       role: "manager",
-      nodeId: founded.body,
+      nodeId: initResponse.body,
       controlAvailable: true,
     });
     expect((await first.request("POST", "/swarm/init", {})).status).toBe(503);
@@ -89,8 +89,8 @@ test("opens the first session directly with the leader when a node joins through
   const follower = testNodes.find((testNode) => testNode !== leader);
   const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
   const worker = await cluster.start("w1");
-  const wish = { RemoteAddrs: [follower?.address], JoinToken: JoinTokens.Worker };
-  expect((await worker.request("POST", "/swarm/join", wish)).status).toBe(200);
+  const requestBody = { RemoteAddrs: [follower?.address], JoinToken: JoinTokens.Worker };
+  expect((await worker.request("POST", "/swarm/join", requestBody)).status).toBe(200);
   await until("the node to be ready", async () => (await nodeNamed(leader, worker))?.Status.State === "ready");
   const sessions = cluster.logs
     .split("\n")
@@ -140,8 +140,10 @@ describe("nodes and tasks", () => {
     expect((await nodeNamed(manager, worker))?.Status.Message).toBe("heartbeat failure");
     const self = manager.node.state().nodeId;
     await until("both tasks on the manager", async () => {
-      const wanted = (await tasksOf(manager)).filter(({ DesiredState }) => DesiredState === "running");
-      return wanted.length === 2 && wanted.every(({ NodeID, Status }) => NodeID === self && Status.State === "running");
+      const desired = (await tasksOf(manager)).filter(({ DesiredState }) => DesiredState === "running");
+      return (
+        desired.length === 2 && desired.every(({ NodeID, Status }) => NodeID === self && Status.State === "running")
+      );
     });
   });
 

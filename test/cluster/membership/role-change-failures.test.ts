@@ -38,8 +38,8 @@ async function requestRole(first: TestNode, testNode: TestNode, as: "Manager" | 
 
 async function setRole(first: TestNode, testNode: TestNode, Role: "manager" | "worker"): Promise<void> {
   const { ID, Version, Spec } = (await first.request("GET", `/nodes/${testNode.node.state().nodeId}`)).body;
-  const wish = { ...Spec, Role };
-  expect((await first.request("POST", `/nodes/${ID}/update?version=${Version.Index}`, wish)).status).toBe(200);
+  const requestBody = { ...Spec, Role };
+  expect((await first.request("POST", `/nodes/${ID}/update?version=${Version.Index}`, requestBody)).status).toBe(200);
 }
 
 /** Replaces the identity file with a directory, so that it cannot be written. */

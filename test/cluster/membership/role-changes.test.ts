@@ -15,11 +15,11 @@ async function startFirstManager(): Promise<TestNode> {
   return first;
 }
 
-async function joinNode(first: TestNode, name: string, wish: object = {}): Promise<TestNode> {
+async function joinNode(first: TestNode, name: string, requestBody: object = {}): Promise<TestNode> {
   const { Manager, Worker } = (await first.request("GET", "/swarm")).body.JoinTokens;
   const testNode = await cluster.start(name);
   const JoinToken = name.startsWith("m") ? Manager : Worker;
-  const request = { RemoteAddrs: [first.address], JoinToken, ListenAddr: testNode.address, ...wish };
+  const request = { RemoteAddrs: [first.address], JoinToken, ListenAddr: testNode.address, ...requestBody };
   expect((await testNode.request("POST", "/swarm/join", request)).status).toBe(200);
   return testNode;
 }
@@ -46,10 +46,10 @@ test("reverts a promotion that cannot succeed", async () => {
 test("uses a new Raft ID for a manager that was demoted and promoted while offline", async () => {
   const first = await startFirstManager();
   await joinNode(first, "m2");
-  const away = await joinNode(first, "m3");
-  const id = away.node.state().nodeId;
+  const offline = await joinNode(first, "m3");
+  const id = offline.node.state().nodeId;
   const before = first.node.raftMembers.map((member) => member.id);
-  await away.stop();
+  await offline.stop();
   await setRole(first, id, "worker");
   await until("the node to be demoted", async () => {
     return (await first.request("GET", `/nodes/${id}`)).body.ManagerStatus === undefined;
@@ -63,9 +63,9 @@ test("uses a new Raft ID for a manager that was demoted and promoted while offli
 
 test("rejoins a manager that was demoted and promoted while offline, even if all managers it knew are gone", async () => {
   const first = await startFirstManager();
-  const [second, away] = [await joinNode(first, "m2"), await joinNode(first, "m3")];
-  const id = away.node.state().nodeId;
-  await away.stop();
+  const [second, offline] = [await joinNode(first, "m2"), await joinNode(first, "m3")];
+  const id = offline.node.state().nodeId;
+  await offline.stop();
   await setRole(first, id, "worker");
   for (const [testNode, via] of [
     [second, first],
@@ -115,10 +115,10 @@ test("keeps quorum when a manager aborts its join", async () => {
 async function prepareReplacement(): Promise<{
   readonly first: TestNode;
   readonly idle: TestNode;
-  readonly heir: TestNode;
+  readonly successor: TestNode;
 }> {
   const first = await startFirstManager();
-  const [idle, heir] = [await joinNode(first, "w1"), await joinNode(first, "w2")];
+  const [idle, successor] = [await joinNode(first, "w1"), await joinNode(first, "w2")];
   await until("three ready nodes", async () => {
     const { body }: { body: readonly { readonly Status: { readonly State: string } }[] } = await first.request(
       "GET",
@@ -126,8 +126,8 @@ async function prepareReplacement(): Promise<{
     );
     return body.every(({ Status }) => Status.State === "ready");
   });
-  await setRole(first, heir.node.state().nodeId, "manager");
-  return { first, idle, heir };
+  await setRole(first, successor.node.state().nodeId, "manager");
+  return { first, idle, successor };
 }
 
 test("sends new manager addresses to an idle worker", async () => {
@@ -136,12 +136,12 @@ test("sends new manager addresses to an idle worker", async () => {
 });
 
 test("lets a worker find the new manager when the only manager is replaced quickly", async () => {
-  const { first, heir } = await prepareReplacement();
+  const { first, successor } = await prepareReplacement();
   await until(
     "quorum to no longer depend on the manager",
     async () => (await requestRole(first, first.node.state().nodeId, "worker")) === 200,
   );
-  const session = `"established session with the leader","manager":"${heir.address}"`;
+  const session = `"established session with the leader","manager":"${successor.address}"`;
   await until("its session", async () =>
     cluster.logs.split("\n").some((line) => line.startsWith("w1 ") && line.includes(session)),
   );

@@ -36,8 +36,8 @@ async function swarm(...names: readonly string[]): Promise<readonly TestNode[]> 
   const testNodes = [first];
   for (const name of names) {
     const testNode = await cluster.start(name);
-    const wish = { RemoteAddrs: [first.address], JoinToken: name.startsWith("m") ? Manager : Worker };
-    expect((await testNode.request("POST", "/swarm/join", wish)).status).toBe(200);
+    const requestBody = { RemoteAddrs: [first.address], JoinToken: name.startsWith("m") ? Manager : Worker };
+    expect((await testNode.request("POST", "/swarm/join", requestBody)).status).toBe(200);
     testNodes.push(testNode);
   }
   await until("all nodes to be ready", async () =>
@@ -56,7 +56,7 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
     async () => (await first.request("GET", "/tasks")).body[0]?.Status.State === "running",
   );
   const starts = (): readonly string[] => worker.engine.calls.filter((call) => call.startsWith("start"));
-  const begun = starts();
+  const startsBefore = starts();
   await second.stop();
   await third.stop();
   await until("the loss to be noticed", async () => !first.node.isLeader);
@@ -86,8 +86,8 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
   const joined = await fourth.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: Manager });
   expect(joined.status).toBe(200);
   expect((await fourth.request("GET", "/services")).body).toHaveLength(2);
-  expect(begun).toHaveLength(1);
-  expect(starts()).toEqual(begun);
+  expect(startsBefore).toHaveLength(1);
+  expect(starts()).toEqual(startsBefore);
 });
 
 test("records joins with their token, and the forced new cluster, in the audit log", async () => {
@@ -183,9 +183,9 @@ test("changes the address of a single manager", async () => {
 test("rejects --force-new-cluster on a worker, or while the swarm has a leader", async () => {
   const [first, second, third, worker] = await swarm("m2", "m3", "w1");
   for (const testNode of [first, second, third]) {
-    const refused = await testNode?.request("POST", "/swarm/init", force);
-    expect(refused?.status).toBe(400);
-    expect(refused?.body.message).toContain("cannot force a new cluster while the swarm has a leader");
+    const rejected = await testNode?.request("POST", "/swarm/init", force);
+    expect(rejected?.status).toBe(400);
+    expect(rejected?.body.message).toContain("cannot force a new cluster while the swarm has a leader");
   }
   expect((await worker?.request("POST", "/swarm/init", force))?.body.message).toContain("Worker nodes can't be used");
   expect((await first?.request("POST", "/services/create", service("web")))?.status).toBe(201);

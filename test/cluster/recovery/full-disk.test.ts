@@ -31,13 +31,13 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect((await createConfig(m1, "late")).status).toBe(201);
     await until("the report", async () => (await inspect(m1, m3)).Status.Message?.includes("quorum"));
 
-    for (const asked of [m1, m2, m3]) {
-      expect(await inspect(asked, m3)).toMatchObject({
+    for (const manager of [m1, m2, m3]) {
+      expect(await inspect(manager, m3)).toMatchObject({
         Status: { State: "ready", Message: expect.stringContaining(`left in ${m3.stateDir}`) },
         ManagerStatus: { Reachability: "unreachable" },
       });
-      expect((await asked.request("GET", "/info")).body.Swarm.Warnings.join()).toContain(m3.stateDir);
-      expect((await asked.request("GET", "/configs/late")).status).toBe(200);
+      expect((await manager.request("GET", "/info")).body.Swarm.Warnings.join()).toContain(m3.stateDir);
+      expect((await manager.request("GET", "/configs/late")).status).toBe(200);
     }
     expect((await m3.request("GET", "/info")).body.Swarm.Error).toContain(`${m3.stateDir}/raft`);
     expect((await m3.request("GET", "/skein/v1/live")).body.message).toContain("out of date");
@@ -91,11 +91,11 @@ describe("a full disk", { timeout: 120_000 }, () => {
     const [m1, m2, m3] = await threeManagers();
     for (const testNode of [m2, m3]) fill(testNode);
     await writeUntilRejected(m1);
-    for (const asked of [m1, m2]) {
-      const { status, body } = await createConfig(asked, "refused");
+    for (const manager of [m1, m2]) {
+      const { status, body } = await createConfig(manager, "refused");
       expect(status).toBe(503);
       for (const { stateDir } of [m2, m3]) expect(body.message).toContain(`${stateDir}/raft`);
-      expect((await inspect(asked, m3)).ManagerStatus.Reachability).toBe("unreachable");
+      expect((await inspect(manager, m3)).ManagerStatus.Reachability).toBe("unreachable");
     }
     free(m2);
     await until("a change", async () => (await createConfig(m1, "accepted")).status === 201);
@@ -211,22 +211,22 @@ function idOf(testNode: TestNode): string {
   return testNode.node.state().nodeId ?? "";
 }
 
-async function inspect(asked: TestNode, testNode: TestNode) {
-  return (await asked.request("GET", `/nodes/${idOf(testNode)}`)).body;
+async function inspect(manager: TestNode, testNode: TestNode) {
+  return (await manager.request("GET", `/nodes/${idOf(testNode)}`)).body;
 }
 
-async function demote(asked: TestNode, testNode: TestNode) {
-  const { ID, Version, Spec } = await inspect(asked, testNode);
-  return await asked.request("POST", `/nodes/${ID}/update?version=${Version.Index}`, { ...Spec, Role: "worker" });
+async function demote(manager: TestNode, testNode: TestNode) {
+  const { ID, Version, Spec } = await inspect(manager, testNode);
+  return await manager.request("POST", `/nodes/${ID}/update?version=${Version.Index}`, { ...Spec, Role: "worker" });
 }
 
 function problemIds({ node }: TestNode): readonly string[] {
   return findProblems(assertPresent(node.appliedRows(), "a manager's rows"), Date.now()).map(({ id }) => id);
 }
 
-async function untilHealthy(asked: TestNode, testNode: TestNode): Promise<void> {
+async function untilHealthy(manager: TestNode, testNode: TestNode): Promise<void> {
   await until("a healthy manager", async () => {
-    const { Status, ManagerStatus } = await inspect(asked, testNode);
+    const { Status, ManagerStatus } = await inspect(manager, testNode);
     return Status.Message === undefined && ManagerStatus.Reachability === "reachable";
   });
 }

@@ -79,19 +79,19 @@ async function expire({ stateDir }: TestNode, unlockKey: string): Promise<void> 
 test("unlocks with the new key and rejoins the quorum when the root CA and key were rotated while it was locked", async () => {
   const [first, second, third] = await lockedSwarm("m2", "m3");
   if (second === undefined || third === undefined) throw new Error("expected three managers");
-  const former = await trustRoot(first);
-  const formerKey = await keyOf(first);
+  const previousRoot = await trustRoot(first);
+  const previousKey = await keyOf(first);
   await third.stop();
   expect((await rotate(first)).status).toBe(200);
   const key = await newKey(second); // The CA rotation is still in progress.
   await waitUntilLocked(key, [first, second]);
   await until("the third manager to be marked down", async () => !(await areReady(first)));
-  await until("the end of the rotation", async () => (await trustRoot(first)) !== former);
+  await until("the end of the rotation", async () => (await trustRoot(first)) !== previousRoot);
   const root = await trustRoot(first);
   await until("the second to trust the new root alone", () => usesRoot(second, root));
   await first.stop();
   await second.stop();
-  await expire(third, formerKey);
+  await expire(third, previousKey);
 
   // The first manager is down, so quorum requires both of the others.
   const back = [await cluster.start("m2"), await cluster.start("m3")] as const;

@@ -24,9 +24,9 @@ import { useTestCluster } from "../harness/hooks.ts";
 
 /* Covers docker swarm init --autolock, update --autolock, unlock and unlock-key. */
 
-let world: TestCluster;
+let testCluster: TestCluster;
 useTestCluster((fresh) => {
-  world = fresh;
+  testCluster = fresh;
 });
 
 const service = (name: string) => ({ Name: name, TaskTemplate: { ContainerSpec: { Image: "busybox" } } });
@@ -39,9 +39,9 @@ const locked =
 function readAllFiles(directory: string): string {
   const parts = readdirSync(directory).map((name) => {
     const path = join(directory, name);
-    const found = lstatSync(path, { throwIfNoEntry: false });
-    if (found?.isDirectory() === true) return readAllFiles(path);
-    return found?.isFile() === true ? readIfExists(path) : "";
+    const findOnDisk = lstatSync(path, { throwIfNoEntry: false });
+    if (findOnDisk?.isDirectory() === true) return readAllFiles(path);
+    return findOnDisk?.isFile() === true ? readIfExists(path) : "";
   });
   return parts.join("\n");
 }
@@ -72,10 +72,10 @@ const unlock = (testNode: TestNode, UnlockKey: string) => testNode.request("POST
 
 async function joinTwo(first: TestNode): Promise<readonly [TestNode, TestNode]> {
   const { Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
-  const wish = { RemoteAddrs: [first.address], JoinToken: Manager };
-  const [second, third] = [await world.start("m2"), await world.start("m3")];
+  const requestBody = { RemoteAddrs: [first.address], JoinToken: Manager };
+  const [second, third] = [await testCluster.start("m2"), await testCluster.start("m3")];
   for (const testNode of [second, third])
-    expect((await testNode.request("POST", "/swarm/join", wish)).status).toBe(200);
+    expect((await testNode.request("POST", "/swarm/join", requestBody)).status).toBe(200);
   return [second, third];
 }
 
@@ -121,14 +121,14 @@ function bodyOf(pem: string): string {
 }
 
 test("keeps a single manager locked after a restart until it receives the unlock key", async () => {
-  const first = await world.start("m1");
+  const first = await testCluster.start("m1");
   expect((await first.request("POST", "/swarm/init", { AutoLockManagers: true })).status).toBe(200);
   const key = await keyOf(first);
   expect(key).toMatch(/^SWMKEY-1-[\w+/]{43}$/);
   expect((await first.request("POST", "/services/create", service("kept"))).status).toBe(201);
   await first.stop();
 
-  const again = await world.start("m1");
+  const again = await testCluster.start("m1");
   for (const path of ["/services", "/swarm", "/swarm/unlockkey", "/nodes"]) {
     expect(await again.request("GET", path)).toEqual({ status: 503, body: { message: locked } });
   }
@@ -145,7 +145,7 @@ test("keeps a single manager locked after a restart until it receives the unlock
 });
 
 test("leaves no secrets on disk when autolock is enabled on an existing swarm", async () => {
-  const first = await world.start("m1");
+  const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", {});
   const texts = { secret: "the launch codes", config: "the greeting of the day" };
   const ids = new Map<string, string>();
@@ -173,38 +173,38 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
   const cluster = first.node.presumedLeader()?.manager.view().cluster();
   const { Worker, Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
   const rootKey = bodyOf(cluster?.rootCa.key ?? "");
-  const inClear = [texts.config, "the token in the environment", bodyOf(identity.key), identity.raft?.key ?? ""];
+  const plaintexts = [texts.config, "the token in the environment", bodyOf(identity.key), identity.raft?.key ?? ""];
   const always = [texts.secret, rootKey, Worker, Manager];
-  await until("the worker's state on the disk", async () => found(first, inClear).length === inClear.length);
+  await until("the worker's state on the disk", async () => found(first, plaintexts).length === plaintexts.length);
   expect(found(first, always)).toEqual([]);
 
   await update(first, { locks: true });
   const key = await keyOf(first);
-  expect(found(first, [...inClear, ...always, key])).toEqual([]);
+  expect(found(first, [...plaintexts, ...always, key])).toEqual([]);
   // The previous Raft key was stored unencrypted, so it must not decrypt any remaining file.
-  const formerKey = Buffer.from(nameOfKey(Buffer.from(identity.raft?.key ?? "", "base64")), "hex").toString("latin1");
+  const previousKey = Buffer.from(nameOfKey(Buffer.from(identity.raft?.key ?? "", "base64")), "hex").toString("latin1");
   await first.request("POST", "/services/create", service("later"));
-  await until("the previous Raft key to be unused", async () => found(first, [formerKey]).length === 0);
+  await until("the previous Raft key to be unused", async () => found(first, [previousKey]).length === 0);
   await until("the node to have a new key", async () => {
     const now = await identityOf(first);
     return isLocked(now) && unlockIdentity(now, key)?.key !== identity.key;
   });
   await first.stop();
-  const again = await world.start("m1");
-  expect(found(again, [...inClear, ...always, key])).toEqual([]);
+  const again = await testCluster.start("m1");
+  expect(found(again, [...plaintexts, ...always, key])).toEqual([]);
   await unlock(again, key);
   expect(await serviceNames(again)).toEqual(["later", "sealed", "web"]);
-  expect(found(again, [...inClear, ...always, key])).toEqual([]);
+  expect(found(again, [...plaintexts, ...always, key])).toEqual([]);
 
   await update(again, { locks: false });
   await until("the disk to be open", async () => !isLocked(await identityOf(again)));
   await again.stop();
-  const open = await world.start("m1");
+  const open = await testCluster.start("m1");
   expect(await serviceNames(open)).toEqual(["later", "sealed", "web"]);
 });
 
 test("can always be unlocked with the latest key shown to a user", async () => {
-  const first = await world.start("m1");
+  const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", {});
   const { nodeId } = first.node.state();
   let known = "";
@@ -249,7 +249,7 @@ test("does not revert the lock when older cluster records are replayed after a r
 });
 
 test("accepts the old or the new key on a manager that was down during key rotation", async () => {
-  const first = await world.start("m1");
+  const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const [second, third] = await joinTwo(first);
   const old = await keyOf(third);
@@ -259,7 +259,7 @@ test("accepts the old or the new key on a manager that was down during key rotat
   const rotated = await keyOf(second);
   await waitUntilLocked(rotated, [first, second]);
 
-  const back = await world.start("m3");
+  const back = await testCluster.start("m3");
   expect((await unlock(back, wrongKey)).body.message).toBe(invalidKey);
   expect(await unlock(back, rotated)).toEqual({ status: 200, body: "" });
   await waitUntilLocked(rotated, [back]);
@@ -268,13 +268,13 @@ test("accepts the old or the new key on a manager that was down during key rotat
   await back.stop();
   await update(first, { locks: true, rotates: true });
   const newest = await keyOf(first);
-  const again = await world.start("m3");
+  const again = await testCluster.start("m3");
   expect(await unlock(again, rotated)).toEqual({ status: 200, body: "" });
   await waitUntilLocked(newest, [again]);
 });
 
 test("locks all running managers with a new key before showing it", async () => {
-  const first = await world.start("m1");
+  const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const testNodes = [first, ...(await joinTwo(first))];
   const behind: string[] = [];
@@ -289,10 +289,10 @@ test("locks all running managers with a new key before showing it", async () => 
 });
 
 test("locks a node's disk only while it is a manager", async () => {
-  const first = await world.start("m1");
+  const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const { Worker } = (await first.request("GET", "/swarm")).body.JoinTokens;
-  const other = await world.start("w1");
+  const other = await testCluster.start("w1");
   await other.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: Worker });
   const id = other.node.state().nodeId;
   for (const Role of ["manager", "worker", "manager"]) {
@@ -312,29 +312,29 @@ test("locks a node's disk only while it is a manager", async () => {
 });
 
 test("keeps autolock enabled when a locked manager forces a new cluster", async () => {
-  const first = await world.start("m1");
+  const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", {});
   const { Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
-  const second = await world.start("m2");
+  const second = await testCluster.start("m2");
   await second.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: Manager });
   await update(first, { locks: true });
   const key = await keyOf(first);
   await second.stop();
   await first.stop();
-  const survivor = await world.start("m1");
+  const survivor = await testCluster.start("m1");
   expect((await unlock(survivor, key)).status).toBe(200);
   expect((await survivor.request("POST", "/swarm/init", { ForceNewCluster: true })).status).toBe(200);
   expect(await keyOf(survivor)).toBe(key);
   await waitUntilLocked(key, [survivor]);
   await survivor.stop();
-  const again = await world.start("m1");
+  const again = await testCluster.start("m1");
   expect(again.node.state().local).toBe("locked");
   expect((await unlock(again, key)).status).toBe(200);
   expect((await again.request("GET", "/nodes")).status).toBe(200);
 });
 
 test("lets a locked manager leave with --force", async () => {
-  const first = await world.start("m1");
+  const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   await first.request("POST", "/services/create", service("web"));
   await until(
@@ -342,7 +342,7 @@ test("lets a locked manager leave with --force", async () => {
     async () => (await first.request("GET", "/tasks")).body[0]?.Status.State === "running",
   );
   await first.stop();
-  const again = await world.start("m1");
+  const again = await testCluster.start("m1");
   expect(await again.request("POST", "/swarm/leave")).toMatchObject({
     status: 503,
     body: { message: expect.stringContaining("Swarm is encrypted and locked") },
@@ -357,12 +357,12 @@ test("lets a locked manager leave with --force", async () => {
 
 test("locks state written by a version without autolock", async () => {
   const archive = fileURLToPath(new URL("../../data/state-format-1.tgz", import.meta.url));
-  execFileSync("tar", ["-C", world.directory, "-xzf", archive, "./m1"]);
-  const { identity: path } = statePaths(join(world.directory, "m1"));
+  execFileSync("tar", ["-C", testCluster.directory, "-xzf", archive, "./m1"]);
+  const { identity: path } = statePaths(join(testCluster.directory, "m1"));
   const address = `127.0.0.1:${await freePort()}`;
   const before = JSON.parse(readFileSync(path, "utf8"));
   writeFileSync(path, JSON.stringify({ ...before, listenAddress: address, advertiseAddress: address }));
-  const first = await world.start("m1");
+  const first = await testCluster.start("m1");
   const here = { ForceNewCluster: true, AdvertiseAddr: address, ListenAddr: address };
   expect((await first.request("POST", "/swarm/init", here)).status).toBe(200);
   // The node's record shows autolock support once its upgraded worker has connected.
@@ -379,7 +379,7 @@ test("locks state written by a version without autolock", async () => {
   expect(names).toContain("shop_web");
   expect(found(first, [bodyOf(before.key), before.raft.key, "user ann on"])).toEqual([]);
   await first.stop();
-  const again = await world.start("m1");
+  const again = await testCluster.start("m1");
   expect((await unlock(again, key)).status).toBe(200);
   expect(await serviceNames(again)).toEqual(names);
 });

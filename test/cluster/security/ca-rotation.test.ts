@@ -14,7 +14,7 @@ useTestCluster((fresh) => {
 const newRoot = (): Root => createRoot(realClock.now(), realRandom);
 const provideRoot = ({ certificate, key }: Root) => ({ SigningCACert: certificate, SigningCAKey: key });
 
-async function machinesOf(managers: number, workers: number): Promise<[TestNode, TestNode, ...TestNode[]]> {
+async function startNodes(managers: number, workers: number): Promise<[TestNode, TestNode, ...TestNode[]]> {
   const [first, second, ...others] = await startSwarm(cluster, managers, workers);
   if (first === undefined || second === undefined) throw new Error("expected at least two nodes");
   return [first, second, ...others];
@@ -27,7 +27,7 @@ async function expectAllTrust(root: string, testNodes: readonly TestNode[]): Pro
 }
 
 test("rotates all nodes to a new root CA without dropping a session", async () => {
-  const testNodes = await machinesOf(3, 1);
+  const testNodes = await startNodes(3, 1);
   const [first, second] = testNodes;
   const before = (await first.request("GET", "/swarm")).body;
   cluster.note("rotate");
@@ -48,7 +48,7 @@ test("rotates all nodes to a new root CA without dropping a session", async () =
 });
 
 test("continues a rotation under a new leader, and rotates the old leader when it returns", async () => {
-  const testNodes = await machinesOf(3, 0);
+  const testNodes = await startNodes(3, 0);
   const leader = await until("a leader", async () => testNodes.find(({ node }) => node.isLeader));
   const [left] = testNodes.filter((testNode) => testNode !== leader);
   if (left === undefined) throw new Error("expected two other nodes");
@@ -66,7 +66,7 @@ test("continues a rotation under a new leader, and rotates the old leader when i
 });
 
 test("supersedes a rotation with another rotation, or with a return to the current root CA", async () => {
-  const testNodes = await machinesOf(1, 1);
+  const testNodes = await startNodes(1, 1);
   const [via] = testNodes;
   const [one, other] = [newRoot(), newRoot()];
   expect((await rotate(via, provideRoot(one))).status).toBe(200);
@@ -80,7 +80,7 @@ test("supersedes a rotation with another rotation, or with a return to the curre
 });
 
 test("rotates a worker that is promoted during the rotation", async () => {
-  const testNodes = await machinesOf(1, 1);
+  const testNodes = await startNodes(1, 1);
   const [via, worker] = testNodes;
   const root = newRoot();
   const { nodeId } = worker.node.state();
@@ -104,7 +104,7 @@ async function withExternalCa(root: Root, work: (server: ExternalCaServer) => Pr
 }
 
 test("rotates to an external CA and back to the built-in CA", async () => {
-  const testNodes = await machinesOf(1, 1);
+  const testNodes = await startNodes(1, 1);
   const [via] = testNodes;
   const root = newRoot();
   await withExternalCa(root, async (server) => {
@@ -115,8 +115,8 @@ test("rotates to an external CA and back to the built-in CA", async () => {
     server.error = "closed on sundays";
     const late = await cluster.start("late");
     await expect(joinSwarm(late, via, JoinTokens.Worker)).rejects.toThrow("closed on sundays");
-    const refused = await rotate(via);
-    expect([refused.status, refused.body.message]).toEqual([400, expect.stringContaining("closed on sundays")]);
+    const rejected = await rotate(via);
+    expect([rejected.status, rejected.body.message]).toEqual([400, expect.stringContaining("closed on sundays")]);
     server.error = undefined;
     await joinSwarm(late, via, JoinTokens.Worker);
     expect((await rotate(via)).status).toBe(200);

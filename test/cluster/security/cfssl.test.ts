@@ -28,18 +28,18 @@ const CA = {
 
 async function serveCfssl(algo: "ecdsa" | "rsa", usages = nodeUsages) {
   const cwd = cluster.directory;
-  const made = (words: readonly string[], request: object): { cert: string; key: string } => {
+  const generateCertificate = (args: readonly string[], request: object): { cert: string; key: string } => {
     const input = JSON.stringify({ ...request, key: { algo, size: algo === "rsa" ? 2048 : 256 } });
-    return JSON.parse(String(execFileSync("cfssl", ["gencert", ...words, "-"], { cwd, input, stdio: "pipe" })));
+    return JSON.parse(String(execFileSync("cfssl", ["gencert", ...args, "-"], { cwd, input, stdio: "pipe" })));
   };
-  const keep = (name: string, { cert, key }: ReturnType<typeof made>): string => {
+  const keep = (name: string, { cert, key }: ReturnType<typeof generateCertificate>): string => {
     writeFileSync(join(cwd, `${name}.pem`), cert);
     writeFileSync(join(cwd, `${name}.key`), key);
     return cert;
   };
   const signer = ["-ca=ca.pem", "-ca-key=ca.key"];
-  const root = keep("ca", made(["-initca"], { CN: "Example CA", names: [{ C: "DE", O: "Example" }] }));
-  keep("tls", made(signer, { CN: "cfssl", hosts: ["127.0.0.1"] }));
+  const root = keep("ca", generateCertificate(["-initca"], { CN: "Example CA", names: [{ C: "DE", O: "Example" }] }));
+  keep("tls", generateCertificate(signer, { CN: "cfssl", hosts: ["127.0.0.1"] }));
   const signing = { default: { usages, expiry: "2160h" }, profiles: { CA } };
   writeFileSync(join(cwd, "config.json"), JSON.stringify({ signing }));
   const port = await freePort();
@@ -55,7 +55,7 @@ async function serveCfssl(algo: "ecdsa" | "rsa", usages = nodeUsages) {
   return { root, file: join(cwd, "ca.pem"), external: `protocol=cfssl,url=${api}/sign` };
 }
 
-const swarm = ({ socket }: TestNode, ...words: string[]) => skein(["swarm", ...words], { host: `unix://${socket}` });
+const swarm = ({ socket }: TestNode, ...args: string[]) => skein(["swarm", ...args], { host: `unix://${socket}` });
 const succeeded = { exitCode: 0, stderr: "" };
 
 test.each(["ecdsa", "rsa"] as const)(

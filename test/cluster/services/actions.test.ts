@@ -29,9 +29,9 @@ async function startSwarm(): Promise<TestNode> {
 function waitForRunningTasks(manager: TestNode, count: number): Promise<readonly string[]> {
   return until(`${count} tasks to run`, async () => {
     const tasks: readonly Row[] = (await manager.request("GET", "/tasks")).body;
-    const wanted = tasks.filter(({ DesiredState }) => DesiredState === "running");
+    const desired = tasks.filter(({ DesiredState }) => DesiredState === "running");
     const alive = tasks.filter(({ Status }) => Status.State === "running");
-    return wanted.length === count && alive.length === count && alive.map(({ NodeID }) => NodeID);
+    return desired.length === count && alive.length === count && alive.map(({ NodeID }) => NodeID);
   });
 }
 

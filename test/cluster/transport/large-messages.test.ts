@@ -122,12 +122,12 @@ test("one day of usage history from a full node fits into one reply", async () =
     );
   }
   const topics = { history: () => Promise.resolve({ now, series: history.pack(0) }) };
-  const questions: NodeQueryClient = new NodeQueryClient((question) => {
-    void replyTo(question, topics).then((reply) => {
+  const queries: NodeQueryClient = new NodeQueryClient((query) => {
+    void replyTo(query, topics).then((reply) => {
       expect(reply.body?.length).toBeLessThan(limits.workerMessageBytesMax / 2);
-      questions.handleReply(reply);
+      queries.handleReply(reply);
     });
   });
-  questions.open(["history"]);
-  expect(parsePastUsage(await questions.ask("history", 0, signal)).series).toHaveLength(seriesMax);
+  queries.open(["history"]);
+  expect(parsePastUsage(await queries.ask("history", 0, signal)).series).toHaveLength(seriesMax);
 });

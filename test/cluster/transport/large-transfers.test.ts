@@ -186,8 +186,8 @@ test("large lists are serialized over many event loop iterations, on the leader 
   // A follower that lags behind forwards the read.
   const signal = AbortSignal.timeout(20_000);
   const access = await follower.node.access(signal);
-  const handed = { method: "GET", path: "/configs", headers: {}, body: new Uint8Array() };
-  const { body } = access.kind === "follower" ? await access.forward(handed, signal) : expect.unreachable();
+  const forwarded = { method: "GET", path: "/configs", headers: {}, body: new Uint8Array() };
+  const { body } = access.kind === "follower" ? await access.forward(forwarded, signal) : expect.unreachable();
   const configs = JSON.parse(await text(Readable.from(body)));
   expect(configs.map(({ Spec }: { Spec: { Data: string } }) => digest(Spec.Data))).toEqual(
     Array(10).fill(digest(Data)),
@@ -290,12 +290,12 @@ test("the CLI and the dashboard keep multi-byte characters intact when the engin
   expect(digest((await cli("service", "logs", "--raw", "web")).stdout)).toBe(digest(bytes));
   await openDashboard();
   const { followLogs } = await importFromDashboard("log-stream.ts");
-  let shown = "";
+  let output = "";
   for await (const lines of followLogs("/services/web", AbortSignal.timeout(20_000))) {
-    for (const part of lines) shown += part.text;
-    if (shown.length >= line.length) break;
+    for (const part of lines) output += part.text;
+    if (output.length >= line.length) break;
   }
-  expect(digest(shown)).toBe(digest(line));
+  expect(digest(output)).toBe(digest(line));
 });
 
 test("a tunnel to another node carries a large upload and a large exec session unchanged", async () => {

@@ -25,16 +25,16 @@ afterAll(async () => {
 });
 
 test.each(fieldCases)("$what", async (field) => {
-  const shown = await created(field);
-  expect(shown).toMatchObject({ State: { Status: "running" } });
+  const inspected = await createAndInspect(field);
+  expect(inspected).toMatchObject({ State: { Status: "running" } });
   const { HostConfig = {}, ...config } = field.shown ?? field.body;
-  expect(shown["Config"]).toMatchObject(config);
-  expect(shown["HostConfig"]).toMatchObject(HostConfig);
+  expect(inspected["Config"]).toMatchObject(config);
+  expect(inspected["HostConfig"]).toMatchObject(HostConfig);
 });
 
 test.each(kernelCases)("applies or rejects $what", async (field) => {
-  const outcome = await created(field).then(
-    (shown) => shown["HostConfig"],
+  const outcome = await createAndInspect(field).then(
+    (inspected) => inspected["HostConfig"],
     (error: unknown) => isEngineError(error, "refused") && String(error),
   );
   expect([
@@ -50,8 +50,8 @@ test.each(unstartedCases)("$what", async (field) => {
 
 test("applies a field that older engines lack, or rejects it by name", async () => {
   const Healthcheck = { Test: ["CMD", "true"], StartPeriod: 1_000_000_000, StartInterval: 5_000_000 };
-  const outcome = await created({ what: "", container: { Healthcheck }, body: {} }).then(
-    (shown) => shown["Config"],
+  const outcome = await createAndInspect({ what: "", container: { Healthcheck }, body: {} }).then(
+    (inspected) => inspected["Config"],
     (error: unknown) => isEngineError(error, "refused") && String(error),
   );
   expect([
@@ -63,7 +63,7 @@ test("applies a field that older engines lack, or rejects it by name", async () 
 });
 
 /** Creates and starts the container for a test case, and returns its `inspect` output. */
-async function created(field: FieldCase): Promise<Readonly<Record<string, unknown>>> {
+async function createAndInspect(field: FieldCase): Promise<Readonly<Record<string, unknown>>> {
   const id = await create(field);
   await engine.start(id);
   return await call("GET", `/containers/${id}/json`);
@@ -86,12 +86,12 @@ function create({ container = {}, task = {} }: FieldCase): Promise<string> {
 
 function call(method: string, path: string): Promise<Readonly<Record<string, unknown>>> {
   return new Promise((resolve, reject) => {
-    const asked = request({ socketPath, path, method, headers: { Host: "docker" } }, async (response) => {
+    const outgoing = request({ socketPath, path, method, headers: { Host: "docker" } }, async (response) => {
       let text = "";
       for await (const chunk of response) text += String(chunk);
       resolve(text === "" ? {} : JSON.parse(text));
     });
-    asked.on("error", reject);
-    asked.end();
+    outgoing.on("error", reject);
+    outgoing.end();
   });
 }

@@ -23,11 +23,11 @@ test.each(acceptedCases)("the engine accepts $what", async (field) => {
 });
 
 test.each(rejectedCases)("the engine rejects $what", async (field) => {
-  const refusal = await run(field).then(
+  const rejection = await run(field).then(
     () => "none",
     (error: unknown) => error,
   );
-  expect(refusal).toSatisfy((error) => isEngineError(error, "refused"));
+  expect(rejection).toSatisfy((error) => isEngineError(error, "refused"));
 });
 
 async function run(field: BoundCase): Promise<void> {

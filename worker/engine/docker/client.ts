@@ -180,9 +180,12 @@ export class DockerEngine implements Engine {
 
   async *logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine> {
     // Uses the log request's timeout instead of the shorter `inspect` timeout, because a user is waiting for the log.
-    const answer = await ignoreError("absent", this.#http.call({ path: `/containers/${containerId}/json`, signal }));
-    if (answer === undefined) throw new EngineError("absent", `No such container: ${containerId}`);
-    const { tty } = toContainerStatus(answer as InspectResponse);
+    const inspection = await ignoreError(
+      "absent",
+      this.#http.call({ path: `/containers/${containerId}/json`, signal }),
+    );
+    if (inspection === undefined) throw new EngineError("absent", `No such container: ${containerId}`);
+    const { tty } = toContainerStatus(inspection as InspectResponse);
     const { follow, stdout, stderr, tail, since } = request;
     const query = {
       follow: `${follow}`,

@@ -38,10 +38,10 @@ test("splits a TTY log into lines without frames", () => {
 
 test("splits an unterminated TTY line into parts with the same timestamp", () => {
   const frames = new LogFrames(true);
-  const drawn = encode(`T1 ${"x".repeat(limits.logLineBytesMax)}`);
-  const [first, ...others] = frames.push(drawn);
+  const longLine = encode(`T1 ${"x".repeat(limits.logLineBytesMax)}`);
+  const [first, ...others] = frames.push(longLine);
   expect(others).toEqual([]);
-  expect(first).toMatchObject({ timestamp: "T1", text: drawn.subarray(3, limits.logLineBytesMax) });
+  expect(first).toMatchObject({ timestamp: "T1", text: longLine.subarray(3, limits.logLineBytesMax) });
   expect(frames.push(encode(" y\nT2 z\n")).map(plain)).toEqual([
     ["stdout", "T1", "xxx y\n"],
     ["stdout", "T2", "z\n"],

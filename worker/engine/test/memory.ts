@@ -282,14 +282,14 @@ export class MemoryEngine implements Engine {
     this.#checkAvailable();
     const fake = this.#require(containerId);
     if (this.busy.has(fake.status.name)) throw new EngineError("away", "the engine did not respond");
-    const wanted = ({ stream }: LogLine): boolean => request[stream];
-    const before = fake.lines.filter(wanted);
+    const isRequested = ({ stream }: LogLine): boolean => request[stream];
+    const before = fake.lines.filter(isRequested);
     // There is no await since `before` was read, so no line is lost in between.
     const after = request.follow && fake.status.state === "running" ? fake.logFeed.branch(signal) : [];
     const count = request.tail === "all" ? before.length : Number(request.tail);
     const since = parseSince(request.since);
     yield* before.slice(Math.max(0, before.length - count)).filter((line) => timestampNanos(line.timestamp) >= since);
-    for await (const line of after) if (wanted(line)) yield line;
+    for await (const line of after) if (isRequested(line)) yield line;
   }
 
   async volume(name: string): Promise<EngineVolume | undefined> {

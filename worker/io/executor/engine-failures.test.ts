@@ -107,8 +107,8 @@ test("reports a container that the engine cannot kill, so that the managers stop
   harness.leader.assign(sampleTask("t1"));
   await harness.start([harness.leader.address], { ...realRandom, fraction: () => 0 });
   await harness.untilState("t1", "running");
-  const refusal = new EngineError("refused", "tried to kill container, but did not receive an exit event");
-  const signal = vi.spyOn(engine, "signal").mockRejectedValue(refusal);
+  const rejection = new EngineError("refused", "tried to kill container, but did not receive an exit event");
+  const signal = vi.spyOn(engine, "signal").mockRejectedValue(rejection);
   harness.leader.change([sampleTask("t1", { desiredState: "shutdown" })]);
   await until("a first try", () => signal.mock.calls.length > 0);
   await until("another try", () => signal.mock.calls.length > 1);

@@ -19,7 +19,7 @@ import {
 } from "../../step.ts";
 import { pullReport } from "../images/report.ts";
 import type { Log } from "../log.ts";
-import type { DataPath } from "../network/data-plane-sync.ts";
+import type { DataPlaneSync } from "../network/data-plane-sync.ts";
 import { VolumeInUseError } from "../volumes/manager.ts";
 import type { ContainerActions } from "./actions.ts";
 import { type OpenPorts, untilListening } from "./listening.ts";
@@ -29,7 +29,7 @@ import { TaskRecord } from "./task-record.ts";
 export interface ExecutorOptions {
   readonly engine: Engine;
   readonly actions: ContainerActions;
-  readonly dataPath: DataPath;
+  readonly dataPlaneSync: DataPlaneSync;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -159,7 +159,7 @@ export class Executor {
   }
 
   #contextOf(record: TaskRecord): TaskContext {
-    return { ...record.context, path: this.#options.dataPath.context(record.version) };
+    return { ...record.context, path: this.#options.dataPlaneSync.getStatus(record.version) };
   }
 
   #forget(record: TaskRecord): void {

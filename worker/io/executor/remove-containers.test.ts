@@ -22,12 +22,12 @@ afterEach(() => void vi.useRealTimers());
 
 test("removes containers with limited concurrency", async () => {
   const remove = engine.remove.bind(engine);
-  const { promise: disk, resolve: goOn } = Promise.withResolvers<void>();
+  const { promise: disk, resolve: unblock } = Promise.withResolvers<void>();
   const removals = vi.spyOn(engine, "remove").mockImplementation((id) => disk.then(() => remove(id)));
   const removed = removeContainers(engine, () => undefined);
   await vi.advanceTimersByTimeAsync(0);
   expect(removals).toHaveBeenCalledTimes(limits.workerParallelMax);
-  goOn();
+  unblock();
   await removed;
   expect(engine.containers.size).toBe(0);
 });

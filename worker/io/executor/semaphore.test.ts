@@ -6,21 +6,21 @@ afterEach(() => void vi.useRealTimers());
 
 test("releases a long-running job's permit early, and only once", async () => {
   const slots = new Semaphore(1);
-  const begun: string[] = [];
+  const started: string[] = [];
   const job = (name: string): PromiseWithResolvers<void> => {
     const end = Promise.withResolvers<void>();
     void slots.run(() => {
-      begun.push(name);
+      started.push(name);
       return end.promise;
     });
     return end;
   };
   const [slow] = [job("slow"), job("second"), job("third")];
   await vi.advanceTimersByTimeAsync(9_000);
-  expect(begun).toEqual(["slow"]);
+  expect(started).toEqual(["slow"]);
   await vi.advanceTimersByTimeAsync(1_000);
-  expect(begun).toEqual(["slow", "second"]);
+  expect(started).toEqual(["slow", "second"]);
   slow.resolve();
   await vi.advanceTimersByTimeAsync(0);
-  expect(begun).toEqual(["slow", "second"]);
+  expect(started).toEqual(["slow", "second"]);
 });

@@ -32,12 +32,12 @@ beforeEach(async () => {
     onLost: (reason: string) => notifications.push(`lost: ${reason}`),
   };
   const clock = { monotonic: () => performance.now() + sleptMs };
-  const others = { clock, random: { ...realRandom, fraction: () => 0.5 }, log: () => undefined };
+  const common = { clock, random: { ...realRandom, fraction: () => 0.5 }, log: () => undefined };
   const watcher = new ContainerWatcher({
     nodeId: asId("node1"),
     engine,
     target: watched,
-    ...others,
+    ...common,
     signal: stop.signal,
   });
   ended = watcher.run();

@@ -5,10 +5,10 @@ import { ImageCleaner } from "./cleaner.ts";
 
 /* Each of the five images takes 10% of the disk. This is the fraction that other files take. */
 
-const others = 0.4;
+const otherUsage = 0.4;
 let engine: MemoryEngine;
 let pulled: Map<string, number>;
-const wanted = new Set<string>();
+const needed = new Set<string>();
 
 beforeEach(() => {
   engine = new MemoryEngine();
@@ -19,16 +19,16 @@ beforeEach(() => {
     ["sha256:app:4", 40],
   ]);
   for (const image of ["app:3", "app:1", "app:2", "app:4", "by-hand"]) engine.images.add(image);
-  wanted.clear();
+  needed.clear();
 });
 
 function cleaner(limit: number): ImageCleaner {
   return new ImageCleaner({
     engine,
     pulled,
-    neededImages: () => wanted,
+    neededImages: () => needed,
     limit: () => limit,
-    usageOf: async () => others + engine.images.size / 10,
+    usageOf: async () => otherUsage + engine.images.size / 10,
     log: () => undefined,
   });
 }
@@ -45,7 +45,7 @@ test("removes the least recently needed images until disk usage is below the lim
 });
 
 test("keeps images that tasks need, and images that were not pulled for tasks", async () => {
-  wanted.add("app:1");
+  needed.add("app:1");
   await engine.create({
     name: "ended",
     labels: {},

@@ -10,7 +10,7 @@ import type { DataPlaneStatus } from "../../step.ts";
 import type { Log } from "../log.ts";
 import type { Topics } from "../session/reply.ts";
 
-export interface DataPathOptions {
+export interface DataPlaneSyncOptions {
   readonly dataplane: DataPlane;
   readonly clock: Pick<Clock, "monotonic">;
   readonly log: Log;
@@ -25,9 +25,9 @@ export interface DataPathOptions {
  * Passes the latest assignments to the data plane, one call at a time, and tracks which version is in effect. It has no
  * retry timer, because the data plane retries failures itself.
  */
-export class DataPath {
-  readonly #options: DataPathOptions;
-  #wanted: { readonly version: number; readonly assignments: Assignments } | undefined;
+export class DataPlaneSync {
+  readonly #options: DataPlaneSyncOptions;
+  #desired: { readonly version: number; readonly assignments: Assignments } | undefined;
   #applied = 0;
   #since: MonotonicTime;
   #error: string | undefined;
@@ -42,7 +42,7 @@ export class DataPath {
     },
   };
 
-  constructor(options: DataPathOptions) {
+  constructor(options: DataPlaneSyncOptions) {
     this.#options = options;
     this.#since = options.clock.monotonic();
     options.dataplane.onApplied?.(() => this.#notify());
@@ -51,13 +51,13 @@ export class DataPath {
   /** Sets the assignments to apply. Each call must pass a higher version than the previous call. */
   set(assignments: Assignments, version: number): void {
     if (this.#loop === undefined) this.#since = this.#options.clock.monotonic();
-    this.#wanted = { version, assignments };
+    this.#desired = { version, assignments };
     this.#loop ??= this.#run();
     this.#notify();
   }
 
   /** Reports whether the data plane has applied this version of the assignments, or a newer version. */
-  context(version: number): DataPlaneStatus {
+  getStatus(version: number): DataPlaneStatus {
     const ready = this.#applied >= version;
     return { ready, since: this.#since, ...(!ready && this.#error !== undefined && { error: this.#error }) };
   }
@@ -69,9 +69,9 @@ export class DataPath {
 
   /** Resolves when no load balancer on this node uses the tasks. The request may arrive before the assignments that remove them. */
   async #untilUnused(tasks: ReadonlySet<TaskId>, signal: AbortSignal): Promise<void> {
-    while (this.#wanted === undefined || hasBackend(this.#wanted.assignments, tasks))
+    while (this.#desired === undefined || hasBackend(this.#desired.assignments, tasks))
       await abortable(this.#progress.promise, signal);
-    const { version } = this.#wanted;
+    const { version } = this.#desired;
     while (this.#applied < version) await abortable(this.#progress.promise, signal);
   }
 
@@ -83,16 +83,16 @@ export class DataPath {
   async #run(): Promise<void> {
     const { dataplane, signal, onChange, log, clock } = this.#options;
     while (!signal.aborted) {
-      const wanted = this.#wanted;
-      if (wanted === undefined || wanted.version <= this.#applied) {
+      const desired = this.#desired;
+      if (desired === undefined || desired.version <= this.#applied) {
         this.#loop = undefined; // There is no await after the check, so no `set` call is missed.
         return;
       }
       const progress = this.#progress.promise;
       try {
-        await dataplane.apply(wanted.assignments);
+        await dataplane.apply(desired.assignments);
         const before = this.#applied;
-        this.#applied = wanted.version;
+        this.#applied = desired.version;
         this.#since = clock.monotonic();
         this.#error = undefined;
         this.#notify();

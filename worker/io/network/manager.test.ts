@@ -11,8 +11,8 @@ test("replaces the engine's network when the swarm network is recreated with the
   await networks.ensure(first);
   await networks.ensure(first);
   await networks.ensure({ ...first, options: { id: "second" } });
-  const made = engine.calls.filter((call) => call === `network ${first.name}`);
-  expect(made).toHaveLength(2);
+  const createCalls = engine.calls.filter((call) => call === `network ${first.name}`);
+  expect(createCalls).toHaveLength(2);
   expect(engine.calls).toContain(`remove network ${first.name}`);
 });
 

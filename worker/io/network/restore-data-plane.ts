@@ -4,7 +4,7 @@ import { isTerminal } from "../../../model/task/task.ts";
 import type { DataPlane } from "../../data-plane.ts";
 import type { Log } from "../log.ts";
 import { StateStore } from "../state/store.ts";
-import { DataPath } from "./data-plane-sync.ts";
+import { DataPlaneSync } from "./data-plane-sync.ts";
 
 export interface RestoreDataPlaneOptions {
   readonly nodeId: NodeId;
@@ -26,14 +26,14 @@ export async function restoreDataPlane(
   const terminated = new Set(reports.filter((report) => isTerminal({ status: report })).map(({ taskId }) => taskId));
   const active = [...assignments].filter(([, item]) => item.kind !== "task" || !terminated.has(item.id));
   const abort = new AbortController();
-  const path = new DataPath({ ...options, signal: abort.signal, onChange: () => undefined });
+  const sync = new DataPlaneSync({ ...options, signal: abort.signal, onChange: () => undefined });
   // There is no saved state after a reboot. Applying an empty set would break containers that the engine has restarted.
-  if (assignments.size > 0) path.set(new Map(active), 1);
+  if (assignments.size > 0) sync.set(new Map(active), 1);
   return {
     managers,
     stop: async () => {
       abort.abort(new Error("the node is shutting down"));
-      await path.idle();
+      await sync.idle();
     },
   };
 }

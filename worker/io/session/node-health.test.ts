@@ -2,12 +2,12 @@ import { expect, test } from "vitest";
 import { NodeHealth } from "./node-health.ts";
 
 test("resumes the session only when both the engine and the network have recovered", () => {
-  const said: string[] = [];
-  const fitness = new NodeHealth({ suspend: (reason) => said.push(reason), resume: () => said.push("back") });
-  fitness.markUnavailable("network", "mesh0 is gone");
-  fitness.markUnavailable("engine", "the engine is unavailable");
-  fitness.markAvailable("engine");
-  expect(said).not.toContain("back");
-  fitness.markAvailable("network");
-  expect(said.at(-1)).toBe("back");
+  const calls: string[] = [];
+  const health = new NodeHealth({ suspend: (reason) => calls.push(reason), resume: () => calls.push("back") });
+  health.markUnavailable("network", "mesh0 is gone");
+  health.markUnavailable("engine", "the engine is unavailable");
+  health.markAvailable("engine");
+  expect(calls).not.toContain("back");
+  health.markAvailable("network");
+  expect(calls.at(-1)).toBe("back");
 });

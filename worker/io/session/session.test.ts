@@ -53,16 +53,16 @@ test("does not report a saved task as running before checking the engine", async
   harness.leader.heartbeatMs = 20;
   harness.leader.heartbeats = 0;
   engine.exit("web.2.t2", 137);
-  const { promise: look, resolve: mayLook } = Promise.withResolvers<void>();
+  const { promise: listing, resolve: unblockListing } = Promise.withResolvers<void>();
   const list = engine.list.bind(engine);
   vi.spyOn(engine, "list").mockImplementation(async (owned) => {
-    await look;
+    await listing;
     return await list(owned);
   });
   await harness.start();
   await until("a session with heartbeats", () => harness.leader.heartbeats > 2);
   expect(harness.leader.reports).toEqual([]);
-  mayLook();
+  unblockListing();
   await harness.untilState("t1", "running");
   await harness.untilState("t2", "failed");
   expect(harness.leader.statesOf("t2")).toEqual(["failed"]);
@@ -105,8 +105,8 @@ test("dials the last known leader first, regardless of its position in the manag
   for (const follower of followers) follower.redirect = { to: harness.leader.address };
   harness.leader.assign(sampleTask("t1"));
   const managers = [...followers, harness.leader].map(({ address }) => address);
-  const firstOfAll: Random = { ...realRandom, fraction: () => 0 };
-  await harness.start(managers, firstOfAll, harness.leader.address);
+  const alwaysFirst: Random = { ...realRandom, fraction: () => 0 };
+  await harness.start(managers, alwaysFirst, harness.leader.address);
   await harness.untilState("t1", "running");
   expect(followers.map(({ rejections }) => rejections)).toEqual([0, 0]);
 });
@@ -178,37 +178,37 @@ test.each([1, 2])("reports a running task while %i other starts hang", async (ot
 });
 
 describe("when a manager's host disappears", () => {
-  const wires: BlackholeProxy[] = [];
-  const wireTo = async (to?: string): Promise<BlackholeProxy> => {
-    const wire = await BlackholeProxy.open(to);
-    wires.push(wire);
-    return wire;
+  const proxies: BlackholeProxy[] = [];
+  const openProxy = async (to?: string): Promise<BlackholeProxy> => {
+    const proxy = await BlackholeProxy.open(to);
+    proxies.push(proxy);
+    return proxy;
   };
   afterEach(async () => {
-    for (const wire of wires.splice(0)) await wire.close();
+    for (const proxy of proxies.splice(0)) await proxy.close();
   });
 
   test("finds the leader without waiting for the dead hosts to time out", async () => {
     // If the attempts were sequential, this would take far longer than the timeout of `until`.
-    const dead = await Promise.all(Array.from({ length: 20 }, () => wireTo()));
+    const dead = await Promise.all(Array.from({ length: 20 }, () => openProxy()));
     const inOrder = { ...realRandom, fraction: () => 0 };
     const worker = await harness.start([...dead.map(({ address }) => address), harness.leader.address], inOrder);
     await until("a session", () => worker.leader() === harness.leader.address);
   });
 
   test("switches to the next leader without touching any container", async () => {
-    const wire = await wireTo(harness.leader.address);
+    const proxy = await openProxy(harness.leader.address);
     const next = await harness.startLeader();
-    next.redirect = { to: wire.address };
+    next.redirect = { to: proxy.address };
     harness.leader.heartbeatMs = 100;
     harness.leader.assign(sampleTask("t1"));
     next.assign(sampleTask("t1"));
-    const worker = await harness.start([wire.address]);
+    const worker = await harness.start([proxy.address]);
     await harness.untilState("t1", "running");
-    harness.leader.send({ managers: { managers: [wire, next].map(({ address }) => ({ nodeId: "", address })) } });
+    harness.leader.send({ managers: { managers: [proxy, next].map(({ address }) => ({ nodeId: "", address })) } });
     await until("both are known", () => worker.managers().includes(next.address));
     engine.calls.length = 0;
-    wire.dropTraffic();
+    proxy.dropTraffic();
     await until("the other manager to reject a dial", () => next.rejections > 2);
     next.redirect = undefined;
     await harness.untilState("t1", "running", next);
@@ -217,12 +217,12 @@ describe("when a manager's host disappears", () => {
   });
 
   test("switches to an announced leader immediately, without waiting for missed heartbeats", async () => {
-    const wire = await wireTo(harness.leader.address);
+    const proxy = await openProxy(harness.leader.address);
     harness.leader.heartbeatMs = 3_600_000;
-    const worker = await harness.start([wire.address]);
-    await until("a session", () => worker.leader() === wire.address);
+    const worker = await harness.start([proxy.address]);
+    await until("a session", () => worker.leader() === proxy.address);
     const next = await harness.startLeader();
-    wire.dropTraffic();
+    proxy.dropTraffic();
     worker.switchLeader(next.address);
     await until("the next session", () => worker.leader() === next.address);
     worker.switchLeader(next.address);
@@ -328,16 +328,16 @@ test("keeps the session with a slow leader while dialing other managers", async 
 });
 
 test("reuses one connection for repeated dials while there is no leader", async () => {
-  const wire = await BlackholeProxy.open(harness.leader.address);
+  const proxy = await BlackholeProxy.open(harness.leader.address);
   harness.leader.redirect = {};
-  const worker = await harness.start([wire.address]);
+  const worker = await harness.start([proxy.address]);
   await until("many rejected sessions", () => harness.leader.rejections > 5);
-  expect(wire.passed).toBe(1);
+  expect(proxy.passed).toBe(1);
   harness.leader.redirect = undefined;
-  await until("a session", () => worker.leader() === wire.address);
-  expect(wire.passed).toBe(1);
+  await until("a session", () => worker.leader() === proxy.address);
+  expect(proxy.passed).toBe(1);
   await worker.stop();
-  await wire.close();
+  await proxy.close();
 });
 
 test("removes containers of unknown tasks after the first complete set, and keeps foreign containers", async () => {
@@ -370,9 +370,15 @@ test("removes task containers and secrets on leave, but keeps standalone contain
   harness.leader.assign(taskWith("t1", { Secrets: [key] }), { kind: "secret", id: "s1", name: "key", data: "" });
   const worker = await harness.start();
   await harness.untilState("t1", "running");
-  const byHand = { [label.managed]: "", [label.attachment]: "t2" };
+  const standaloneLabels = { [label.managed]: "", [label.attachment]: "t2" };
   const { spec } = sampleTask("t2");
-  await engine.create({ name: "mine", labels: byHand, spec, networking: { attachments: [], dns: [] }, files: [] });
+  await engine.create({
+    name: "mine",
+    labels: standaloneLabels,
+    spec,
+    networking: { attachments: [], dns: [] },
+    files: [],
+  });
   const secrets = join(harness.secretsDir, "tasks");
   expect(await readdir(secrets)).toEqual(["t1"]);
   await worker.leave();

@@ -36,7 +36,7 @@ const traffic = (bytes: number): string =>
   ["lo", "eth0", "eth1"].map((name) => `  ${name}: ${bytes} 1 0 0 0 0 0 0  ${bytes * 2} 1 0 0 0 0 0 0`).join("\n");
 
 /** Returns the host's kernel files at `seconds` after boot. */
-const machine = (seconds: number) => ({
+const hostFiles = (seconds: number) => ({
   "proc/uptime": `${seconds}.00 1.00`,
   "proc/stat": `cpu  ${seconds * 100} 0 ${seconds * 50} ${seconds * 250} ${seconds} 0 0 0 0 0`,
   "proc/meminfo": "MemTotal:   9 kB\nMemFree:  1 kB\nMemAvailable:   8 kB",
@@ -99,7 +99,7 @@ async function lastMinute(recorder: UsageRecorder, task: string): Promise<Usage 
   return sample && buildUsage((measure) => Number(sample.usage[measure].toPrecision(3)));
 }
 
-const twoMinutes = (version: 1 | 2) => [600, 660].map((at) => ({ ...machine(at), ...groups[version](at) }));
+const twoMinutes = (version: 1 | 2) => [600, 660].map((at) => ({ ...hostFiles(at), ...groups[version](at) }));
 
 test.each([1, 2] as const)("records one minute of task and host usage with cgroup v%i", async (version) => {
   const recorder = await recordSamples(twoMinutes(version));
@@ -139,12 +139,12 @@ test("falls back to per-process counters when the cgroup has no disk statistics"
 });
 
 test("measures a new task from its start", async () => {
-  const recorder = await recordSamples([machine(0), { ...machine(60), ...groups[2](30) }]);
+  const recorder = await recordSamples([hostFiles(0), { ...hostFiles(60), ...groups[2](30) }]);
   expect(await lastMinute(recorder, "t1")).toMatchObject({ cpu: 0.5 });
 });
 
 test("records no spike for a long-running task that is sampled for the first time", async () => {
-  const recorder = await recordSamples([machine(600), { ...machine(660), ...groups[2](630) }]);
+  const recorder = await recordSamples([hostFiles(600), { ...hostFiles(660), ...groups[2](630) }]);
   expect(await lastMinute(recorder, "t1")).toBeUndefined();
 });
 
@@ -162,12 +162,12 @@ test("keeps the history across a restart, and replaces a corrupt file", async ()
 
 test("reports a disk as full at 90% of its space or inodes, with hysteresis", async () => {
   const recorder = newRecorder();
-  const said: unknown[] = [];
+  const observed: unknown[] = [];
   for (const change of [{ used: 89 }, { used: 90 }, { used: 89 }, { used: 87 }, { inodes: 0.95 }]) {
     disk = { ...disk, ...change };
-    said.push((await recordSamples([{}], recorder)).descriptionFields.fullDisks?.join());
+    observed.push((await recordSamples([{}], recorder)).descriptionFields.fullDisks?.join());
   }
-  expect(said).toEqual([undefined, "/engine", "/engine", undefined, "/engine"]);
+  expect(observed).toEqual([undefined, "/engine", "/engine", undefined, "/engine"]);
 });
 
 test("measures the resident memory of a task's processes when the memory controller is disabled", async () => {

@@ -27,8 +27,8 @@ afterEach(() => harness.close());
 const nfs = (server: string) => ({ type: "nfs", device: ":/data", o: `addr=${server}` });
 
 function mounting(id: string, Options?: Record<string, string>, more: Partial<TaskItem> = {}): TaskItem {
-  const asked = Options === undefined ? {} : { VolumeOptions: { DriverConfig: { Options } } };
-  const Mounts: readonly Mount[] = [{ Type: "volume", Source: "data", Target: "/data", ...asked }];
+  const requested = Options === undefined ? {} : { VolumeOptions: { DriverConfig: { Options } } };
+  const Mounts: readonly Mount[] = [{ Type: "volume", Source: "data", Target: "/data", ...requested }];
   return { ...taskWith(id, { Mounts }), ...more };
 }
 
