@@ -4,26 +4,24 @@ import * as grpc from "@grpc/grpc-js";
 import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
-import { Tunnel } from "../../base/io/tunnel.ts";
 import type { SeedCommand } from "../../model/cluster/command.ts";
 import type { skein } from "../../proto/gen/skein.js";
-import { fromServiceError, getRedirect, isServiceError, NotLeaderError } from "../../proto/grpc-error.ts";
-import { managers } from "../../proto/rpc.ts";
+import { NotLeaderError } from "../../proto/grpc-error.ts";
 import { RaftError } from "../../raft/io/errors.ts";
 import { addRaftService, startRaft } from "../../raft/io/raft-node.ts";
 import type { Log, RaftNode, RaftStatus, ReadOptions } from "../../raft/io/types.ts";
 import type { ClusterAccess, ForwardedRequest, ForwardedResponse, PresumedLeader } from "../api/backend.ts";
-import { isRead } from "../api/forwarding/idempotency.ts";
 import { createAccessInterceptor } from "../authz/node-rpc.ts";
 import { ApiRelayHandler } from "./api-relay.ts";
 import { FollowerReads } from "./follower-reads.ts";
-import { type ForwardResult, forwardOnce } from "./forward.ts";
 import { describeFullManagers, lacksQuorumForSpace } from "./full-managers.ts";
 import { Leader } from "./leader.ts";
 import { type CallerKind, ManagerListener, serverOptions } from "./manager-listener.ts";
 import { raftOptions } from "./raft-options.ts";
-import { callOn, channelOptions, createClient } from "./rpc.ts";
+import { leaderTimeoutMs, RequestForwarder } from "./request-forwarder.ts";
+import { channelOptions } from "./rpc.ts";
 import { addServices } from "./services.ts";
+import { StatusChanges } from "./status-changes.ts";
 import { Store } from "./store.ts";
 import type { Trust } from "./trust.ts";
 
@@ -63,17 +61,10 @@ export interface ManagerOptions {
 }
 
 /**
- * How long a client request waits for a leader, measured from the loss of the last leader. The request then fails with
- * NO_LEADER.
- */
-const leaderTimeoutMs = 15_000;
-/**
  * The minimum wait, even after a long leaderless period. An election takes a second or two and may have just started.
  */
 const leaderTimeoutMsMin = 5_000;
 const transferTimeoutMs = 2_000;
-/** How long to wait for a deposed leader to learn from the new leader which entries were committed. */
-const deposedGraceMs = 2_000;
 
 /**
  * A manager, whether leader or follower: a Raft member with the committed state, and the gRPC services for other nodes.
@@ -89,14 +80,10 @@ export class Manager {
    * startup is unknown.
    */
   #leaderlessSince: number | undefined = Number.NEGATIVE_INFINITY;
-  #client:
-    | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
-    | undefined;
-  /** The term of a leader that is too old to support the ReadPoint RPC. */
-  #termWithoutReadIndex: number | undefined;
   readonly #reads: FollowerReads;
   readonly #stopped = new AbortController();
-  readonly #statusListeners = new Set<() => void>();
+  readonly #statusChanges = new StatusChanges();
+  readonly #forwarder: RequestForwarder;
   readonly #startedAt: number;
 
   /** Resolves once this manager is listening and its Raft node is running. There may be no leader yet. */
@@ -151,10 +138,20 @@ export class Manager {
     this.store = parts.store;
     this.raft = parts.raft;
     this.#listener = parts.listener;
+    this.#forwarder = new RequestForwarder({
+      raft: parts.raft,
+      raftId: options.raftId,
+      trust: options.trust,
+      statusChanges: this.#statusChanges,
+      stopped: this.#stopped.signal,
+      isLeader: () => this.isLeader,
+      handleLocally: (request, signal) => options.handle(request, signal),
+      noLeaderError: (signal) => this.#noLeaderError(signal),
+    });
     this.#reads = new FollowerReads({
       raft: parts.raft,
       view: () => this.store.state,
-      requestReadIndex: () => this.#requestReadIndex(),
+      requestReadIndex: () => this.#forwarder.requestReadIndex(),
       stopped: this.#stopped.signal,
     });
   }
@@ -213,25 +210,28 @@ export class Manager {
     const timeout = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(this.#remainingTimeoutMs())]);
     for (;;) {
       // A manager that started with a full disk may have no state, but can still forward requests.
-      if (this.#remoteLeaderAddress() !== undefined && (this.store.state.cluster() !== undefined || this.isDiskFull)) {
+      if (
+        this.#forwarder.remoteLeaderAddress() !== undefined &&
+        (this.store.state.cluster() !== undefined || this.isDiskFull)
+      ) {
         return {
           kind: "follower",
-          forward: (request, until) => this.#forward(request, until),
+          forward: (request, until) => this.#forwarder.forward(request, until),
           rows: async (until) => (this.isDiskFull ? undefined : await this.#reads.rows(until)),
         };
       }
       if (timeout.aborted || lacksQuorumForSpace(this.raft.status())) throw this.#noLeaderError(signal);
-      await this.#waitForStatusChange(timeout);
-      const leading = await this.#confirmLeadership(timeout);
-      if (leading !== undefined) return { kind: "leader", manager: leading };
+      await this.#statusChanges.next(timeout);
+      const leader = await this.#confirmLeadership(timeout);
+      if (leader !== undefined) return { kind: "leader", manager: leader };
     }
   }
 
   /** Returns the leader's components if this manager appears to be the leader and has applied all earlier entries. */
   presumedLeader(): PresumedLeader | undefined {
-    const leading = this.#leader;
-    if (leading === undefined || !leading.loop.isCaughtUp || this.store.state.cluster() === undefined) return undefined;
-    return { manager: leading, confirm: async (signal) => (await this.#confirmLeadership(signal)) === leading };
+    const leader = this.#leader;
+    if (leader === undefined || !leader.loop.isCaughtUp || this.store.state.cluster() === undefined) return undefined;
+    return { manager: leader, confirm: async (signal) => (await this.#confirmLeadership(signal)) === leader };
   }
 
   /**
@@ -241,17 +241,17 @@ export class Manager {
     { raftId, term }: skein.v1.ReadPointRequest.$Properties,
     signal: AbortSignal,
   ): Promise<skein.v1.ReadPointResponse.$Properties> {
-    const leading = this.leading();
+    const leader = this.leading();
     const index = await this.#readIndex({ reader: { id: raftId ?? 0, term: term ?? 0 }, signal });
-    if (index === undefined || leading !== this.#leader) throw new NotLeaderError(this.#remoteLeaderAddress());
-    return leading.readPoint(index);
+    if (index === undefined || leader !== this.#leader) throw new NotLeaderError(this.#forwarder.remoteLeaderAddress());
+    return leader.readPoint(index);
   }
 
   /** Waits until this sole manager becomes the leader, then writes the first entry of a new cluster. */
   async seed(command: SeedCommand, signal: AbortSignal): Promise<void> {
     while (this.#leader === undefined) {
       signal.throwIfAborted();
-      await this.#waitForStatusChange(signal);
+      await this.#statusChanges.next(signal);
     }
     await this.#leader.submit(command, signal);
   }
@@ -289,11 +289,9 @@ export class Manager {
    * or fails with SkeinError UNAVAILABLE or NO_LEADER.
    */
   engineOf(node: NodeId): Duplex {
-    const address = this.#leader === undefined ? this.#remoteLeaderAddress() : this.#options.address;
+    const address = this.#leader === undefined ? this.#forwarder.remoteLeaderAddress() : this.#options.address;
     if (address === undefined) throw new SkeinError("NO_LEADER", {});
-    const { path, requestSerialize, responseDeserialize } = managers.tunnel;
-    const call = this.#clientTo(address).makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
-    return new Tunnel(call, { first: { id: node }, convertError: leaderError });
+    return this.#forwarder.openTunnel(address, node);
   }
 
   async stop(): Promise<void> {
@@ -302,7 +300,7 @@ export class Manager {
     await this.raft.stop();
     this.store.close();
     this.#listener.close();
-    this.#client?.client.close();
+    this.#forwarder.close();
   }
 
   #begin(): void {
@@ -320,7 +318,7 @@ export class Manager {
     if (status.role === "leader" && this.#leader === undefined) this.#startLeading(leaderlessMs);
     if (status.role !== "leader" && this.#leader !== undefined) this.#stopLeading(status.leaderAddress);
     this.#leader?.checkManagers();
-    for (const wake of this.#statusListeners) wake();
+    this.#statusChanges.notify();
   }
 
   #startLeading(leaderlessMs: number): void {
@@ -348,11 +346,11 @@ export class Manager {
   }
 
   #stopLeading(leaderAddress: string | undefined): void {
-    const leading = this.#leader;
-    if (leading === undefined) return;
+    const leader = this.#leader;
+    if (leader === undefined) return;
     this.#leader = undefined;
     this.#options.log("info", "this manager is no longer the leader", {});
-    leading.stop(new NotLeaderError(leaderAddress));
+    leader.stop(new NotLeaderError(leaderAddress));
   }
 
   /**
@@ -360,11 +358,11 @@ export class Manager {
    * state is current.
    */
   async #confirmLeadership(signal: AbortSignal): Promise<Leader | undefined> {
-    const leading = this.#leader;
+    const leader = this.#leader;
     // A new leader serves reads only after it has committed an entry, which needs disk space.
-    if (leading?.loop.isCaughtUp === false && lacksQuorumForSpace(this.raft.status())) return undefined;
-    if (leading === undefined || (await this.#readIndex({ signal })) === undefined) return undefined;
-    return leading === this.#leader && this.store.state.cluster() !== undefined ? leading : undefined;
+    if (leader?.loop.isCaughtUp === false && lacksQuorumForSpace(this.raft.status())) return undefined;
+    if (leader === undefined || (await this.#readIndex({ signal })) === undefined) return undefined;
+    return leader === this.#leader && this.store.state.cluster() !== undefined ? leader : undefined;
   }
 
   /** Returns undefined if no quorum confirms this manager's leadership. */
@@ -375,96 +373,6 @@ export class Manager {
       if (error instanceof RaftError || options.signal.aborted) return undefined;
       throw error;
     }
-  }
-
-  /** Requests the read index from the leader. Returns undefined if the request fails. */
-  async #requestReadIndex(): Promise<skein.v1.ReadPointResponse.$Properties | undefined> {
-    const address = this.#remoteLeaderAddress();
-    const { id: raftId, term } = this.raft.status();
-    if (address === undefined || term === this.#termWithoutReadIndex) return undefined;
-    try {
-      return await this.#whileLeading(address, 0, (deposed) => {
-        const signal = AbortSignal.any([deposed, this.#stopped.signal]);
-        return callOn(this.#clientTo(address), managers.readPoint, { raftId, term }, { signal });
-      });
-    } catch (error) {
-      if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
-      return undefined; // The reads are forwarded instead, and fail there if the error persists.
-    }
-  }
-
-  #remoteLeaderAddress(): string | undefined {
-    const { leaderId, leaderAddress } = this.raft.status();
-    return leaderId === 0 || leaderId === this.#options.raftId ? undefined : leaderAddress;
-  }
-
-  /** Forwards a request to the leader. If that manager is no longer the leader, retries with the next leader. */
-  async #forward(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse> {
-    const timeout = AbortSignal.any([signal, this.#stopped.signal, AbortSignal.timeout(leaderTimeoutMs)]);
-    for (;;) {
-      const address = this.#remoteLeaderAddress();
-      if (address !== undefined) {
-        const attempt = await this.#attempt(address, request, signal);
-        if (attempt.kind === "answered") return attempt.response;
-      } else if (this.#leader !== undefined) {
-        const response = await this.#handleLocally(request, signal);
-        if (response !== undefined) return response;
-      }
-      if (timeout.aborted) throw this.#noLeaderError(signal);
-      await this.#waitForStatusChange(AbortSignal.any([timeout, AbortSignal.timeout(100)]));
-    }
-  }
-
-  /**
-   * Handles the request locally, because this manager has since been elected. Returns undefined if it loses leadership
-   * before changing anything.
-   */
-  async #handleLocally(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse | undefined> {
-    try {
-      return await this.#options.handle(request, signal);
-    } catch (error) {
-      if (error instanceof SkeinError && error.code === "NO_LEADER") return undefined;
-      throw error;
-    }
-  }
-
-  /**
-   * Forwards a request once. If the target leader is deposed, waits only long enough to learn the outcome of a write.
-   */
-  #attempt(address: string, request: ForwardedRequest, signal: AbortSignal): Promise<ForwardResult> {
-    return this.#whileLeading(address, isRead(request) ? 0 : deposedGraceMs, (deposed) =>
-      forwardOnce(this.#clientTo(address), request, { signal, deposed }),
-    );
-  }
-
-  /** Runs the callback with a signal that aborts `graceMs` after the manager at this address loses leadership. */
-  async #whileLeading<Result>(
-    address: string,
-    graceMs: number,
-    ask: (deposed: AbortSignal) => Promise<Result>,
-  ): Promise<Result> {
-    const deposed = new AbortController();
-    let timer: NodeJS.Timeout | undefined;
-    const check = (): void => {
-      if (this.#remoteLeaderAddress() === address) return;
-      timer ??= setTimeout(() => deposed.abort(new SkeinError("NO_LEADER", {})), graceMs);
-    };
-    this.#statusListeners.add(check);
-    try {
-      return await ask(deposed.signal);
-    } finally {
-      this.#statusListeners.delete(check);
-      clearTimeout(timer);
-    }
-  }
-
-  #clientTo(address: string): grpc.Client {
-    const channel = this.#options.trust.channel();
-    if (this.#client?.address === address && this.#client.channel === channel) return this.#client.client;
-    // In-flight calls continue. New calls use the new certificate.
-    this.#client?.client.close();
-    this.#client = { address, channel, client: createClient(address, channel) };
-    return this.#client.client;
   }
 
   #remainingTimeoutMs(): number {
@@ -481,23 +389,4 @@ export class Manager {
     }
     return new SkeinError(this.isReady ? "NO_LEADER" : "MANAGER_STARTING", {});
   }
-
-  /** Resolves when Raft's status changes, or when the signal aborts. */
-  async #waitForStatusChange(signal: AbortSignal): Promise<void> {
-    if (signal.aborted) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const wake = (): void => resolve();
-    this.#statusListeners.add(wake);
-    signal.addEventListener("abort", wake, { once: true });
-    await promise;
-    this.#statusListeners.delete(wake);
-    signal.removeEventListener("abort", wake);
-  }
-}
-
-/** Converts a tunnel error. The target manager may no longer be the leader. */
-function leaderError(error: Error): Error {
-  if (getRedirect(error) !== undefined) return new SkeinError("NO_LEADER", {});
-  const decoded = fromServiceError(error);
-  return decoded instanceof SkeinError ? decoded : new SkeinError("UNAVAILABLE", { reason: error.message }, error);
 }
