@@ -8,8 +8,8 @@ beforeEach(async () => {
 });
 afterEach(() => stub.stop());
 
-const run = (...words: readonly string[]): Promise<Outcome> =>
-  skein(["audit", ...words], { host: stub.host, now: () => Date.UTC(2026, 0, 2, 4) });
+const run = (...args: readonly string[]): Promise<Outcome> =>
+  skein(["audit", ...args], { host: stub.host, now: () => Date.UTC(2026, 0, 2, 4) });
 
 test("prints one line per change with its result", async () => {
   const { stdout } = await run();

@@ -99,7 +99,7 @@ export function parseFlags<FlagSet extends Flags>(
       throw new CliError(`flag needs an argument: ${displayName}`, 125);
     }
     const input = inlineValue ?? (flag.placeholder === undefined ? "true" : (next() ?? ""));
-    values[name] = readFlag(flag, { given: input, name, before: values[name] });
+    values[name] = readFlag(flag, { input, name, before: values[name] });
   };
   const before: string[] = [];
   for (let arg = next(); arg !== undefined; arg = next()) {
@@ -140,12 +140,12 @@ function parseShortFlags(flags: Flags, arg: string, take: FlagConsumer): void {
   }
 }
 
-function readFlag(flag: Flag<unknown>, input: { given: string; name: string; before: unknown }): unknown {
+function readFlag(flag: Flag<unknown>, input: { input: string; name: string; before: unknown }): unknown {
   try {
-    return flag.read(input.given, input.before);
+    return flag.read(input.input, input.before);
   } catch (error) {
     if (!(error instanceof CliError)) throw error;
-    throw new CliError(`invalid argument "${input.given}" for "--${input.name}" flag: ${error.message}`, 125);
+    throw new CliError(`invalid argument "${input.input}" for "--${input.name}" flag: ${error.message}`, 125);
   }
 }
 

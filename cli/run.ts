@@ -47,12 +47,12 @@ export async function run(argv: readonly string[], runtime: Runtime): Promise<nu
 
 async function dispatch(argv: readonly string[], runtime: Runtime): Promise<number> {
   const { values, rest } = parseGlobalOptions(argv);
-  const [first, ...words] = rest;
+  const [first, ...args] = rest;
   if (values.version === true) return printAndSucceed(runtime.terminal, `Skein version ${version}\n`);
   if (first === undefined || first === "help") return printAndSucceed(runtime.terminal, formatMainHelp());
   const found = findCommand(commands, first, []);
-  if (!isGroup(found)) return execute(found, words, values, runtime);
-  const [second, ...more] = words;
+  if (!isGroup(found)) return execute(found, args, values, runtime);
+  const [second, ...more] = args;
   if (second === undefined || second === "--help" || second === "-h")
     return printAndSucceed(runtime.terminal, formatGroupHelp(first, found));
   const entry = findCommand(found.commands, second, [first]);

@@ -33,13 +33,13 @@ function listeningManager(hosts: string): Node {
 }
 
 /** Runs skein on a manager, through its local socket. */
-function runOnManager(...words: readonly string[]): Promise<Outcome> {
-  return skein(words, { host: `unix://${remote.endpoint.socketPath}`, directory: certDirectory, now: Date.now });
+function runOnManager(...args: readonly string[]): Promise<Outcome> {
+  return skein(args, { host: `unix://${remote.endpoint.socketPath}`, directory: certDirectory, now: Date.now });
 }
 
 /** Runs skein on a remote host that has only these files and environment variables. */
-function runRemotely(variables: Readonly<Record<string, string>>, ...words: readonly string[]): Promise<Outcome> {
-  return skein(words, {
+function runRemotely(variables: Readonly<Record<string, string>>, ...args: readonly string[]): Promise<Outcome> {
+  return skein(args, {
     host: remote.host,
     directory: certDirectory,
     environment: { HOME: certDirectory, ...variables },
@@ -47,10 +47,10 @@ function runRemotely(variables: Readonly<Record<string, string>>, ...words: read
 }
 
 /** Runs the stock docker CLI on the remote host. */
-function runDockerRemotely(variables: Readonly<Record<string, string>>, words: readonly string[], input = "") {
+function runDockerRemotely(variables: Readonly<Record<string, string>>, args: readonly string[], input = "") {
   const env = { HOME: certDirectory, ...variables };
   return new Promise<Outcome>((resolve) => {
-    const child = execFile(docker, words, { env, cwd: certDirectory }, (_error, stdout, stderr) => {
+    const child = execFile(docker, args, { env, cwd: certDirectory }, (_error, stdout, stderr) => {
       resolve({ exitCode: child.exitCode ?? -1, stdout, stderr });
     });
     child.stdin?.end(input);
@@ -203,8 +203,8 @@ test.each([
   ["alice --role view --expires -1h", 'for "--expires" flag'],
   ["alice --role view --host m1:2376", 'for "--host" flag: expected an address such as tcp://manager.example.com:2376'],
   ["alice --role view --token --context a.tar", "cannot specify both --token and --context"],
-])("rejects access grant %s", async (words, message) => {
-  const { exitCode, stderr } = await runOnManager("access", "grant", ...words.split(" "));
+])("rejects access grant %s", async (args, message) => {
+  const { exitCode, stderr } = await runOnManager("access", "grant", ...args.split(" "));
   expect({ exitCode, stderr }).toEqual({ exitCode: 125, stderr: expect.stringContaining(message) });
   expect(remote.endpoint.manager.tables.grant.size).toBe(0);
 });

@@ -5,13 +5,13 @@ import { cut } from "../text/strings.ts";
  * Encodes "key=value" arguments and fixed filters as the `filters` query parameter. Returns undefined if there are
  * none.
  */
-export function encodeFilters(words: readonly string[], fixed: Readonly<Record<string, readonly string[]>> = {}) {
+export function encodeFilters(args: readonly string[], fixed: Readonly<Record<string, readonly string[]>> = {}) {
   const filters: Record<string, Record<string, boolean>> = {};
   const add = (key: string, value: string): void => {
     filters[key] = { ...filters[key], [value]: true };
   };
   for (const [key, values] of Object.entries(fixed)) for (const value of values) add(key, value);
-  for (const filter of words) {
+  for (const filter of args) {
     const { key, value } = cut(filter, "=");
     if (value === undefined) throw new CliError(`invalid filter "${filter}": expected key=value`, 125);
     add(key.trim().toLowerCase(), value.trim());

@@ -18,7 +18,7 @@ function installHelper(name: string, script: string): Promise<void> {
   return writeFile(join(directory, `docker-credential-${name}`), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
 }
 
-async function headerFor(config: object | string, variables: object = {}, image = `${host}/app`): Promise<string> {
+async function getHeader(config: object | string, variables: object = {}, image = `${host}/app`): Promise<string> {
   await writeFile(join(directory, "config.json"), typeof config === "string" ? config : JSON.stringify(config));
   return getRegistryAuthHeader(image, { DOCKER_CONFIG: directory, PATH: directory, ...variables });
 }
@@ -26,7 +26,7 @@ async function headerFor(config: object | string, variables: object = {}, image 
 const decode = (header: string): unknown => JSON.parse(Buffer.from(header, "base64url").toString());
 
 test.each(["???>>>", "???>>>1", "???>>>12"])("encodes the password %s in padded base64url", async (password) => {
-  const header = await headerFor({ auths: { [host]: { auth: btoa(`joe:${password}`) } } });
+  const header = await getHeader({ auths: { [host]: { auth: btoa(`joe:${password}`) } } });
   expect(header).toMatch(/^([\w-]{4})*([\w-]{2}==|[\w-]{3}=)?$/);
   expect(decode(header)).toEqual({ username: "joe", password, serveraddress: host });
 });
@@ -47,33 +47,33 @@ test.each([
     { username: "joe" },
   ],
 ])("finds credentials in a config file with %s", async (_, config, expected) => {
-  expect(decode(await headerFor(config))).toMatchObject(expected);
+  expect(decode(await getHeader(config))).toMatchObject(expected);
 });
 
 test.each(["", "null", { auths: { "registry.example": joe } }])("finds no credentials in %j", async (config) => {
-  expect(await headerFor(config)).toBe("e30=");
+  expect(await getHeader(config)).toBe("e30=");
 });
 
 test("finds Docker Hub's credentials under its index URL", async () => {
   const config = { auths: { "https://index.docker.io/v1/": joe } };
-  expect(decode(await headerFor(config, {}, "docker.io/joe/app"))).toMatchObject({ username: "joe" });
+  expect(decode(await getHeader(config, {}, "docker.io/joe/app"))).toMatchObject({ username: "joe" });
 });
 
 test("prefers DOCKER_AUTH_CONFIG, and falls back to the config file for other registries", async () => {
   const variables = { DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { [host]: joe } }) };
   const config = { credsStore: "store" };
-  expect(decode(await headerFor(config, variables))).toMatchObject({ username: "joe" });
-  expect(decode(await headerFor(config, variables, "other.example/app"))).toMatchObject({ username: "from-store" });
+  expect(decode(await getHeader(config, variables))).toMatchObject({ username: "joe" });
+  expect(decode(await getHeader(config, variables, "other.example/app"))).toMatchObject({ username: "from-store" });
 });
 
 test("uses the platform's default store when the config file has no credential settings", async () => {
   await installHelper("secretservice", `echo '{"Username":"<token>","Secret":"t"}'`);
-  expect(decode(await headerFor({}))).toEqual({ identitytoken: "t", serveraddress: host });
-  expect(await headerFor({ auths: { other: joe } })).toBe("e30=");
+  expect(decode(await getHeader({}))).toEqual({ identitytoken: "t", serveraddress: host });
+  expect(await getHeader({ auths: { other: joe } })).toBe("e30=");
 });
 
 test("names the source of invalid credentials", async () => {
-  await expect(headerFor({}, { DOCKER_AUTH_CONFIG: "{" })).rejects.toThrow("DOCKER_AUTH_CONFIG is not valid JSON");
-  await expect(headerFor({ auths: { [host]: { auth: btoa("joe") } } })).rejects.toThrow(`invalid auth for ${host} in`);
-  await expect(headerFor({ credsStore: "absent" })).rejects.toThrow("from docker-credential-absent");
+  await expect(getHeader({}, { DOCKER_AUTH_CONFIG: "{" })).rejects.toThrow("DOCKER_AUTH_CONFIG is not valid JSON");
+  await expect(getHeader({ auths: { [host]: { auth: btoa("joe") } } })).rejects.toThrow(`invalid auth for ${host} in`);
+  await expect(getHeader({ credsStore: "absent" })).rejects.toThrow("from docker-credential-absent");
 });

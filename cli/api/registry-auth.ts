@@ -68,10 +68,10 @@ function parseConfig(content: string, source: string): DockerConfig {
 
 /** Keys can be URLs, such as `https://registry.example/v1/`. An exact key takes precedence. */
 function findInAuths({ auths }: DockerConfig, registry: string, source: string): Credentials | undefined {
-  const hostOf = (key: string): string => key.replace(/^\w+:\/\//, "").split("/", 1)[0] ?? "";
+  const getHost = (key: string): string => key.replace(/^\w+:\/\//, "").split("/", 1)[0] ?? "";
   const entries = Object.entries(auths ?? {});
   const [key, entry] =
-    entries.find(([name]) => name === registry) ?? entries.find(([name]) => hostOf(name) === hostOf(registry)) ?? [];
+    entries.find(([name]) => name === registry) ?? entries.find(([name]) => getHost(name) === getHost(registry)) ?? [];
   if (key === undefined || !entry) return undefined;
   const { auth, ...fields } = entry;
   if (!auth) return Object.values(fields).some(Boolean) ? { ...fields, serveraddress: registry } : undefined;

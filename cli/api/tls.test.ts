@@ -26,8 +26,8 @@ async function getConnectionError(host: string, environment: Readonly<Record<str
 }
 
 test("names ca.pem and how to get it when the file is missing", async () => {
-  const said = await getConnectionError(remote.host, { DOCKER_TLS_VERIFY: "1" });
-  expect(said).toContain(`TLS file ${directory}/ca.pem not found: run \`skein swarm ca\``);
+  const output = await getConnectionError(remote.host, { DOCKER_TLS_VERIFY: "1" });
+  expect(output).toContain(`TLS file ${directory}/ca.pem not found: run \`skein swarm ca\``);
 });
 
 test("rejects a server certificate signed by another CA", async () => {

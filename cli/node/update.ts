@@ -38,11 +38,11 @@ export const update = command({
 export function applyNodeFlags(spec: NodeSpec, values: FlagValues<typeof flags>): RequestForm<NodeSpec> {
   const { Labels: currentLabels = {} } = spec;
   const added = parseKeyValues(values["label-add"]);
-  const gone = resolveRemovedKeys("label-rm", values["label-rm"], {
+  const removed = resolveRemovedKeys("label-rm", values["label-rm"], {
     current: Object.keys(currentLabels),
     added: Object.keys(added),
   });
-  const kept = Object.entries(currentLabels).filter(([key]) => !gone.includes(key));
+  const kept = Object.entries(currentLabels).filter(([key]) => !removed.includes(key));
   return {
     ...spec,
     Labels: { ...Object.fromEntries(kept), ...added },

@@ -27,8 +27,8 @@ let made = 0;
  * Builds a task from a string such as "1 running running" (slot or node, desired state, observed state). Each task is
  * newer than the previous task.
  */
-const task = (words: string): Task => {
-  const [place = "", DesiredState = "", State = "", Err] = words.split(" ");
+const task = (args: string): Task => {
+  const [place = "", DesiredState = "", State = "", Err] = args.split(" ");
   made += 1;
   return {
     ID: String(made),

@@ -9,10 +9,10 @@ function frame(stream: number, text: string): Buffer {
 }
 
 test("decodes the same frames wherever the stream is split", () => {
-  const whole = Buffer.concat([frame(1, "out ✓\n"), frame(2, "err\n"), frame(3, "bad\n")]);
-  for (let cut = 0; cut <= whole.length; cut += 1) {
+  const complete = Buffer.concat([frame(1, "out ✓\n"), frame(2, "err\n"), frame(3, "bad\n")]);
+  for (let cut = 0; cut <= complete.length; cut += 1) {
     const framesIn = createFrameReader();
-    expect([...framesIn(whole.subarray(0, cut)), ...framesIn(whole.subarray(cut))]).toEqual([
+    expect([...framesIn(complete.subarray(0, cut)), ...framesIn(complete.subarray(cut))]).toEqual([
       { stream: "stdout", text: "out ✓\n" },
       { stream: "stderr", text: "err\n" },
       { stream: "system", text: "bad\n" },

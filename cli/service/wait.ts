@@ -31,10 +31,10 @@ export interface WaitOptions {
  */
 export async function waitForServices(
   context: Context,
-  awaited: readonly (WaitTarget | string)[],
+  waitTargets: readonly (WaitTarget | string)[],
   options: WaitOptions,
 ): Promise<number> {
-  const targets = awaited.map((target) => (typeof target === "string" ? { id: target } : target));
+  const targets = waitTargets.map((target) => (typeof target === "string" ? { id: target } : target));
   if (targets.length === 0) return 0;
   try {
     return await watch(context, targets, options);
@@ -139,11 +139,11 @@ function createPoller(
     if (tasks.some((task) => (task.NodeID ?? "") !== "" && !known.has(task.NodeID ?? ""))) {
       for (const node of await api.poll<readonly Node[]>("/nodes", {}, until)) known.set(node.ID, node);
     }
-    return targets.map((awaited) => {
-      const service = services.find(({ ID }) => ID === awaited.id);
-      if (service === undefined) throw new CliError(`service ${awaited.id} was removed before it converged`);
-      const serviceTasks = tasks.filter((task) => task.ServiceID === awaited.id);
-      return computeConvergence({ target: awaited, service, tasks: serviceTasks, nodes: [...known.values()] });
+    return targets.map((waitTargets) => {
+      const service = services.find(({ ID }) => ID === waitTargets.id);
+      if (service === undefined) throw new CliError(`service ${waitTargets.id} was removed before it converged`);
+      const serviceTasks = tasks.filter((task) => task.ServiceID === waitTargets.id);
+      return computeConvergence({ target: waitTargets, service, tasks: serviceTasks, nodes: [...known.values()] });
     });
   };
   return () =>

@@ -41,13 +41,13 @@ configs: { app: { file: ./app } }
 
 const deploy = ["stack", "deploy", "--detach", "--resolve-image", "never", "-c", "stack.yml", "shop"];
 const deployWithSkein =
-  (folder: string, args: readonly string[] = deploy) =>
+  (directory: string, args: readonly string[] = deploy) =>
   (): Promise<Outcome> =>
-    skein(args, { host: cluster.host, directory: folder });
+    skein(args, { host: cluster.host, directory });
 const deployWithDocker =
-  (folder: string, args: readonly string[] = deploy) =>
+  (directory: string, args: readonly string[] = deploy) =>
   (): Promise<Outcome> =>
-    cluster.docker(args, folder);
+    cluster.docker(args, directory);
 
 const success = { exitCode: 0, stderr: "" };
 /** Returns a service's image tag and config content. */
@@ -70,7 +70,7 @@ describe("concurrent deploys of the same files", () => {
   test("succeed for a new stack and for an existing stack", async () => {
     const folders = [checkout("a", "1"), checkout("b", "1")];
     for (let round = 0; round < 2; round += 1) {
-      expect(await cluster.runConcurrently(folders.map((folder) => deployWithSkein(folder)))).toMatchObject([
+      expect(await cluster.runConcurrently(folders.map((directory) => deployWithSkein(directory)))).toMatchObject([
         success,
         success,
       ]);
@@ -86,7 +86,7 @@ describe("concurrent deploys of the same files", () => {
     ]);
     await deployWithSkein(directory, ["stack", "rm", "shop"])();
     for (let round = 0; round < 2; round += 1) {
-      expect(await cluster.runConcurrently(folders.map((folder) => deployWithDocker(folder)))).toMatchObject([
+      expect(await cluster.runConcurrently(folders.map((directory) => deployWithDocker(directory)))).toMatchObject([
         success,
         success,
       ]);
@@ -99,7 +99,7 @@ describe("concurrent deploys of different files", () => {
   test("succeed and leave each service matching one of the files", async () => {
     const folders = [checkout("1"), checkout("2")];
     for (let round = 0; round < 2; round += 1) {
-      const outcomes = await cluster.runConcurrently(folders.map((folder) => deployWithSkein(folder)));
+      const outcomes = await cluster.runConcurrently(folders.map((directory) => deployWithSkein(directory)));
       expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
       for (const name of ["shop_web", "shop_api"]) expect(describeDeployed(name)).toMatch(/^(:1 1|:2 2)$/);
     }
@@ -108,10 +108,10 @@ describe("concurrent deploys of different files", () => {
   test("warn when one deploy overwrites the other deploy's change", async () => {
     const folders = [checkout("1", "1", "same"), checkout("2", "2", "same")];
     for (let round = 0; round < 2; round += 1) {
-      const outcomes = await cluster.runConcurrently(folders.map((folder) => deployWithSkein(folder)));
+      const outcomes = await cluster.runConcurrently(folders.map((directory) => deployWithSkein(directory)));
       expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
-      const said = outcomes.map(({ stderr }) => stderr).join("");
-      expect(said).toContain("service shop_web was modified concurrently; this deploy overwrote that change");
+      const output = outcomes.map(({ stderr }) => stderr).join("");
+      expect(output).toContain("service shop_web was modified concurrently; this deploy overwrote that change");
     }
   });
 });
@@ -119,15 +119,15 @@ describe("concurrent deploys of different files", () => {
 describe("a deploy that waits for a dependency", () => {
   const attached = deploy.filter((word) => word !== "--detach");
   const ordered = (name: string, tag: string): string => {
-    const folder = checkout(name, tag);
+    const directory = checkout(name, tag);
     const services = `{ web: { image: "web:${tag}", depends_on: [db] }, db: { image: db } }`;
-    writeFileSync(join(folder, "stack.yml"), `services: ${services}\n`);
-    return folder;
+    writeFileSync(join(directory, "stack.yml"), `services: ${services}\n`);
+    return directory;
   };
 
   test("succeeds alongside another deploy of the same file", async () => {
     const folders = [ordered("a", "1"), ordered("b", "1")];
-    const outcomes = await cluster.runConcurrently(folders.map((folder) => deployWithSkein(folder, attached)));
+    const outcomes = await cluster.runConcurrently(folders.map((directory) => deployWithSkein(directory, attached)));
     expect(outcomes).toMatchObject([success, success]);
   });
 
@@ -152,10 +152,10 @@ describe("a deploy that waits for a dependency", () => {
 
 describe("a stack that is removed during its deploy", () => {
   test("ends up either complete or absent", async () => {
-    const folder = checkout("1");
+    const directory = checkout("1");
     for (let round = 0; round < 3; round += 1) {
-      const remove = deployWithSkein(folder, ["stack", "rm", "shop"]);
-      const [deployed, removed] = await cluster.runConcurrently([deployWithSkein(folder), remove]);
+      const remove = deployWithSkein(directory, ["stack", "rm", "shop"]);
+      const [deployed, removed] = await cluster.runConcurrently([deployWithSkein(directory), remove]);
       expect({ deployed, removed }).toMatchObject({ deployed: { exitCode: 0 }, removed: { exitCode: 0 } });
       expect([[], completeStack.toSorted()]).toContainEqual(names().toSorted());
     }

@@ -23,7 +23,7 @@ async function config(files: Files, environment: Readonly<Record<string, string>
 }
 
 /** Returns the services that `stack config` prints for these lines. */
-async function servicesOf(lines: string, files: Files = {}, environment = {}) {
+async function printServices(lines: string, files: Files = {}, environment = {}) {
   const { exitCode, stdout, stderr } = await config(
     { "compose.yml": `services:\n  ${lines}\n`, ...files },
     environment,
@@ -35,7 +35,7 @@ async function servicesOf(lines: string, files: Files = {}, environment = {}) {
 describe("environment variable values", () => {
   const read = async (dotenv: string, value: string) => {
     const text = `web: { image: a, environment: { VALUE: ${value} } }`;
-    const { web } = await servicesOf(text, { ".env": dotenv }, { SHELL_ONLY: "shell" });
+    const { web } = await printServices(text, { ".env": dotenv }, { SHELL_ONLY: "shell" });
     return (web as { environment: { VALUE: unknown } }).environment.VALUE;
   };
 
@@ -61,7 +61,7 @@ describe("environment variable values", () => {
 
   test("supports multi-line values in an env_file", async () => {
     const env = 'A=1\nKEY="line = 1\nline 2=="\nB=2';
-    const { web } = await servicesOf("web: { image: a, env_file: app.env }", { "app.env": env });
+    const { web } = await printServices("web: { image: a, env_file: app.env }", { "app.env": env });
     expect(web).toMatchObject({ environment: { A: "1", KEY: "line = 1\nline 2==", B: "2" } });
   });
 });
@@ -169,7 +169,7 @@ describe("links", () => {
   db: { image: a, networks: { back: , own: } }
   cache: { image: a, networks: { back: { aliases: [store] } } }
 networks: { back: , front: , own: }`;
-    expect(await servicesOf(services.trim())).toMatchObject({
+    expect(await printServices(services.trim())).toMatchObject({
       app: { networks: { back: null, front: null } },
       db: { networks: { back: { aliases: ["postgres"] }, own: null } },
       cache: { networks: { back: { aliases: ["store", "redis"] } } },

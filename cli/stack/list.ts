@@ -24,7 +24,7 @@ export const list = command({
     const byStack = Map.groupBy(services, (service) => service.Spec.Labels[namespaceLabel] ?? "");
     const rows = [...byStack]
       .toSorted(([left], [right]) => compareNatural(left, right))
-      .map(([name, own]) => ({ Name: name, Services: String(own.length) }));
+      .map(([name, stackServices]) => ({ Name: name, Services: String(stackServices.length) }));
     const titles = { Name: "NAME", Services: "SERVICES" };
     printList(terminal, { titles, table: "{{.Name}}\t{{.Services}}", rows }, values);
     return 0;

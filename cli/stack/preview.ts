@@ -137,10 +137,10 @@ async function previewReferences(
   requested: ReturnType<typeof getRequestedFiles>,
   files: Record<"secret" | "config", Files>,
 ) {
-  const split = (uses: readonly RequestedFile[], own: Files) => ({
-    external: uses.filter(({ source }) => !own.has(source)),
+  const split = (uses: readonly RequestedFile[], stackFiles: Files) => ({
+    external: uses.filter(({ source }) => !stackFiles.has(source)),
     own: uses.flatMap(({ source, reference }) => {
-      const file = own.get(source);
+      const file = stackFiles.get(source);
       return file === undefined ? [] : [{ reference, name: file.name, id: file.id ?? "new" }];
     }),
   });

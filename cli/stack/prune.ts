@@ -18,12 +18,12 @@ export async function findUnusedObjects(
   isUser: (service: Service) => boolean = () => true,
 ): Promise<readonly StackObject[]> {
   const externalNetworks = Object.entries(compose.networks ?? {}).filter(([, network]) => network?.external);
-  const namesOf = (objects: readonly [string, Parameters<typeof getObjectName>[2] | null][]): readonly string[] =>
+  const getNames = (objects: readonly [string, Parameters<typeof getObjectName>[2] | null][]): readonly string[] =>
     objects.map(([key, object]) => getObjectName(stack, key, object ?? undefined));
   const needed = {
-    network: new Set([...plan.networks.map(({ Name }) => Name), ...namesOf(externalNetworks)]),
-    secret: new Set(namesOf(Object.entries(compose.secrets ?? {}))),
-    config: new Set(namesOf(Object.entries(compose.configs ?? {}))),
+    network: new Set([...plan.networks.map(({ Name }) => Name), ...getNames(externalNetworks)]),
+    secret: new Set(getNames(Object.entries(compose.secrets ?? {}))),
+    config: new Set(getNames(Object.entries(compose.configs ?? {}))),
   };
   const candidates = (await listStackObjects(api, stack)).filter(
     ({ kind, name, labels }) =>

@@ -121,8 +121,8 @@ async function listVersions(api: Api, kind: Kind, name: string): Promise<readonl
   const first = await findByName(api, kind, name);
   const filters = encodeFilters([], { label: [`${versionLabel}=${name}`] });
   const later = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters });
-  const own = later.filter(({ Spec }) => Spec.Labels[versionLabel] === name);
-  return [...(first === undefined ? [] : [first]), ...own].toSorted(
+  const laterVersions = later.filter(({ Spec }) => Spec.Labels[versionLabel] === name);
+  return [...(first === undefined ? [] : [first]), ...laterVersions].toSorted(
     (left, right) => getVersionNumber(left) - getVersionNumber(right),
   );
 }

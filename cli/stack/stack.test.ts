@@ -217,8 +217,8 @@ describe("depends_on", () => {
     const { exitCode, stdout } = await run("deploy", "--resolve-image", "never", "shop");
     expect(exitCode).toBe(0);
     expect(created()).toEqual(["shop_db", "shop_api", "shop_web"]);
-    const said = stdout.split("\n").filter((line) => /^Creating service|1\/1 running/.test(line));
-    expect(said.slice(0, 5)).toEqual([
+    const output = stdout.split("\n").filter((line) => /^Creating service|1\/1 running/.test(line));
+    expect(output.slice(0, 5)).toEqual([
       "Creating service shop_db",
       "shop_db: 1/1 running",
       "Creating service shop_api",

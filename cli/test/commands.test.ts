@@ -41,14 +41,14 @@ describe("waiting for convergence", () => {
     let rounds = 0;
     stub.state.tasks = (services) => {
       rounds += 1;
-      return tasksOf(services, rounds < 4 ? ["running", "preparing"] : ["running", "running"]);
+      return buildTasks(services, rounds < 4 ? ["running", "preparing"] : ["running", "running"]);
     };
     const { stdout } = await run(...create, "nginx");
     expect(stdout.split("\n").slice(1, -1)).toEqual(["web: 1/2 running", "web: 2/2 running", "Service converged"]);
   });
 
   test("--timeout exits with code 1 and lists the tasks that are not running", async () => {
-    stub.state.tasks = (services) => tasksOf(services, ["running", "pending"], "no suitable node (…)");
+    stub.state.tasks = (services) => buildTasks(services, ["running", "pending"], "no suitable node (…)");
     const { exitCode, stderr } = await run(...create, "--timeout", "2s", "nginx");
     expect(exitCode).toBe(1);
     expect(stderr).toContain("not converged after 2s");
@@ -56,7 +56,7 @@ describe("waiting for convergence", () => {
   });
 
   test("exits with code 1 when a task fails permanently", async () => {
-    stub.state.tasks = (services) => tasksOf(services, ["running", "failed"], "task: non-zero exit (3)");
+    stub.state.tasks = (services) => buildTasks(services, ["running", "failed"], "task: non-zero exit (3)");
     const { exitCode, stderr } = await run(...create, "--restart-condition", "none", "nginx");
     expect(exitCode).toBe(1);
     expect(stderr).toContain("task web.2 failed: task: non-zero exit (3)");
@@ -357,7 +357,7 @@ describe("CLI process", () => {
   }
 });
 
-function tasksOf(services: readonly Row[], states: readonly string[], error = ""): readonly Row[] {
+function buildTasks(services: readonly Row[], states: readonly string[], error = ""): readonly Row[] {
   return services.flatMap((service) =>
     states.map((State, index) => ({
       ID: `task${index}`,

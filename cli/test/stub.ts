@@ -57,23 +57,25 @@ async function handle(request: IncomingMessage, response: ServerResponse, stub: 
   const query = url.searchParams.size === 0 ? "" : `?${decodeURIComponent(url.searchParams.toString())}`;
   const call = `${request.method} ${path}${query}`;
   stub.requests.push(body === undefined ? { call } : { call, body: withoutNulls(body) });
-  const answer = stub.state.respond({ method: request.method ?? "", path, query: url.searchParams, body });
-  if (answer.status === 0) {
+  const stubResponse = stub.state.respond({ method: request.method ?? "", path, query: url.searchParams, body });
+  if (stubResponse.status === 0) {
     request.socket.destroy();
     return;
   }
   response.setHeader("Api-Version", "1.50");
   response.setHeader("Ostype", "linux");
-  if (answer.bytes !== undefined) {
+  if (stubResponse.bytes !== undefined) {
     response.setHeader("Content-Type", "application/vnd.docker.multiplexed-stream");
-    response.end(answer.bytes);
+    response.end(stubResponse.bytes);
     return;
   }
   response.setHeader("Content-Type", "application/json");
-  response.statusCode = answer.status;
+  response.statusCode = stubResponse.status;
   const json =
-    stub.transformString === undefined ? answer.json : transformStrings(answer.json ?? null, stub.transformString);
-  response.end(answer.json === undefined ? "" : `${JSON.stringify(json)}\n`);
+    stub.transformString === undefined
+      ? stubResponse.json
+      : transformStrings(stubResponse.json ?? null, stub.transformString);
+  response.end(stubResponse.json === undefined ? "" : `${JSON.stringify(json)}\n`);
 }
 
 const interpretedFields =

@@ -28,9 +28,9 @@ test("escaping is idempotent", () => {
 
 test("quoted arguments and fields round-trip", () => {
   fc.assert(
-    fc.property(fc.array(anyText, { minLength: 1 }), (words) => {
-      expect(splitShellWords(words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" "))).toEqual(words);
-      expect(splitCsvFields(words.map((word) => `"${word.replaceAll('"', '""')}"`).join(","))).toEqual(words);
+    fc.property(fc.array(anyText, { minLength: 1 }), (args) => {
+      expect(splitShellWords(args.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" "))).toEqual(args);
+      expect(splitCsvFields(args.map((word) => `"${word.replaceAll('"', '""')}"`).join(","))).toEqual(args);
     }),
   );
 });
@@ -38,7 +38,7 @@ test("quoted arguments and fields round-trip", () => {
 test("decodes the same frames regardless of chunk boundaries", () => {
   fc.assert(
     fc.property(fc.array(fc.string()), fc.integer({ min: 1, max: 20 }), (texts, size) => {
-      const bytes = Buffer.concat(texts.map(frameOf));
+      const bytes = Buffer.concat(texts.map(buildFrame));
       const framesIn = createFrameReader();
       const found: string[] = [];
       for (let at = 0; at < bytes.length; at += size) {
@@ -65,7 +65,7 @@ test("keeps the last value of a duplicate variable in its position", () => {
   );
 });
 
-function frameOf(text: string): Buffer {
+function buildFrame(text: string): Buffer {
   const payload = Buffer.from(text);
   const header = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0]);
   header.writeUInt32BE(payload.length, 4);

@@ -2,7 +2,7 @@ import { CliError } from "../error.ts";
 
 /** Splits text into arguments like a POSIX shell. Handles quotes and backslashes, but performs no expansion. */
 export function splitShellWords(text: string): readonly string[] {
-  const words: string[] = [];
+  const args: string[] = [];
   let word: string | undefined;
   let rest = text;
   while (rest !== "") {
@@ -12,11 +12,11 @@ export function splitShellWords(text: string): readonly string[] {
     rest = rest.slice(all.length);
     if (comment !== undefined && word === undefined) rest = rest.replace(/^.*\n?/, "");
     else if (space !== undefined) {
-      if (word !== undefined) words.push(word);
+      if (word !== undefined) args.push(word);
       word = undefined;
     } else word = (word ?? "") + (single ?? double?.replace(/\\(["\\$`])/g, "$1") ?? escaped ?? plain ?? comment ?? "");
   }
-  return word === undefined ? words : [...words, word];
+  return word === undefined ? args : [...args, word];
 }
 
 /** Splits a CSV line into fields. A double-quoted field may contain commas. */

@@ -8,13 +8,13 @@ function loaded(text: string) {
   return loadCompose({ files, directory: "/stack", variables: {}, readText: () => "" }).compose;
 }
 
-function specOf(lines: string) {
+function buildSpec(lines: string) {
   const compose = loaded(`services:\n  web:\n    image: nginx\n${lines.replace(/^/gm, "    ")}`);
   return toServiceSpec("shop", "web", compose, { secrets: [], configs: [] });
 }
 
 test("converts tmpfs to a mount unless a volume has the same target", () => {
-  const { TaskTemplate } = specOf("tmpfs: [/run, '/tmp:size=1m', /data]\nvolumes: [./data:/data]");
+  const { TaskTemplate } = buildSpec("tmpfs: [/run, '/tmp:size=1m', /data]\nvolumes: [./data:/data]");
   expect(TaskTemplate.ContainerSpec.Mounts).toEqual([
     { Type: "bind", Source: "/stack/data", Target: "/data" },
     { Type: "tmpfs", Target: "/run" },
@@ -26,40 +26,40 @@ test("converts host access keys to container labels", () => {
   const reserved = (count: string) => {
     return `deploy: { resources: { reservations: { devices: [{ driver: nvidia, ${count}capabilities: [gpu] }] } } }`;
   };
-  const labelsOf = (lines: string) => {
-    const { "com.docker.stack.namespace": _, ...labels } = specOf(lines).TaskTemplate.ContainerSpec.Labels ?? {};
+  const getLabels = (lines: string) => {
+    const { "com.docker.stack.namespace": _, ...labels } = buildSpec(lines).TaskTemplate.ContainerSpec.Labels ?? {};
     return labels;
   };
-  expect(labelsOf("devices: [/dev/a, '/dev/b:/dev/c:r', { source: /dev/d }]\nprivileged: true\nshm_size: 64m")).toEqual(
-    {
-      "skein.privileged": "true",
-      "skein.devices": "/dev/a,/dev/b:/dev/c:r,/dev/d:/dev/d:rwm",
-      "skein.shm-size": String(2 ** 26),
-    },
-  );
-  expect(labelsOf("gpus: all")).toEqual({ "skein.gpus": "all" });
-  expect(labelsOf(reserved("count: 2, "))).toEqual({ "skein.gpus": "2" });
-  expect(labelsOf(reserved(""))).toEqual({ "skein.gpus": "all" });
-  expect(labelsOf("privileged: false\nipc: private")).toEqual({});
-  expect(labelsOf("pid: host\nipc: host")).toEqual({ "skein.pid": "host", "skein.ipc": "host" });
+  expect(
+    getLabels("devices: [/dev/a, '/dev/b:/dev/c:r', { source: /dev/d }]\nprivileged: true\nshm_size: 64m"),
+  ).toEqual({
+    "skein.privileged": "true",
+    "skein.devices": "/dev/a,/dev/b:/dev/c:r,/dev/d:/dev/d:rwm",
+    "skein.shm-size": String(2 ** 26),
+  });
+  expect(getLabels("gpus: all")).toEqual({ "skein.gpus": "all" });
+  expect(getLabels(reserved("count: 2, "))).toEqual({ "skein.gpus": "2" });
+  expect(getLabels(reserved(""))).toEqual({ "skein.gpus": "all" });
+  expect(getLabels("privileged: false\nipc: private")).toEqual({});
+  expect(getLabels("pid: host\nipc: host")).toEqual({ "skein.pid": "host", "skein.ipc": "host" });
 });
 
 test("maps security_opt and oom_score_adj to spec fields", () => {
   const options =
     "security_opt: ['no-new-privileges:true', seccomp=unconfined, 'apparmor:unconfined']\noom_score_adj: 5";
-  expect(specOf(options).TaskTemplate.ContainerSpec).toMatchObject({
+  expect(buildSpec(options).TaskTemplate.ContainerSpec).toMatchObject({
     Privileges: { NoNewPrivileges: true, Seccomp: { Mode: "unconfined" }, AppArmor: { Mode: "disabled" } },
     OomScoreAdj: 5,
   });
 });
 
 test("attaches to the host network and creates no network with network_mode", () => {
-  expect(specOf("network_mode: host").TaskTemplate.Networks).toEqual([{ Target: "host" }]);
+  expect(buildSpec("network_mode: host").TaskTemplate.Networks).toEqual([{ Target: "host" }]);
   expect(planStack("shop", loaded("services: { a: { image: a, network_mode: none } }"), () => "").networks).toEqual([]);
 });
 
 test("restricts published ports to their common host address", () => {
-  const answered = (ports: string) => specOf(`ports: [${ports}]`).Labels["skein.publish-on"];
+  const answered = (ports: string) => buildSpec(`ports: [${ports}]`).Labels["skein.publish-on"];
   expect(answered('"127.0.0.1:80:80", { target: 81, host_ip: 127.0.0.1 }')).toBe("127.0.0.1");
   expect(answered('"127.0.0.1:80:80", "81:81"')).toBeUndefined();
   expect(answered('"0.0.0.0:80:80"')).toBeUndefined();
@@ -74,7 +74,7 @@ test.each([
   ["linux/arm/v7", { OS: "linux" }],
   ["linux", { OS: "linux" }],
 ])("converts platform %s to a placement platform", (platform, requested) => {
-  expect(specOf(`platform: ${platform}`).TaskTemplate.Placement).toEqual({ Platforms: [requested] });
+  expect(buildSpec(`platform: ${platform}`).TaskTemplate.Placement).toEqual({ Platforms: [requested] });
 });
 
 test.each([
@@ -83,7 +83,7 @@ test.each([
   ["if_not_present", "missing"],
   ["daily", undefined],
 ])("converts pull_policy %s to a label", (policy, label) => {
-  expect(specOf(`pull_policy: ${policy}`).Labels["skein.pull"]).toBe(label);
+  expect(buildSpec(`pull_policy: ${policy}`).Labels["skein.pull"]).toBe(label);
 });
 
 test("passes a network's IPAM settings through unchanged", () => {

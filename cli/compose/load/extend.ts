@@ -35,8 +35,8 @@ export function resolveExtends(services: Services, file: ParsedFile): Services {
 
 /** `ancestors` lists the services that extend this service, directly or indirectly. */
 function resolveService(service: Service, name: string, origin: ExtendsSource, ancestors: readonly string[]): Service {
-  const { extends: base, ...own } = service;
-  if (base === undefined) return own;
+  const { extends: base, ...local } = service;
+  if (base === undefined) return local;
   const location = childLocation(getServiceLocation(name, origin), "extends");
   const chain = [...ancestors, describeService(name, origin)];
   const from = base.file === undefined ? origin : openExtendsSource(base.file, location, origin.opened);
@@ -50,7 +50,7 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   consumeBudget(location.source.budget, copyCost * estimateLineCount(inherited.services[name] ?? {}));
   // A tag on the whole service applies to earlier files, not to the extended service.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
-  return removeDuplicates(mergeService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, own));
+  return removeDuplicates(mergeService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, local));
 }
 
 const setPaths: readonly Path[] = [

@@ -24,8 +24,8 @@ interface LinkContext {
  */
 export function convertLinksToAliases(context: LinkContext): Services {
   const { services, locate } = context;
-  const links = Object.entries(services).flatMap(([from, { links: own = [] }]) =>
-    own.flatMap((link) => parseLink(from, link, context).map((alias) => ({ from, alias }))),
+  const links = Object.entries(services).flatMap(([from, { links: local = [] }]) =>
+    local.flatMap((link) => parseLink(from, link, context).map((alias) => ({ from, alias }))),
   );
   const aliases = links.map(({ alias }) => alias).filter(({ name, target }) => name !== target);
   const owners = indexDnsNames(services, aliases);
@@ -53,8 +53,8 @@ function parseLink(from: string, link: string, { services, disabled, locate }: L
     if (!disabled.includes(target)) addError(locate(from), `undefined service "${target}"`);
     return [];
   }
-  const own = getNetworkKeys(services[from] ?? {});
-  const networks = getNetworkKeys(linked).filter((network) => own.includes(network));
+  const local = getNetworkKeys(services[from] ?? {});
+  const networks = getNetworkKeys(linked).filter((network) => local.includes(network));
   if (networks.length > 0) return [{ target, networks, name }];
   warn(locate(from), `"${name}" will not resolve: ${from} and ${target} do not share a network`);
   return [];

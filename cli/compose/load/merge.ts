@@ -70,10 +70,10 @@ function mergeLogging(left: Service["logging"], right: Service["logging"]): Serv
 function mergeByKey<Item>(
   left: readonly Item[] | undefined,
   right: readonly Item[] | undefined,
-  keyOf: (item: Item) => string,
+  getKey: (item: Item) => string,
 ): readonly Item[] | undefined {
   if (left === undefined || right === undefined) return right ?? left;
-  return [...new Map([...left, ...right].map((item) => [keyOf(item), item])).values()];
+  return [...new Map([...left, ...right].map((item) => [getKey(item), item])).values()];
 }
 
 /** Merges mappings recursively, appends lists and replaces everything else. */

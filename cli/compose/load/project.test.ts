@@ -14,7 +14,7 @@ function load(files: Files, ...more: readonly string[]): LoadResult {
   });
 }
 
-const servicesOf = (files: Files, ...more: readonly string[]) => load(files, ...more).compose.services;
+const loadServices = (files: Files, ...more: readonly string[]) => load(files, ...more).compose.services;
 
 function problem(files: Files): string {
   try {
@@ -78,7 +78,7 @@ describe("extends", () => {
       "common/root.env": "A=root\nB=root\nC=root",
       "own.env": "A=own\nB=own",
     };
-    expect(servicesOf(files)).toEqual({
+    expect(loadServices(files)).toEqual({
       web: {
         image: "nginx:shell",
         volumes: [{ type: "bind", source: "/stack/common/html", target: "/html" }],
@@ -139,7 +139,7 @@ describe("include", () => {
       "b.env": "TAG=b",
     };
     const volumes = [{ type: "bind", source: "/stack/elsewhere/data", target: "/data" }];
-    expect(servicesOf(files)).toEqual({ db: { image: "postgres:b", hostname: "shell", init: true, volumes } });
+    expect(loadServices(files)).toEqual({ db: { image: "postgres:b", hostname: "shell", init: true, volumes } });
   });
 
   test("lets a later -c file override what an earlier file includes", () => {
@@ -148,7 +148,7 @@ describe("include", () => {
       "db.yml": "services: { db: { image: postgres } }",
       "over.yml": "services: { db: { hostname: x } }",
     };
-    expect(servicesOf(files, "over.yml")).toEqual({ db: { image: "postgres", hostname: "x" } });
+    expect(loadServices(files, "over.yml")).toEqual({ db: { image: "postgres", hostname: "x" } });
   });
 
   test("prefers the including file's object with a warning when names conflict, and accepts identical objects", () => {

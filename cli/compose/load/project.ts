@@ -20,8 +20,8 @@ export function readProject(files: readonly ParsedFile[], ancestors: readonly So
   let merged: Compose | undefined;
   for (const file of files) {
     file.source.files.push(file.source);
-    const { include = [], ...own } = readFile(file);
-    let project: Compose = { ...own, services: resolveExtends(own.services ?? {}, file) };
+    const { include = [], ...local } = readFile(file);
+    let project: Compose = { ...local, services: resolveExtends(local.services ?? {}, file) };
     for (const [index, entry] of include.entries()) {
       const location: SourceLocation = { path: ["include", index], source: file.source };
       const included = attempt(location, () => readIncluded(entry, location, [...ancestors, file.source]));
@@ -76,14 +76,14 @@ const sections = ["services", "networks", "volumes", "secrets", "configs"] as co
  * Adds a file's included objects. The specification says not to merge objects with the same name, because independent
  * files define different objects.
  */
-function addIncluded(own: Compose, included: Compose, location: SourceLocation): Compose {
+function addIncluded(local: Compose, included: Compose, location: SourceLocation): Compose {
   const joined = sections.map((section) => {
-    const [ownObjects, includedObjects] = [own[section] ?? {}, included[section] ?? {}];
+    const [ownObjects, includedObjects] = [local[section] ?? {}, included[section] ?? {}];
     for (const [name, object] of Object.entries(includedObjects)) {
       if (!Object.hasOwn(ownObjects, name) || isDeepStrictEqual(ownObjects[name], object)) continue;
       warn(location, `the included ${section}.${name} is ignored, because this name is already defined`);
     }
     return [section, { ...includedObjects, ...ownObjects }] as const;
   });
-  return { ...own, ...Object.fromEntries(joined) };
+  return { ...local, ...Object.fromEntries(joined) };
 }

@@ -33,8 +33,8 @@ const titles: Readonly<Record<string, string>> = {
 /** Parses a section's table rows: `key`, `key` | support | … */
 function parseTableRows(title: string): ReadonlyMap<string, string> {
   const [, text = ""] = page.split(`\n## ${title}\n`);
-  const [own = ""] = text.split("\n## ");
-  const rows = own.split("\n").filter((line) => line.startsWith("| `"));
+  const [local = ""] = text.split("\n## ");
+  const rows = local.split("\n").filter((line) => line.startsWith("| `"));
   return new Map(
     rows.flatMap((line) => {
       const [, names = "", word = ""] = line.split("|").map((cell) => cell.trim());

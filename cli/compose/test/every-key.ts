@@ -102,10 +102,10 @@ export function buildDocumentWithKey(section: string, key: string, value: unknow
   }[section];
   const document = used === undefined ? base : withValueAt(base, ["services", "web"], { image: "a", ...used });
   // A secret or config can have only one source.
-  const own =
+  const local =
     /^(?:external|environment|content|file)/.test(key) && /^(?:secrets|configs)/.test(section)
       ? {}
       : valueAt(document, path);
-  const changed = withKey(own as object, key.split("."), value); // Every section is a mapping.
+  const changed = withKey(local as object, key.split("."), value); // Every section is a mapping.
   return path.length === 0 ? changed : withValueAt(document, path, changed);
 }

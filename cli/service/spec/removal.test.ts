@@ -16,8 +16,8 @@ beforeEach(async () => {
 });
 afterEach(() => stub.stop());
 
-const run = (...words: readonly string[]) => {
-  const [verb = "", ...rest] = words;
+const run = (...args: readonly string[]) => {
+  const [verb = "", ...rest] = args;
   return skein(["service", verb, "-d", ...rest], { host: stub.host });
 };
 
@@ -33,9 +33,9 @@ const allFlags = [
 ];
 
 /** Runs an update and returns the list and map items that it removed from and added to the spec, as strings. */
-async function change(...words: readonly string[]) {
+async function change(...args: readonly string[]) {
   const before = flattenItems(getCurrentSpec());
-  const { exitCode, stderr } = await run("update", ...words, "web");
+  const { exitCode, stderr } = await run("update", ...args, "web");
   const after = flattenItems(getCurrentSpec());
   const removed = before.filter((item) => !after.includes(item));
   return { exitCode, stderr, gone: removed, come: after.filter((item) => !before.includes(item)) };
@@ -105,8 +105,8 @@ describe("removes only the specified item", () => {
     ["--sysctl-rm a.b=1", ["a.b 1"]],
     ["--ulimit-rm nofile", ['{"Name":"nofile","Hard":6,"Soft":5}']],
   ])("%s", async (line, removed) => {
-    const words = line.split(" ").map((word) => word.replaceAll("\u00a0", " "));
-    expect(await change(...words)).toEqual({ exitCode: 0, stderr: "", gone: removed, come: [] });
+    const args = line.split(" ").map((word) => word.replaceAll("\u00a0", " "));
+    expect(await change(...args)).toEqual({ exitCode: 0, stderr: "", gone: removed, come: [] });
   });
 
   test("matches an automatically assigned published port", async () => {
@@ -236,8 +236,8 @@ test("keeps named resources of one kind when another limit changes", async () =>
 });
 
 describe("node update --label-rm", () => {
-  const update = async (...words: readonly string[]) => {
-    const outcome = await skein(["node", "update", ...words, "w1"], { host: stub.host });
+  const update = async (...args: readonly string[]) => {
+    const outcome = await skein(["node", "update", ...args, "w1"], { host: stub.host });
     const [sent] = stub.writes().slice(-1);
     return { ...outcome, labels: (sent?.body as Row | undefined)?.["Labels"] }; // The request bodies are specs.
   };

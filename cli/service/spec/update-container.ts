@@ -86,12 +86,12 @@ export function updateMap(
 
 function updateEnvironment(before: readonly string[] | undefined, removals: Removals, add: readonly string[]) {
   if (add.length + removals.values["env-rm"].length === 0) return before;
-  const nameOf = (line: string): string => cut(line, "=").key;
+  const getName = (line: string): string => cut(line, "=").key;
   const kept = applyRemovals(before ?? [], "env-rm", removals, {
-    predicates: [(line, value) => nameOf(line) === value],
-    text: nameOf,
+    predicates: [(line, value) => getName(line) === value],
+    text: getName,
   });
-  return [...new Map([...kept, ...add].map((line) => [nameOf(line), line])).values()];
+  return [...new Map([...kept, ...add].map((line) => [getName(line), line])).values()];
 }
 
 function updateGroups(
@@ -113,18 +113,18 @@ function updateMounts(
   if (add.length + values["mount-rm"].length === 0) return before;
   const targets = new Set(add.map((mount) => mount.Target));
   if (targets.size < add.length) throw new CliError("duplicate mount target");
-  const targetOf = ({ Target = "" }: Mount): string => Target;
+  const getTarget = ({ Target = "" }: Mount): string => Target;
   const kept = applyRemovals(
     before ?? [],
     "mount-rm",
     { values, warn },
     {
       predicates: [
-        (mount, value) => targetOf(mount) === value,
-        (mount, value) => posix.join(targetOf(mount), "/") === posix.join(value, "/"),
-        (mount, value) => matchesSourceAndTarget(value, { source: mount.Source ?? "", target: targetOf(mount) }),
+        (mount, value) => getTarget(mount) === value,
+        (mount, value) => posix.join(getTarget(mount), "/") === posix.join(value, "/"),
+        (mount, value) => matchesSourceAndTarget(value, { source: mount.Source ?? "", target: getTarget(mount) }),
       ],
-      text: targetOf,
+      text: getTarget,
     },
   );
   return [...add, ...kept.filter((mount) => !targets.has(mount.Target))].toSorted(
@@ -243,19 +243,19 @@ type FileReference = SecretReference | ConfigReference;
 
 /** Matches a secret or config by name, ID or target path. Relative targets are resolved against `directory`. */
 function createFileMatcher(folder: string) {
-  const idOf = (file: FileReference): string => ("SecretID" in file ? file.SecretID : file.ConfigID);
-  const nameOf = (file: FileReference): string => ("SecretName" in file ? file.SecretName : file.ConfigName);
+  const getId = (file: FileReference): string => ("SecretID" in file ? file.SecretID : file.ConfigID);
+  const getName = (file: FileReference): string => ("SecretName" in file ? file.SecretName : file.ConfigName);
   return {
     predicates: [
-      (file: FileReference, value: string): boolean => nameOf(file) === value,
-      (file: FileReference, value: string): boolean => idOf(file) === value,
-      (file: FileReference, value: string): boolean => value.length >= idLengthMin && idOf(file).startsWith(value),
+      (file: FileReference, value: string): boolean => getName(file) === value,
+      (file: FileReference, value: string): boolean => getId(file) === value,
+      (file: FileReference, value: string): boolean => value.length >= idLengthMin && getId(file).startsWith(value),
       (file: FileReference, value: string): boolean =>
         file.File !== undefined && posix.resolve(folder, file.File.Name) === posix.resolve(folder, value),
       (file: FileReference, value: string): boolean =>
-        matchesSourceAndTarget(value, { source: nameOf(file), target: file.File?.Name ?? "" }),
+        matchesSourceAndTarget(value, { source: getName(file), target: file.File?.Name ?? "" }),
     ],
-    text: nameOf,
+    text: getName,
   };
 }
 

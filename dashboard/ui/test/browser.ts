@@ -7,7 +7,9 @@ const names = ["chromium", "chromium-browser", "google-chrome"];
 /** Starts the installed Chromium in headless mode. Throws if it is not found. */
 export async function startBrowser(): Promise<Browser> {
   const directories = (process.env["PATH"] ?? "").split(delimiter);
-  const executablePath = names.flatMap((name) => directories.map((folder) => join(folder, name))).find(existsSync);
+  const executablePath = names
+    .flatMap((name) => directories.map((directory) => join(directory, name)))
+    .find(existsSync);
   if (executablePath === undefined) throw new Error(`none of ${names.join(", ")} is on the PATH`);
   // Stops Chromium from checking for updates and contacting its vendor at startup.
   const args = ["--disable-background-networking", "--disable-component-update", "--disable-quic", "--disable-sync"];

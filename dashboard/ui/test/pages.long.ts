@@ -672,8 +672,8 @@ describe("with the real planner", () => {
   test("offers a viewer no actions and sends no forbidden requests, and the API denies their writes", async () => {
     await updateWeb("--env-add=TOKEN=hunter2");
     cluster.endpoint.caller = { name: "visitor", role: "view" };
-    const refused = [];
-    page.on("response", (response) => response.status() === 403 && refused.push(response.url()));
+    const deniedUrls = [];
+    page.on("response", (response) => response.status() === 403 && deniedUrls.push(response.url()));
     for (const path of Object.values(planned.pages())) {
       await user.visit(path);
       const offered = await page.locator("main button:not([aria-pressed]), a.button").allTextContents();
@@ -683,7 +683,7 @@ describe("with the real planner", () => {
       ).toEqual([]);
       expect(await page.content(), path).not.toContain("hunter2");
     }
-    expect(refused).toEqual([]);
+    expect(deniedUrls).toEqual([]);
     const headers = { authorization: `Bearer ${await page.evaluate("localStorage.session")}` };
     for (const path of [
       "services/create",

@@ -48,10 +48,10 @@ export class PlannedCluster {
   }
 
   async skein(...words: readonly string[]): Promise<string> {
-    const { socketPath, directory: folder } = this.#cluster.endpoint;
+    const { socketPath, directory } = this.#cluster.endpoint;
     const { exitCode, stdout, stderr } = await skein(words, {
       host: `unix://${socketPath}`,
-      directory: folder,
+      directory,
       environment: { PASSWORD: "hunter2" },
     });
     if (exitCode !== 0) throw new Error(stderr);
