@@ -60,7 +60,7 @@ test("sends one alert when a problem starts and one when it is resolved, even ac
   expect(texts()).toEqual([]);
   manager.put("node", sample.node("n1", "w1"));
   await watch(next, 60);
-  expect(texts()).toEqual([expect.stringMatching(/^Over after \d+ min: Node w1 is down$/)]);
+  expect(texts()).toEqual([expect.stringMatching(/^Resolved after \d+ min: Node w1 is down$/)]);
 });
 
 test("sends no alert for a problem that is resolved within 30 seconds", async () => {

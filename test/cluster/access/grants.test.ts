@@ -72,8 +72,8 @@ test("records a follower's role-based denials in the audit log, which clients ca
   const listed = async () => (await leader.request("GET", "/skein/v1/audit?by=ci")).body;
   await until("both lines", async () => (await listed()).length === 2);
   expect(await listed()).toMatchObject([
-    { Asked: "DELETE /services/web", From: "127.0.0.1", Count: 2, Error: expect.stringContaining("role deploy") },
-    { Asked: "DELETE /images/redis", Count: 1, Error: expect.stringContaining("role admin") },
+    { Asked: "DELETE /services/web", From: "127.0.0.1", Count: 2, Error: expect.stringContaining("deploy role") },
+    { Asked: "DELETE /images/redis", Count: 1, Error: expect.stringContaining("admin role") },
   ]);
   expect((await leader.request("POST", "/skein/v1/audit/refusals", [])).status).toBe(404);
 });
