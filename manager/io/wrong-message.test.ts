@@ -17,7 +17,7 @@ import { channelNames } from "./trust.ts";
  */
 
 /** Encodes a protobuf field without regard to the message definition. */
-function field(number, wire: number, content: Buffer): Buffer {
+function field(number: number, wire: number, content: Buffer): Buffer {
   const size = wire === 2 ? varint(BigInt(content.length)) : Buffer.alloc(0);
   return Buffer.concat([varint(BigInt((number << 3) | wire)), size, content]);
 }

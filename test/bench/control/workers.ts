@@ -67,7 +67,7 @@ async function withRetries<Result>(work: () => Promise<Result>): Promise<Result>
 
 const attemptsMax = 3;
 
-async function joinOne(number, at: { readonly remote: string; readonly token: string }): Promise<string> {
+async function joinOne(number: number, at: { readonly remote: string; readonly token: string }): Promise<string> {
   const dataPathAddress = `127.77.${number >>> 8}.${number & 255}`;
   const request = { ...at, availability: "active", dataPathAddress } as const;
   const name = `w${number}`;

@@ -94,7 +94,7 @@ function nodeChange(number: number): Change {
   return { table: "node", id: row.id, row };
 }
 
-function serviceOf(number, replicas: number, isConstrained: boolean): Service {
+function serviceOf(number: number, replicas: number, isConstrained: boolean): Service {
   const Placement = {
     Constraints: [`node.labels.zone==${zoneOf(number)}`, "node.platform.os==linux"],
     Preferences: [{ Spread: { SpreadDescriptor: "node.labels.rack" } }],
