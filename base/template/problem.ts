@@ -3,5 +3,5 @@
  * may be a secret.
  */
 export class TemplateError extends Error {
-  override readonly name = "TemplateProblem";
+  override readonly name = "TemplateError";
 }
