@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseConstraints, satisfiesConstraints } from "./constraint.ts";
-import { sampleNode } from "./sample.ts";
+import { sampleNode } from "./test/sample.ts";
 
 const node = sampleNode(
   "n1",

@@ -3,7 +3,7 @@ import { type IpRange, isInRange, parseIpRange } from "../base/ip/range.ts";
 import type { Labels } from "../model/cluster/meta.ts";
 import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
-import { getNodeQuarantineReason } from "./stand-in.ts";
+import { getNodeQuarantineReason } from "./placeholder-node.ts";
 
 /** A placement constraint: `key == value` or `key != value`. */
 export interface Constraint {

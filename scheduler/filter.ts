@@ -5,18 +5,18 @@ import { getExhaustedDirectories } from "../model/node/full-disk.ts";
 import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { FilterName } from "../model/task/task.ts";
+import type { AffinityRules } from "./affinity.ts";
 import { type Constraint, satisfiesConstraints } from "./constraint.ts";
-import { getFreeResources, isPortTaken, type ReleasedResources } from "./free.ts";
+import { getFreeResources, isPortTaken, type ReleasedResources } from "./free-resources.ts";
 import type { Host } from "./host.ts";
 import type { Demand } from "./load.ts";
-import type { AffinityRules } from "./neighbours.ts";
+import { getNodeQuarantineReason } from "./placeholder-node.ts";
 import {
   describePlatformMismatch,
   describeShortages,
   describeUnavailability,
   describeUnmetConstraints,
 } from "./reasons.ts";
-import { getNodeQuarantineReason } from "./stand-in.ts";
 
 /** The requirements that a group of identical tasks has for a node. */
 export interface Requirements {

@@ -1,7 +1,7 @@
 import { addToCount } from "../base/collections.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { isLive, isTerminal, type Task } from "../model/task/task.ts";
-import { countGeneric, type GenericDemand, namesOf } from "./generic.ts";
+import { countGeneric, type GenericDemand, namesOf } from "./generic-resources.ts";
 
 /** The resources that a task takes from its node. Only reservations count, not limits. */
 export interface Demand extends GenericDemand {

@@ -5,9 +5,9 @@ import type { TaskSpec } from "../model/service/spec.ts";
 import type { Task } from "../model/task/task.ts";
 import { Fleet } from "./fleet.ts";
 import { buildRequirements, place as placing } from "./place.ts";
-import { PlacementFailure } from "./refusal.ts";
-import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
+import { PlacementFailure } from "./placement-failure.ts";
 import { ServiceLoad } from "./service-load.ts";
+import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
 
 const now = 1_000_000;
 

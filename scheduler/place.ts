@@ -3,6 +3,7 @@ import type { NodeId } from "../base/id.ts";
 import type { NetworkRequirement } from "../model/network/requirements.ts";
 import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { isLive, type Task } from "../model/task/task.ts";
+import { type AffinityRules, countUnmetPreferences } from "./affinity.ts";
 import { constraintsOf } from "./constraint.ts";
 import {
   type Explanation,
@@ -14,11 +15,10 @@ import {
   type Requirements,
 } from "./filter.ts";
 import type { Fleet } from "./fleet.ts";
-import type { ReleasedResources } from "./free.ts";
-import { namesOf } from "./generic.ts";
+import type { ReleasedResources } from "./free-resources.ts";
+import { namesOf } from "./generic-resources.ts";
 import type { Host } from "./host.ts";
 import { demandOf } from "./load.ts";
-import { type AffinityRules, countUnmetPreferences } from "./neighbours.ts";
 import type { ServiceLoad } from "./service-load.ts";
 import { type Candidate, labelsOf, type Spread, spreadOver } from "./spread.ts";
 

@@ -3,7 +3,7 @@ import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { filters, getRejectionReasons } from "./filter.ts";
 import { Host } from "./host.ts";
 import { buildRequirements } from "./place.ts";
-import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
+import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
 
 const httpPort: PortConfig = { Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" };
 const greedy = sampleSpec({

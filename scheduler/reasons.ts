@@ -1,9 +1,9 @@
 import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import { type Constraint, satisfiesConstraints } from "./constraint.ts";
-import type { FreeResources } from "./free.ts";
+import type { FreeResources } from "./free-resources.ts";
 import type { Demand } from "./load.ts";
-import { getNodeQuarantineReason } from "./stand-in.ts";
+import { getNodeQuarantineReason } from "./placeholder-node.ts";
 
 /** Returns the reasons why a node is unavailable for new tasks. */
 export function describeUnavailability(node: Node): readonly string[] {

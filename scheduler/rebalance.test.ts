@@ -5,13 +5,13 @@ import type { Node } from "../model/node/node.ts";
 import type { Move } from "../model/service/rebalance.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { Task } from "../model/task/task.ts";
+import { getRemainingCapacity } from "./capacity.ts";
 import { findRejectingFilter } from "./filter.ts";
 import { Fleet } from "./fleet.ts";
 import { activeFilters, buildRequirements, place } from "./place.ts";
 import { rebalance } from "./rebalance.ts";
-import { getRemainingCapacity } from "./room.ts";
-import { sampleNode, sampleSpec, sampleTask } from "./sample.ts";
 import { ServiceLoad } from "./service-load.ts";
+import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
 
 /** A node with a number of the service's tasks, and unrelated tasks that only add load. */
 interface TestNode {

@@ -2,12 +2,12 @@ import { addToCount } from "../base/collections.ts";
 import type { NodeId } from "../base/id.ts";
 import type { Move } from "../model/service/rebalance.ts";
 import type { Task } from "../model/task/task.ts";
+import { getRemainingCapacity } from "./capacity.ts";
 import { getAttributeReader } from "./constraint.ts";
-import { type Bin, distributeEvenly, groupOf } from "./even.ts";
+import { type Bin, distributeEvenly, groupOf } from "./distribute.ts";
 import { findRejectingFilter, type Requirements } from "./filter.ts";
 import type { Host } from "./host.ts";
 import { activeFilters, buildRequirements, type Group } from "./place.ts";
-import { getRemainingCapacity } from "./room.ts";
 import { labelsOf } from "./spread.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { Heap } from "../base/heap.ts";
+import { reservedShare } from "./affinity.ts";
 import { getAttributeReader } from "./constraint.ts";
 import type { Host } from "./host.ts";
-import { reservedShare } from "./neighbours.ts";
 
 /** A host with its ranking data for one group. */
 export interface Candidate {

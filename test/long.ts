@@ -21,12 +21,15 @@ const soakParts = [
   soak("mutants", "every injected Raft bug is detected", ["raft/test/mutant/mutant.test.ts"]),
   soak("simulation", "500 seeds of the Raft simulation", ["raft/test/sim/simulation.test.ts"]),
   soak("kill", "Raft processes are killed under load", ["raft/test/kill/kill.test.ts"]),
-  soak("model", "2,000 random histories of the planner", ["test/model/model.test.ts", "test/model/spoilt.test.ts"]),
+  soak("model", "2,000 random histories of the planner", [
+    "test/model/model.test.ts",
+    "test/model/corrupt-rows.test.ts",
+  ]),
   soak("swarms", "random faults in clusters, with loss of quorum", ["test/cluster/membership/random-swarm.test.ts"]),
   soak("fuzz", "random worker messages, and all long inputs for parsers", [
-    "manager/io/random-worker.test.ts",
-    "test/parsers.test.ts",
-    "test/cli-parsers.test.ts",
+    "manager/io/dispatcher/worker-fuzz.test.ts",
+    "test/parser-limits/parsers.test.ts",
+    "test/parser-limits/cli-parsers.test.ts",
   ]),
 ];
 

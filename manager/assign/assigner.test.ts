@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
-import { ScenarioRunner } from "../plan/scenario/script.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { Assigner } from "./assigner.ts";
 
 setFlagsFromString("--expose-gc");

@@ -15,7 +15,7 @@ import type { AppliedChange } from "../store/state.ts";
 import { AssignmentChanges } from "./assignment-changes.ts";
 import { type Drain, findNewlyStopping, isStopping, planDrains } from "./drain.ts";
 import { FaultGuard } from "./fault-guard.ts";
-import { assignedTasks, buildNodeItems, ItemCache } from "./own-items.ts";
+import { assignedTasks, buildNodeItems, ItemCache } from "./node-items.ts";
 import { endpointItem, ingressItems, networkItem, peerItem, serviceItem } from "./shared-items.ts";
 import { SharedPart } from "./shared-part.ts";
 

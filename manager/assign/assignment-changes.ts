@@ -12,7 +12,7 @@ import { networksOf } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import type { FaultGuard } from "./fault-guard.ts";
-import { hasSameAssignment } from "./own-items.ts";
+import { hasSameAssignment } from "./node-items.ts";
 import { peerEncryption } from "./peer-encryption.ts";
 import { getPublishOptions, ingressPorts, isBackend } from "./shared-items.ts";
 

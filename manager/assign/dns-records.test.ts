@@ -8,8 +8,8 @@ import type { TaskReport } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
 import { computeDesiredState, type DesiredDataPlane } from "../../overlay-net/desired-state.ts";
 import { buildZone, lookUpAddresses, lookUpPointer } from "../../overlay-net/dns/zone.ts";
-import { ScenarioRunner } from "../plan/scenario/script.ts";
-import { joinCommand, nodeStatus } from "../plan/scenario/world.ts";
+import { joinCommand, nodeStatus } from "../plan/scenario/leader.ts";
+import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { Assigner } from "./assigner.ts";
 
 /*

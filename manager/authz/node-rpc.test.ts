@@ -5,8 +5,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { limits } from "../../base/limit.ts";
 import { authority } from "../../proto/rpc.ts";
 import { raftService } from "../../raft/io/transport/wire.ts";
-import { ManagerListener } from "../io/manager-listener.ts";
-import { callOnce, createClient } from "../io/rpc.ts";
+import { callOnce, createClient } from "../io/rpc/calls.ts";
+import { ManagerListener } from "../io/rpc/listener.ts";
+import { channelNames, Trust } from "../io/rpc/trust.ts";
 import {
   type CallerKind,
   callerKinds,
@@ -15,8 +16,7 @@ import {
   root,
   type SingleManager,
   startManager,
-} from "../io/test/lone-manager.ts";
-import { channelNames, Trust } from "../io/trust.ts";
+} from "../io/test/single-manager.ts";
 import { allowedCallers, type CallerRule, isDemotedManager } from "./node-rpc.ts";
 
 /*

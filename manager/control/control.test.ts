@@ -5,8 +5,8 @@ import { asId } from "../../base/id.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { NetworkSpec } from "../../model/network/network.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
+import { joinCommand, nodeStatus, TestLeader } from "../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../plan/scenario/spec.ts";
-import { joinCommand, nodeStatus, TestLeader } from "../plan/scenario/world.ts";
 
 function outcome(harness: TestLeader, command: Command): string | CommandResult | undefined {
   const [result] = harness.turn([command]).results;

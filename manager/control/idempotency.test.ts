@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Command } from "../../model/cluster/command.ts";
+import { TestLeader } from "../plan/scenario/leader.ts";
 import { networkSpec } from "../plan/scenario/spec.ts";
-import { TestLeader } from "../plan/scenario/world.ts";
 
 const create = (id: string, digest = "d", name = "net"): Command => ({
   kind: "createNetwork",

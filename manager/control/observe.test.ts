@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { TaskState } from "../../model/task/task.ts";
-import { sampleNode, sampleTask } from "../../scheduler/sample.ts";
+import { sampleNode, sampleTask } from "../../scheduler/test/sample.ts";
 import { createDraft, type Draft, mergeDraft } from "../store/draft.ts";
 import { createState } from "../store/state.ts";
 import type { Context } from "./context.ts";

@@ -12,18 +12,18 @@ import { addRaftService, startRaft } from "../../raft/io/raft-node.ts";
 import type { Log, RaftNode, RaftStatus, ReadOptions } from "../../raft/io/types.ts";
 import type { ClusterAccess, ForwardedRequest, ForwardedResponse, PresumedLeader } from "../api/backend.ts";
 import { createAccessInterceptor } from "../authz/node-rpc.ts";
-import { ApiRelayHandler } from "./api-relay.ts";
-import { FollowerReads } from "./follower-reads.ts";
-import { describeFullManagers, lacksQuorumForSpace } from "./full-managers.ts";
-import { Leader } from "./leader.ts";
-import { type CallerKind, ManagerListener, serverOptions } from "./manager-listener.ts";
+import { FollowerReads } from "./forwarding/follower-reads.ts";
+import { leaderTimeoutMs, RequestForwarder } from "./forwarding/request-forwarder.ts";
+import { StatusChanges } from "./forwarding/status-changes.ts";
+import { Leader } from "./leader/leader.ts";
+import { describeFullManagers, lacksQuorumForSpace } from "./membership/full-disks.ts";
 import { raftOptions } from "./raft-options.ts";
-import { leaderTimeoutMs, RequestForwarder } from "./request-forwarder.ts";
-import { channelOptions } from "./rpc.ts";
-import { addServices } from "./services.ts";
-import { StatusChanges } from "./status-changes.ts";
+import { ApiRelayHandler } from "./rpc/api-relay.ts";
+import { channelOptions } from "./rpc/calls.ts";
+import { type CallerKind, ManagerListener, serverOptions } from "./rpc/listener.ts";
+import { addServices } from "./rpc/services.ts";
+import type { Trust } from "./rpc/trust.ts";
 import { Store } from "./store.ts";
-import type { Trust } from "./trust.ts";
 
 export interface ManagerOptions {
   readonly nodeId: NodeId;

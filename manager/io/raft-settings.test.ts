@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
 import { snapshotEntriesOf } from "./raft-options.ts";
-import { startManager } from "./test/lone-manager.ts";
+import { startManager } from "./test/single-manager.ts";
 
 test("takes snapshots at the interval in the current swarm spec", async () => {
   const snapshots: unknown[] = [];

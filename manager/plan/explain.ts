@@ -12,11 +12,11 @@ import { isAvailable, type Task } from "../../model/task/task.ts";
 import { getRejectionReasons } from "../../scheduler/filter.ts";
 import { Host } from "../../scheduler/host.ts";
 import { buildRequirements } from "../../scheduler/place.ts";
-import { getQuarantineReason } from "./aside/aside.ts";
+import { resolveAffinityRules } from "./index/affinity-rules.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
-import { resolveAffinityRules } from "./index/neighbours.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
-import { describeVolumeNode, getSlotsAwaitingVolumeNode, volumeWaitReasons } from "./place/home.ts";
+import { describeVolumeNode, getSlotsAwaitingVolumeNode, volumeWaitReasons } from "./place/volume-affinity.ts";
+import { getQuarantineReason } from "./quarantine/quarantine.ts";
 import { taskSpecOf } from "./reconcile/outdated.ts";
 
 /**

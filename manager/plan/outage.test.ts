@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { simulateOutage } from "./outage.ts";
-import { ScenarioRunner } from "./scenario/script.ts";
+import { ScenarioRunner } from "./scenario/runner.ts";
 
 test.each([
   "replicas=6",

@@ -11,9 +11,9 @@ import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { createDraft, type Draft } from "../store/draft.ts";
 import type { IndexedView } from "../store/reads.ts";
-import { Quarantine } from "./aside/aside.ts";
-import { findFaultyRows } from "./fault/blame.ts";
+import { findFaultyRows } from "./fault/faulty-rows.ts";
 import { plan } from "./plan.ts";
+import { Quarantine } from "./quarantine/quarantine.ts";
 
 /** The maximum number of simulated planning cycles. Each cycle processes thousands of tasks. */
 const cyclesMax = 20;

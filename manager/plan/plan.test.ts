@@ -3,8 +3,8 @@ import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
+import { joinCommand, nodeStatus, TestLeader, versionOf } from "./scenario/leader.ts";
 import { networkSpec, serviceSpec } from "./scenario/spec.ts";
-import { joinCommand, nodeStatus, TestLeader, versionOf } from "./scenario/world.ts";
 
 /** Creates a cluster of `count` ready workers. */
 function cluster(count: number): TestLeader {

@@ -5,10 +5,10 @@ import type { Service } from "../../model/service/service.ts";
 import { markOrphaned } from "../../model/task/orphaned-task.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
-import type { PlanContext } from "./index/plan-turn.ts";
+import type { PlanContext } from "./index/plan-context.ts";
 import { placeOf } from "./index/slot.ts";
-import { getHomesToSave } from "./place/home.ts";
-import { isOrphanedAfterTimeout } from "./reconcile/away.ts";
+import { getHomesToSave } from "./place/volume-affinity.ts";
+import { isOrphanedAfterTimeout } from "./reconcile/down-node.ts";
 import { releaseStandaloneContainers } from "./standalone-containers.ts";
 
 /**

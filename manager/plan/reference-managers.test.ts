@@ -7,7 +7,7 @@ import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { computeDesiredState } from "../../overlay-net/desired-state.ts";
 import { MeshReachabilityMonitor } from "../../overlay-net/io/mesh/reachability.ts";
 import { Assigner } from "../assign/assigner.ts";
-import { joinCommand, nodeStatus, TestLeader } from "./scenario/world.ts";
+import { joinCommand, nodeStatus, TestLeader } from "./scenario/leader.ts";
 
 /* Covers the path from m1's assignments, through its probes and its report, to task placement. */
 

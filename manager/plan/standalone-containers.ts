@@ -5,7 +5,7 @@ import type { Node } from "../../model/node/node.ts";
 import { isRejoinOf } from "../../model/node/rejoin.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
-import type { PlanContext } from "./index/plan-turn.ts";
+import type { PlanContext } from "./index/plan-context.ts";
 
 /**
  * Removes a down node's standalone containers from DNS until the node reports them again. If the host has rejoined with

@@ -20,7 +20,7 @@ import {
   volumeNamesOf,
   volumeStoreFor,
 } from "../volume/copies.ts";
-import type { PlanErrors } from "./fault/mistakes.ts";
+import type { PlanErrors } from "./fault/plan-errors.ts";
 
 /**
  * Updates the volume rows after this cycle's changes to tasks, services and nodes. Runs before any service is

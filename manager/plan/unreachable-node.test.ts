@@ -7,7 +7,7 @@ import type { NodeDescription } from "../../model/node/node.ts";
 import { parseNetworkSpec } from "../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { peerItem } from "../assign/shared-items.ts";
-import { joinCommand, TestLeader } from "./scenario/world.ts";
+import { joinCommand, TestLeader } from "./scenario/leader.ts";
 
 const nodeId = asId<"node">("w1");
 const behindRouter = "203.0.113.7";

@@ -4,7 +4,7 @@ import { beforeEach, expect, test } from "vitest";
 import type { Change } from "../../model/cluster/view.ts";
 import { decodeEntry } from "../store/codec.ts";
 import { stateOf } from "../store/state.ts";
-import { ScenarioRunner } from "./scenario/script.ts";
+import { ScenarioRunner } from "./scenario/runner.ts";
 
 /**
  * A snapshot of a converged cluster, taken by the previous version. It has five nodes, services of every kind (one

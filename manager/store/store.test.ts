@@ -7,7 +7,7 @@ import type { Change } from "../../model/cluster/view.ts";
 import type { Config } from "../../model/service/secret.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { Task } from "../../model/task/task.ts";
-import { sampleSpec, sampleTask } from "../../scheduler/sample.ts";
+import { sampleSpec, sampleTask } from "../../scheduler/test/sample.ts";
 import { decodeEntry, encodeEntry } from "./codec.ts";
 import { createDraft, type Draft, mergeDraft } from "./draft.ts";
 import type { IndexedView } from "./reads.ts";

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import tls, { type TLSSocket } from "node:tls";
 import { commonServerName } from "../../manager/ca/identity.ts";
-import { type ApiRelayRequest, apiRelayProtocol } from "../../manager/io/api-relay.ts";
-import { type Credentials, requireManager, tlsVersion } from "../../manager/io/trust.ts";
+import { type ApiRelayRequest, apiRelayProtocol } from "../../manager/io/rpc/api-relay.ts";
+import { type Credentials, requireManager, tlsVersion } from "../../manager/io/rpc/trust.ts";
 import { getHost } from "../../model/network/host-port.ts";
 
 /** The managers to which a node relays API clients that it cannot serve. */
@@ -15,7 +15,7 @@ export interface ApiRelayTarget extends Pick<ApiRelayRequest, "nodeId" | "reason
 /** Well below the 10 seconds that Docker's clients allow for a TLS handshake. */
 const connectMs = 3_000;
 
-/** Connects to the first manager that accepts a relayed API connection: see manager/io/api-relay.ts. Undefined if no manager does. */
+/** Connects to the first manager that accepts a relayed API connection: see manager/io/rpc/api-relay.ts. Undefined if no manager does. */
 export async function openApiRelay(
   { managers, credentials, ...node }: ApiRelayTarget,
   subject: Pick<ApiRelayRequest, "names" | "addresses">,

@@ -1,4 +1,4 @@
-import { channelToManagers } from "../../manager/io/trust.ts";
+import { channelToManagers } from "../../manager/io/rpc/trust.ts";
 import type { Logger } from "../log.ts";
 import type { KeepContainers, KeptContainers, StartWorker } from "../member/worker-handle.ts";
 import type { LockedIdentity } from "../state/identity.ts";

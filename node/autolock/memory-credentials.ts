@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node
 import { join } from "node:path";
 import { isInMemory } from "../../base/io/is-in-memory.ts";
 import type { SignedServerCertificate } from "../../manager/ca/io/server-certificate.ts";
-import type { Credentials } from "../../manager/io/trust.ts";
+import type { Credentials } from "../../manager/io/rpc/trust.ts";
 
 export interface IssuedServerCertificate extends SignedServerCertificate {
   readonly clusterId: string;

@@ -2,7 +2,7 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { CommittedChange } from "../../manager/api/backend.ts";
-import { managerAddresses } from "../../manager/io/manager-addresses.ts";
+import { managerAddresses } from "../../manager/io/membership/addresses.ts";
 import type { Store } from "../../manager/io/store.ts";
 import { getActiveUnlockKeys } from "../../model/cluster/unlock-keys.ts";
 import type { Node } from "../../model/node/node.ts";

@@ -1,7 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import { realClock } from "../../base/io/real.ts";
-import { describeClockSkew } from "../../manager/io/clock-difference.ts";
-import { JoinConnection } from "../../manager/io/join-connection.ts";
+import { describeClockSkew } from "../../manager/io/certificates/clock-skew.ts";
+import { JoinConnection } from "../../manager/io/certificates/join-connection.ts";
 import { authority } from "../../proto/rpc.ts";
 
 const requestTimeoutMs = 5_000;

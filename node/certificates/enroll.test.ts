@@ -6,8 +6,8 @@ import { createRoot, Issuer, type Root, signNode } from "../../manager/ca/io/cer
 import { generateKey, getPublicKey } from "../../manager/ca/io/key.ts";
 import { readRequestKey } from "../../manager/ca/io/request.ts";
 import { createJoinToken } from "../../manager/ca/join-token.ts";
-import { ManagerListener } from "../../manager/io/manager-listener.ts";
-import { Trust } from "../../manager/io/trust.ts";
+import { ManagerListener } from "../../manager/io/rpc/listener.ts";
+import { Trust } from "../../manager/io/rpc/trust.ts";
 import type { Role } from "../../model/node/node.ts";
 import { authority } from "../../proto/rpc.ts";
 import { freePort } from "../../test/cluster/harness/cluster.ts";

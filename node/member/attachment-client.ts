@@ -2,7 +2,7 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { asId, type ServiceId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
 import type { Attachment, AttachmentRequest } from "../../manager/api/backend.ts";
-import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc.ts";
+import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc/calls.ts";
 import { getConnectedContainerId } from "../../model/labels/attachment.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";

@@ -16,7 +16,7 @@ import type {
   RestoreRequest,
   SwarmState,
 } from "../../manager/api/backend.ts";
-import type { Credentials } from "../../manager/io/trust.ts";
+import type { Credentials } from "../../manager/io/rpc/trust.ts";
 import type { RestoreResult } from "../../model/cluster/backup.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getHost } from "../../model/network/host-port.ts";

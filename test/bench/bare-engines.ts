@@ -1,6 +1,6 @@
 import { realClock } from "../../base/io/real.ts";
 import type { Lab } from "../../deploy/lab/lab.ts";
-import { benchImage, RestClient } from "./rest.ts";
+import { benchImage, RestClient } from "./rest-client.ts";
 
 export interface BareOptions {
   readonly tasks: number;

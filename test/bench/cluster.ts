@@ -2,8 +2,8 @@ import { Lab, type UpOptions } from "../../deploy/lab/lab.ts";
 import type { HostPlan } from "../../deploy/lab/plan.ts";
 import { silentSteps } from "../../deploy/tools/steps.ts";
 import { until } from "../../deploy/tools/until.ts";
-import { labName, lab as skeinLab } from "../e2e/world.ts";
-import { benchImage, RestClient } from "./rest.ts";
+import { labName, lab as skeinLab } from "../e2e/harness/cluster.ts";
+import { benchImage, RestClient } from "./rest-client.ts";
 
 /** A Skein or Swarm cluster that is accessed through the Docker API. */
 export interface Cluster {

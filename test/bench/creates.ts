@@ -1,6 +1,6 @@
 import { realClock } from "../../base/io/real.ts";
-import { lab, leader, managerNames } from "../e2e/world.ts";
-import { quantile, RestClient, serviceSpec } from "./rest.ts";
+import { lab, leader, managerNames } from "../e2e/harness/cluster.ts";
+import { quantile, RestClient, serviceSpec } from "./rest-client.ts";
 import type { Row } from "./run.ts";
 
 const perRun = 600;

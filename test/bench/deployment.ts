@@ -1,7 +1,7 @@
 import { until } from "../../deploy/tools/until.ts";
 import { type Cluster, connectToLeader } from "./cluster.ts";
 import { EngineStarts } from "./engine-starts.ts";
-import { benchImage, RestClient } from "./rest.ts";
+import { benchImage, RestClient } from "./rest-client.ts";
 
 interface ServiceOptions {
   readonly name: string;

@@ -1,5 +1,5 @@
 import { wait } from "../../base/io/wait.ts";
-import { lab, leader } from "../e2e/world.ts";
+import { lab, leader } from "../e2e/harness/cluster.ts";
 import { skeinCluster } from "./cluster.ts";
 import { Deployment } from "./deployment.ts";
 import { cpuSecondsWithChildren, residentMb } from "./process-cost.ts";

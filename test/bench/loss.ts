@@ -1,7 +1,7 @@
 import { realClock } from "../../base/io/real.ts";
 import { until } from "../../deploy/tools/until.ts";
-import { docker, lab, leader, linesOf, managerNames, sleeper, waitUntilHealthy } from "../e2e/world.ts";
-import { quantile, RestClient, serviceSpec } from "./rest.ts";
+import { docker, lab, leader, linesOf, managerNames, sleeper, waitUntilHealthy } from "../e2e/harness/cluster.ts";
+import { quantile, RestClient, serviceSpec } from "./rest-client.ts";
 import type { Row } from "./run.ts";
 
 const leaderRounds = 7;

@@ -1,5 +1,5 @@
-import { lab, leader, managerNames, secondsOf } from "../e2e/world.ts";
-import { quantile, RestClient, serviceSpec } from "./rest.ts";
+import { lab, leader, managerNames, secondsOf } from "../e2e/harness/cluster.ts";
+import { quantile, RestClient, serviceSpec } from "./rest-client.ts";
 import type { Row } from "./run.ts";
 
 const rounds = 5;

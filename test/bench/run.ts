@@ -4,16 +4,16 @@ import { requirements } from "../../deploy/setup/requirements.ts";
 import { setUp } from "../../deploy/setup/setup.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { createStepPrinter } from "../../deploy/tools/steps.ts";
-import { lab, root } from "../e2e/world.ts";
-import { swarmComparisons } from "./beside-swarm.ts";
+import { lab, root } from "../e2e/harness/cluster.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
 import { idleCost } from "./idle.ts";
 import { leaderLoss, workerLoss } from "./loss.ts";
-import { programs } from "./programs.ts";
+import { programs } from "./processes.ts";
 import { readsPerSecond } from "./reads.ts";
-import { timeToRunning } from "./running.ts";
+import { swarmComparisons } from "./swarm-comparison.ts";
 import { throughput } from "./throughput.ts";
+import { timeToRunning } from "./time-to-running.ts";
 
 /*
  * `npm run bench` measures the results in docs/internals/benchmarks.md on a lab of three managers and two workers.

@@ -1,7 +1,7 @@
-import { measurePlacing, placingCases } from "./scheduler/placing.ts";
+import { Bench, type CycleCost, large, operations, small as smallest } from "./scheduler/cycles.ts";
+import { measurePlacing, placingCases } from "./scheduler/placement.ts";
 import { measurePure } from "./scheduler/pure.ts";
 import { printTable } from "./scheduler/table.ts";
-import { Bench, type CycleCost, large, operations, small as smallest } from "./scheduler/turns.ts";
 
 /*
  * `npm run bench:scheduler [-- place|turn] [-- small]` measures the cost of the leader's planning cycles, without Raft

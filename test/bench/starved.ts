@@ -16,7 +16,7 @@ import { exitOnSignals, RunScope } from "../../raft/test/run-scope.ts";
 import { freePort } from "../cluster/harness/cluster.ts";
 import type { ManagerCalls, ManagerSetup } from "./control/manager.ts";
 import { cpuSeconds } from "./process-cost.ts";
-import { quantile, RestClient } from "./rest.ts";
+import { quantile, RestClient } from "./rest-client.ts";
 import { StarvedGroup } from "./starved-group.ts";
 
 /*

@@ -4,7 +4,7 @@ import { existsSync } from "node:fs";
 import { run } from "../../deploy/tools/command.ts";
 import { type Cluster, skeinCluster, swarmCluster } from "./cluster.ts";
 import { Deployment } from "./deployment.ts";
-import { quantile, RestClient } from "./rest.ts";
+import { quantile, RestClient } from "./rest-client.ts";
 import type { Benchmark, Row } from "./run.ts";
 import type { StreamReport } from "./stream.ts";
 

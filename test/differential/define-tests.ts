@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, test } from "vitest";
 import { Lab } from "../../deploy/lab/lab.ts";
-import { labName } from "../e2e/world.ts";
+import { labName } from "../e2e/harness/cluster.ts";
 import { startTwinLab, twinsOf } from "./lab/twin-lab.ts";
 import { runSequence } from "./run-sequence.ts";
 

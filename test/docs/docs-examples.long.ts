@@ -2,7 +2,7 @@ import { mkdirSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { buildDemoImages } from "../../deploy/images/build.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
-import { eventually, labName } from "../e2e/world.ts";
+import { eventually, labName } from "../e2e/harness/cluster.ts";
 import { readCodeBlocks } from "./code-blocks.ts";
 import { planBlock, retryFunction } from "./plan.ts";
 

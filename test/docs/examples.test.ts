@@ -4,7 +4,7 @@ import { parse } from "yaml";
 import { docker } from "../../cli/test/cluster.ts";
 import { parseFlags, unknownVariables } from "../../daemon/flags.ts";
 import { Prometheus } from "../../deploy/examples/monitoring/test/prometheus.ts";
-import { ScenarioRunner as Scenario } from "../../manager/plan/scenario/script.ts";
+import { ScenarioRunner as Scenario } from "../../manager/plan/scenario/runner.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
 import { openTlsRequest } from "../../node/api/test/remote-endpoint.ts";
 import { until } from "../cluster/harness/cluster.ts";

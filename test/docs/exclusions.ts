@@ -29,19 +29,19 @@ export const excludedCommands: readonly Exclusion[] = [
   {
     matches: /^(sudo )?npm (start|stop|run (--silent )?lab)\b/,
     reason: "starts or controls the shared lab",
-    coveredBy: "test/e2e/00-newcomer.e2e.ts",
+    coveredBy: "test/e2e/install/quick-start.e2e.ts",
   },
-  { matches: /^npm run package\b/, reason: "builds the packages", coveredBy: "test/e2e/12-debian.e2e.ts" },
+  { matches: /^npm run package\b/, reason: "builds the packages", coveredBy: "test/e2e/install/debian.e2e.ts" },
   { matches: /\b(npm (test|run test:long)|npx vitest)\b/, reason: "runs the test suite itself" },
   {
     matches: /^(sudo )?apt(-get)? install .*\.deb/,
     reason: "needs a host with systemd",
-    coveredBy: "test/e2e/12-debian.e2e.ts",
+    coveredBy: "test/e2e/install/debian.e2e.ts",
   },
   {
     matches: /^skein dashboard\b/,
     reason: "needs the built dashboard and a browser",
-    coveredBy: "test/e2e/15-dashboard.e2e.ts",
+    coveredBy: "test/e2e/monitoring/dashboard.e2e.ts",
   },
   {
     matches: /^ssh -N -L |^export DOCKER_HOST=unix:\/\/\/tmp\//,

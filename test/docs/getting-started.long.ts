@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildDemoImages } from "../../deploy/images/build.ts";
 import { startDaemons } from "../../deploy/lab/daemons.ts";
 import { Lab } from "../../deploy/lab/lab.ts";
-import { labName } from "../e2e/world.ts";
+import { labName } from "../e2e/harness/cluster.ts";
 import { root, tutorialPage } from "./code-blocks.ts";
 
 /* Follows the getting-started tutorial on three fresh lab hosts, and compares the output of each command with the page. */

@@ -1,4 +1,4 @@
-import { lab } from "./world.ts";
+import { lab } from "./harness/cluster.ts";
 
 /** Removes the empty directories and cgroups that the simulated Debian host leaves under the suite's lab name. */
 export async function teardown(): Promise<void> {

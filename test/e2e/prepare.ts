@@ -2,7 +2,7 @@ import { buildDemoImages } from "../../deploy/images/build.ts";
 import { setUp } from "../../deploy/setup/setup.ts";
 import { run } from "../../deploy/tools/command.ts";
 import { createStepPrinter } from "../../deploy/tools/steps.ts";
-import { buildDebianPackage } from "./debian-package.ts";
+import { buildDebianPackage } from "./harness/debian-package.ts";
 
 /*
  * Builds the files that the end-to-end suites share, so that two suites never build them concurrently: the demo images,

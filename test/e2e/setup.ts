@@ -1,7 +1,7 @@
 import { buildDemoImages } from "../../deploy/images/build.ts";
 import { downloadContainerdEngine } from "../../deploy/setup/newer-engine.ts";
 import { attach } from "../../deploy/tools/command.ts";
-import { lab, labName, root } from "./world.ts";
+import { lab, labName, root } from "./harness/cluster.ts";
 
 /**
  * Starts the lab with `npm start`, as a new user would, and stops it after the last file. With SKEIN_E2E_EMPTY=1, the

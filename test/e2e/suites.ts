@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { getErrorMessage } from "../../base/error.ts";
 import { downloadContainerdEngine, downloadNewerEngine } from "../../deploy/setup/newer-engine.ts";
 import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
-import { hasPreviousCommit, previousCommit, previousSkeind } from "./upgrade/former-version.ts";
+import { hasPreviousCommit, previousCommit, previousSkeind } from "./upgrade/previous-version.ts";
 
 /** End-to-end test files that run in sequence. No two suites share a lab, so suites can run in parallel. */
 export interface Suite extends Step {

@@ -1,5 +1,5 @@
 import type { Random } from "../../raft/test/random.ts";
-import { extensionOptions, leaderlessDurations, scheduleOptions } from "./beyond-words.ts";
+import { extensionOptions, leaderlessDurations, scheduleOptions } from "./extension-options.ts";
 
 /*
  * Generates random cluster operations as lines of text. In any state, a line either has an effect or is ignored, so any

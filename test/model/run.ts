@@ -1,8 +1,8 @@
-import type { TestLeaderOptions } from "../../manager/plan/scenario/world.ts";
+import type { TestLeaderOptions } from "../../manager/plan/scenario/leader.ts";
 import { Random } from "../../raft/test/random.ts";
-import { InvariantViolation } from "./broken.ts";
-import { ClusterSimulation } from "./life.ts";
+import { InvariantViolation } from "./invariant.ts";
 import { operationsOf } from "./operation.ts";
+import { ClusterSimulation } from "./simulation.ts";
 
 /** The planning modes: normal, per slot, and per slot with a discarded plan before each cycle. */
 const planningModes: readonly TestLeaderOptions[] = [{}, { wholeMax: 0 }, { wholeMax: 0, rehearse: true }];

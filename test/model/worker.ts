@@ -1,6 +1,6 @@
 import type { NodeId, TaskId } from "../../base/id.ts";
 import type { DesiredAssignments } from "../../manager/assign/assigner.ts";
-import { AssignmentStream } from "../../manager/io/assignment-stream.ts";
+import { AssignmentStream } from "../../manager/io/dispatcher/assignment-stream.ts";
 import type { Assignments, TaskReport } from "../../model/task/assignment.ts";
 import { compareStates, type DesiredState, type TaskState } from "../../model/task/task.ts";
 import type { Random } from "../../raft/test/random.ts";

@@ -6,7 +6,7 @@ import { cacheDirectory } from "../../deploy/images/cache.ts";
 import { repositoryRoot } from "../../deploy/lab/plan.ts";
 import { installPackages } from "../../deploy/setup/packages.ts";
 import { run } from "../../deploy/tools/command.ts";
-import { DebianMachine } from "../e2e/debian-machine.ts";
+import { DebianMachine } from "../e2e/harness/debian-machine.ts";
 import { buildPackages } from "./build-package.ts";
 
 /* The RPM and the npm package on a host with systemd and Docker Engine. Each test builds on the previous test. */

@@ -11,7 +11,7 @@ import { buildDiskImage } from "../../deploy/vm/disk-image.ts";
 import { clientAddress, VmNetwork } from "../../deploy/vm/network.ts";
 import { type Distribution, prepareRootTree } from "../../deploy/vm/root-tree.ts";
 import { emulationTimeoutMs, Server } from "../../deploy/vm/server.ts";
-import { debianPackage } from "../e2e/debian-package.ts";
+import { debianPackage } from "../e2e/harness/debian-package.ts";
 
 const network = new VmNetwork();
 // The example stack places redis on the node called w2.

@@ -2,10 +2,10 @@ import { writeFileSync } from "node:fs";
 import { SkeinError } from "../../../base/error.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { convertEvent } from "../../../manager/api/convert/event.ts";
-import { isUpToDate } from "../../../manager/io/up-to-date.ts";
+import { isUpToDate } from "../../../manager/io/leader/up-to-date.ts";
 import { explainService } from "../../../manager/plan/explain.ts";
 import { simulateOutage } from "../../../manager/plan/outage.ts";
-import { ScenarioRunner } from "../../../manager/plan/scenario/script.ts";
+import { ScenarioRunner } from "../../../manager/plan/scenario/runner.ts";
 import type { OutageCause } from "../../../model/node/outage.ts";
 import type { MemoryCluster } from "./memory-cluster.ts";
 

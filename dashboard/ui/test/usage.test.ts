@@ -8,7 +8,7 @@ import { startBrowser } from "./browser.ts";
 import { buildUi, MemoryCluster, put } from "./memory-cluster.ts";
 
 /*
- * Tests charts, gauges and task events in a real browser. The file browser needs an engine, so test/e2e/16-usage.e2e.ts
+ * Tests charts, gauges and task events in a real browser. The file browser needs an engine, so test/e2e/monitoring/resource-usage.e2e.ts
  * covers it.
  */
 

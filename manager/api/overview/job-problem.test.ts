@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ScenarioRunner } from "../../plan/scenario/script.ts";
+import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";
 
 test("reports a job while it is unschedulable, and after a failure until a retry completes", () => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { TestLeader } from "../../plan/scenario/world.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
 import { VisibleView } from "./visible-view.ts";
 
 test("shows only the volumes of a user's stacks, by label or else by name", () => {

@@ -4,8 +4,8 @@ import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { listRevisions } from "../../../model/service/revision.ts";
 import { convertEvent } from "../../api/convert/event.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { TestLeader } from "../../plan/scenario/world.ts";
 
 const author = { by: "alice", askedFrom: "10.0.0.7" };
 const create: Command = { kind: "createService", spec: serviceSpec("shop_web", ["image=web:1"]), ...author };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
-import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;

@@ -4,7 +4,7 @@ import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { getActiveUnlockKeys } from "../../../model/cluster/unlock-keys.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
-import { joinCommand, TestLeader, versionOf } from "../../plan/scenario/world.ts";
+import { joinCommand, TestLeader, versionOf } from "../../plan/scenario/leader.ts";
 
 let harness: TestLeader;
 beforeEach(() => {

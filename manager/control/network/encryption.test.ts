@@ -8,8 +8,8 @@ import { parseDescription } from "../../../model/parse/node-message.ts";
 import { isDesiredAlive } from "../../../model/task/task.ts";
 import { token } from "../../../overlay-net/nft/script.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
 
 const capableNode = { problem: "" };
 const incapableNode = { problem: "install it" };

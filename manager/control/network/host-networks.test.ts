@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec } from "../../plan/scenario/spec.ts";
-import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
 
 test("chooses default networks and a routing mesh range that avoid the first node's host network", () => {
   const foundOn = (...networks: string[]) => {

@@ -5,7 +5,7 @@ import { asId } from "../../../base/id.ts";
 import { findUnmetRequirements, getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { parseNetworkSpec } from "../../../model/parse/network-spec.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
-import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 
 const lan = parseNetworkSpec({ Name: "lan", Driver: "macvlan", ConfigFrom: { Network: "config" } });
 

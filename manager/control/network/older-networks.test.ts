@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { TestLeader } from "../../plan/scenario/world.ts";
 import { networksOf } from "../../store/index.ts";
 
 test("updates, removes and rolls back service-level networks stored by older versions", () => {

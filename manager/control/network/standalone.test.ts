@@ -5,8 +5,8 @@ import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { TaskReport } from "../../../model/task/assignment.ts";
 import { requestOption } from "../../../model/task/standalone.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { TestLeader } from "../../plan/scenario/world.ts";
 
 const nodeId = asId<"node">("m1");
 const http = { Protocol: "tcp", TargetPort: 80, PublishedPort: 8080 } as const;

@@ -9,8 +9,8 @@ import { validateNetworkSpec } from "../../../model/parse/network-spec.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
 import { convertNetwork } from "../../api/convert/network.ts";
 import { ingressItems } from "../../assign/shared-items.ts";
+import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { joinCommand, TestLeader } from "../../plan/scenario/world.ts";
 
 type Configs = NetworkSpec["IPAM"]["Config"];
 

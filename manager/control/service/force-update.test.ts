@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
-import { TestLeader } from "../../plan/scenario/world.ts";
 import { withForcedRestart } from "./force-update.ts";
 
 test("raises ForceUpdate above every task's counter, even with a very large number of tasks", () => {

@@ -4,8 +4,8 @@ import { SkeinError } from "../../../base/error.ts";
 import { asId } from "../../../base/id.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { TestLeader } from "../../plan/scenario/world.ts";
 
 /*
  * Simulates two concurrent deploys of one stack, each of which read the services before the other wrote. These are the

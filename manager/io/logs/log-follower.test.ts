@@ -2,10 +2,10 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest"
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
 import type { Task, TaskState } from "../../../model/task/task.ts";
-import { sampleNode, sampleTask } from "../../../scheduler/sample.ts";
+import { sampleNode, sampleTask } from "../../../scheduler/test/sample.ts";
 import type { CommittedChange, LogsRequest } from "../../api/backend.ts";
 import { stateOf } from "../../store/state.ts";
-import type { Session } from "../session.ts";
+import type { Session } from "../dispatcher/session.ts";
 import { followTickMs, LogFollower } from "./log-follower.ts";
 import { LogReader, type LogSource, type RelayPort } from "./log-source.ts";
 

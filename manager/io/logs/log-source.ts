@@ -5,8 +5,8 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogRecord, LogsRequest } from "../../api/backend.ts";
-import { AsyncQueue } from "../async-queue.ts";
-import type { Session } from "../session.ts";
+import type { Session } from "../dispatcher/session.ts";
+import { AsyncQueue } from "../leader/async-queue.ts";
 
 export interface RelayPort {
   readonly view: () => View;

@@ -9,14 +9,14 @@ import type { Host } from "../../../scheduler/host.ts";
 import { holdsResources } from "../../../scheduler/load.ts";
 import { ServiceLoad, type SuccessorPair } from "../../../scheduler/service-load.ts";
 import { networksOf } from "../../store/index.ts";
-import { PlanErrors } from "../fault/mistakes.ts";
+import { PlanErrors } from "../fault/plan-errors.ts";
 import { AffinityIndex } from "./affinity-index.ts";
+import type { AffinityLookup } from "./affinity-rules.ts";
 import { MeshAddresses } from "./mesh-addresses.ts";
-import type { AffinityLookup } from "./neighbours.ts";
+import { MissingVirtualIps } from "./missing-virtual-ips.ts";
 import { PendingQueue } from "./queue.ts";
 import { SlotIndex } from "./slot-index.ts";
 import { SuccessorIndex } from "./successor-index.ts";
-import { MissingVirtualIps } from "./unaddressed.ts";
 
 interface ClusterIndexOptions {
   readonly wholeMax?: number | undefined;

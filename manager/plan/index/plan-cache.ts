@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
-import { PlanErrors } from "../fault/mistakes.ts";
+import { PlanErrors } from "../fault/plan-errors.ts";
 import { ClusterIndex } from "./cluster-index.ts";
 import { type DueKind, DueTimes } from "./due-times.ts";
 

@@ -2,7 +2,7 @@ import { Heap } from "../../../base/heap.ts";
 import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
-import type { PlacementFailure } from "../../../scheduler/refusal.ts";
+import type { PlacementFailure } from "../../../scheduler/placement-failure.ts";
 import { byAge, groupKeyOf, isSameGroup, WaitingGroup, type WaitingTask, waitingTaskOf } from "./waiting-group.ts";
 
 /**

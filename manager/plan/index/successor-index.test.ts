@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { sampleNode, sampleSpec, sampleTask } from "../../../scheduler/sample.ts";
+import { sampleNode, sampleSpec, sampleTask } from "../../../scheduler/test/sample.ts";
 import { createState } from "../../store/state.ts";
 import { ClusterIndex } from "./cluster-index.ts";
 import { SuccessorIndex } from "./successor-index.ts";

@@ -1,6 +1,6 @@
 import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
 import { isSuccessor, type Task } from "../../../model/task/task.ts";
-import type { PlacementFailure } from "../../../scheduler/refusal.ts";
+import type { PlacementFailure } from "../../../scheduler/placement-failure.ts";
 
 /** The fields that determine the order of pending tasks. Other task fields may change while the task is pending. */
 export interface WaitingTask {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { Task, TaskStatus } from "../../../model/task/task.ts";
-import { sampleTask } from "../../../scheduler/sample.ts";
+import { sampleTask } from "../../../scheduler/test/sample.ts";
 import { networkSpec } from "../scenario/spec.ts";
 import { isRejectedBy, lacksAddressOn } from "./blocked.ts";
 

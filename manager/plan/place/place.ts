@@ -6,24 +6,24 @@ import type { GenericResource, PortConfig } from "../../../model/service/spec.ts
 import type { Task } from "../../../model/task/task.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
-import { claimGeneric, nameOf } from "../../../scheduler/generic.ts";
+import { claimGeneric, nameOf } from "../../../scheduler/generic-resources.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import { demandOf, hostPortsOf } from "../../../scheduler/load.ts";
 import { buildRequirements, confirm, type Group, place } from "../../../scheduler/place.ts";
-import { PlacementFailure } from "../../../scheduler/refusal.ts";
+import { PlacementFailure } from "../../../scheduler/placement-failure.ts";
 import type { ServiceLoad } from "../../../scheduler/service-load.ts";
 import type { Draft } from "../../store/draft.ts";
 import { isPortTaken } from "../../store/published-ports.ts";
 import { followsVolumes, volumeStoreFor } from "../../volume/copies.ts";
-import { resolveAffinityRules } from "../index/neighbours.ts";
-import { TasksBySlot } from "../index/place-tasks.ts";
-import type { PlanContext } from "../index/plan-turn.ts";
-import { getNetworksWithoutVirtualIp } from "../index/unaddressed.ts";
+import { resolveAffinityRules } from "../index/affinity-rules.ts";
+import { getNetworksWithoutVirtualIp } from "../index/missing-virtual-ips.ts";
+import type { PlanContext } from "../index/plan-context.ts";
+import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
 import { withBlocked } from "./blocked.ts";
 import { findTasksBeingReplaced } from "./giving-way.ts";
-import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./home.ts";
+import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
 
 /** Assigns each pending task a node, or records why it has none. Returns false if the cycle's budget ran out. */
 export function placeWaiting(draft: Draft, cycle: PlanContext): boolean {

@@ -5,7 +5,7 @@ import type { RunResult } from "../../../model/service/job-run.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
 import { lowestUnused, type Slot, slotsByNode, slotsByNumber } from "../index/slot.ts";
 import { type Action, mergeResults, type ReconcileResult, setDesiredStates } from "./action.ts";
-import { isNodeRetained } from "./away.ts";
+import { isNodeRetained } from "./down-node.ts";
 import { isOpen, suitableNodes } from "./global.ts";
 import type { ReconcileContext } from "./loss.ts";
 import { promote, repairSlot, shouldRestart } from "./restart.ts";

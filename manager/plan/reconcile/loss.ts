@@ -6,11 +6,11 @@ import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
 import { constraintsOf, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import type { Slot } from "../index/slot.ts";
-import { isWaitingForVolumeNode } from "../place/home.ts";
-import type { DisruptionBudget } from "./availability.ts";
-import { getReplacementTime, isNodeRetained } from "./away.ts";
+import { isWaitingForVolumeNode } from "../place/volume-affinity.ts";
+import type { DisruptionBudget } from "./disruption-budget.ts";
+import { getReplacementTime, isNodeRetained } from "./down-node.ts";
+import { isBlockedByUnkillableTask } from "./handover.ts";
 import { isOutdated } from "./outdated.ts";
-import { isBlockedByUnkillableTask } from "./take-over.ts";
 
 /** The context for evaluating and repairing a slot. */
 export interface ReconcileContext {

@@ -11,10 +11,10 @@ import { exitedOnItsOwn, isAssigned, isLive, type Task } from "../../../model/ta
 import { findRejectingFilter } from "../../../scheduler/filter.ts";
 import { activeFilters, buildRequirements, type Group } from "../../../scheduler/place.ts";
 import { rebalance } from "../../../scheduler/rebalance.ts";
+import { resolveAffinityRules } from "../index/affinity-rules.ts";
 import { ClusterIndex } from "../index/cluster-index.ts";
-import { resolveAffinityRules } from "../index/neighbours.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
-import { isNodeRetained } from "./away.ts";
+import { isNodeRetained } from "./down-node.ts";
 import { taskSpecOf } from "./outdated.ts";
 
 interface RebalanceContext {

@@ -3,13 +3,13 @@ import { maxOf } from "../../../base/collections.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { placeOf, type Slot } from "../index/slot.ts";
-import { isPinnedByVolumes } from "../place/home.ts";
+import { isPinnedByVolumes } from "../place/volume-affinity.ts";
 import { mergeResults, noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
-import { getReplacementTime, isFenced, isNodeRetained, markAway, surplusOf, writersOf } from "./away.ts";
-import { nextRestart, startAfterOf } from "./back-off.ts";
+import { nextRestart, startAfterOf } from "./backoff.ts";
+import { getReplacementTime, isFenced, isNodeRetained, markAway, surplusOf, writersOf } from "./down-node.ts";
+import { inheritsResourcesFrom, isBlockedByUnkillableTask } from "./handover.ts";
 import { evaluateSlot, isDisplaced, type Loss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { getPresumedStopTime, isStopping, waitsForAll } from "./stopping.ts";
-import { inheritsResourcesFrom, isBlockedByUnkillableTask } from "./take-over.ts";
 
 /** Stops a slot's lost tasks and starts a replacement if the restart policy allows it. */
 export function repairSlot(

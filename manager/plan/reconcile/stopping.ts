@@ -5,7 +5,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getUpdateOrder } from "../../../model/labels/update-order.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
-import { getReplacementTime, mayRun } from "./away.ts";
+import { getReplacementTime, mayRun } from "./down-node.ts";
 
 /*
  * Unless a service updates start-first, two tasks in a slot never run concurrently: a new task waits for the old task

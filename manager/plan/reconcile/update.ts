@@ -24,10 +24,10 @@ import {
   type StartAction,
   setDesiredStates,
 } from "./action.ts";
-import type { DisruptionBudget } from "./availability.ts";
-import { nextRestart } from "./back-off.ts";
+import { nextRestart } from "./backoff.ts";
+import type { DisruptionBudget } from "./disruption-budget.ts";
+import { isExcludedBy, mayTakeOver } from "./handover.ts";
 import { isOutdated } from "./outdated.ts";
-import { isExcludedBy, mayTakeOver } from "./take-over.ts";
 
 export interface UpdateInput {
   readonly service: Service;

@@ -5,10 +5,10 @@ import type { AssignmentItem } from "../../../model/task/assignment.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { filters } from "../../../scheduler/filter.ts";
 import { Assigner } from "../../assign/assigner.ts";
-import { MaskedView, type RowMask } from "../aside/covered.ts";
+import { MaskedView, type RowMask } from "../quarantine/masked-view.ts";
 import { flattenAssignments, itemsFor } from "./items.ts";
-import { ScenarioRunner } from "./script.ts";
-import type { TestLeaderOptions } from "./world.ts";
+import type { TestLeaderOptions } from "./leader.ts";
+import { ScenarioRunner } from "./runner.ts";
 
 const directory = new URL("./", import.meta.url);
 const files = readdirSync(directory).filter((name) => name.endsWith(".txt"));

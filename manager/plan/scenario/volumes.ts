@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/cluster/volume.ts";
-import type { TestLeader } from "./world.ts";
+import type { TestLeader } from "./leader.ts";
 
 /** Simulates a session from a node whose version reports volumes. */
 export function storeStatus(world: TestLeader, name: string, host: { storeId: string; hostname: string }): Observation {

@@ -13,7 +13,7 @@ import { FakeNode } from "../../../manager/api/test/fake-node.ts";
 import { createRoot, signNode } from "../../../manager/ca/io/certificate.ts";
 import { generateKey, getPublicKey } from "../../../manager/ca/io/key.ts";
 import { getNodeValidity } from "../../../manager/ca/renewal.ts";
-import type { Credentials } from "../../../manager/io/trust.ts";
+import type { Credentials } from "../../../manager/io/rpc/trust.ts";
 import type { Grant } from "../../../model/cluster/access.ts";
 import { createLogger } from "../../log.ts";
 import { serveRemoteApi } from "../remote-server.ts";

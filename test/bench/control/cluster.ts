@@ -7,7 +7,7 @@ import { until } from "../../../deploy/tools/until.ts";
 import { Worker } from "../../../raft/bench/ipc.ts";
 import type { RunScope } from "../../../raft/test/run-scope.ts";
 import { freePort } from "../../cluster/harness/cluster.ts";
-import { RestClient } from "../rest.ts";
+import { RestClient } from "../rest-client.ts";
 import type { ManagerCalls, ManagerSetup } from "./manager.ts";
 import type { ProfilerCalls } from "./profiler.ts";
 import type { WorkersCalls, WorkersSetup } from "./workers.ts";

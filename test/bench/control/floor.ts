@@ -4,7 +4,7 @@ import { type Certificate, createCertificate, readCertificate } from "../../../r
 import { dial, put } from "../../../raft/bench/put.ts";
 import { RaftSystem } from "../../../raft/bench/raft-system.ts";
 import type { RunScope } from "../../../raft/test/run-scope.ts";
-import { RestClient } from "../rest.ts";
+import { RestClient } from "../rest-client.ts";
 import { socketOf } from "./floor-front.ts";
 import { createsPerSecond } from "./measures.ts";
 import type { Line } from "./table.ts";

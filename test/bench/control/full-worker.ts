@@ -6,7 +6,7 @@ import { createLogger } from "../../../node/log.ts";
 import { SwarmNode } from "../../../node/swarm/local-node.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
-import { benchImage } from "../rest.ts";
+import { benchImage } from "../rest-client.ts";
 
 /** Joins a complete worker node, built like `skeind` but with an in-memory engine. Returns the node's ID. */
 export async function joinFullWorker(

@@ -1,15 +1,15 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { never } from "../../../base/clock.ts";
 import { realClock, realRandom } from "../../../base/io/real.ts";
-import { Trust } from "../../../manager/io/trust.ts";
+import { Trust } from "../../../manager/io/rpc/trust.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskItem } from "../../../model/task/assignment.ts";
 import { type EnrollRequest, enroll } from "../../../node/certificates/enroll.ts";
 import type { ContainerStatus } from "../../../worker/container.ts";
 import { Session } from "../../../worker/io/session/session.ts";
 import { nextStep, type TaskContext } from "../../../worker/step.ts";
-import type { SharedAssignments } from "./commons.ts";
-import { withDeadline } from "./in-time.ts";
+import { withDeadline } from "./deadline.ts";
+import type { SharedAssignments } from "./shared-assignments.ts";
 
 type Task = Omit<TaskContext, "path" | "container"> & { container?: ContainerStatus; timer?: NodeJS.Timeout };
 

@@ -1,7 +1,7 @@
 import { wait } from "../../../base/io/wait.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { cpuSeconds, residentMb } from "../process-cost.ts";
-import { quantile, type RestClient, serviceSpec } from "../rest.ts";
+import { quantile, type RestClient, serviceSpec } from "../rest-client.ts";
 import type { BenchManager, Cluster } from "./cluster.ts";
 
 export interface CreateResult {

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { getErrorMessage } from "../../../base/error.ts";
 import { cpuSeconds } from "../process-cost.ts";
 import type { Cluster, ClusterProcess } from "./cluster.ts";
-import { withDeadline } from "./in-time.ts";
+import { withDeadline } from "./deadline.ts";
 
 export interface PhasesOptions {
   readonly cluster: Cluster;

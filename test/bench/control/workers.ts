@@ -2,10 +2,10 @@ import { setPriority } from "node:os";
 import { readSetup, serve } from "../../../raft/bench/ipc.ts";
 import { toNodeDescription } from "../../../worker/engine/description.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
-import { SharedAssignments } from "./commons.ts";
 import { joinFullWorker } from "./full-worker.ts";
 import { LightWorker } from "./light-worker.ts";
 import { profilerCalls } from "./profiler.ts";
+import { SharedAssignments } from "./shared-assignments.ts";
 
 /* Runs many workers of the control plane benchmark in one process. */
 

@@ -1,8 +1,8 @@
 import { type Id, idFromBytes } from "../../../base/id.ts";
 import type { Context } from "../../../manager/control/context.ts";
-import { IncrementalPlanner } from "../../../manager/io/planning.ts";
+import { IncrementalPlanner } from "../../../manager/io/leader/planning.ts";
+import { type Input, runPlanningCycle } from "../../../manager/io/leader/planning-cycle.ts";
 import type { Store } from "../../../manager/io/store.ts";
-import { type Input, runPlanningCycle } from "../../../manager/io/turn.ts";
 import { createDraft, type Draft } from "../../../manager/store/draft.ts";
 import { apply } from "../../../manager/store/state.ts";
 import { start } from "./cluster.ts";

@@ -1,8 +1,8 @@
 import { asId } from "../../../base/id.ts";
 import { Fleet } from "../../../scheduler/fleet.ts";
 import { place } from "../../../scheduler/place.ts";
-import { sampleNode, sampleSpec, sampleTask } from "../../../scheduler/sample.ts";
 import { ServiceLoad } from "../../../scheduler/service-load.ts";
+import { sampleNode, sampleSpec, sampleTask } from "../../../scheduler/test/sample.ts";
 
 /** Measures only node selection, without rows, drafts or entries, for services of 100 tasks on empty nodes. */
 export function measurePure(nodes: number, tasks: number): { readonly ms: number; readonly cpuMs: number } {

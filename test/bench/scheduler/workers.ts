@@ -1,8 +1,8 @@
 import { EventEmitter } from "node:events";
 import type { NodeId } from "../../../base/id.ts";
 import { Assigner } from "../../../manager/assign/assigner.ts";
-import type { SessionCall } from "../../../manager/io/session.ts";
-import { Sessions } from "../../../manager/io/sessions.ts";
+import type { SessionCall } from "../../../manager/io/dispatcher/session.ts";
+import { Sessions } from "../../../manager/io/dispatcher/sessions.ts";
 import type { Store } from "../../../manager/io/store.ts";
 
 /** Opens a session for every node. The worker side only counts messages. */

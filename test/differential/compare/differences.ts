@@ -1,4 +1,4 @@
-import type { ComparableFields } from "./facts.ts";
+import type { ComparableFields } from "./fields.ts";
 
 export interface Difference {
   readonly path: string;

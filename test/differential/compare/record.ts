@@ -4,7 +4,7 @@ import type { SideName } from "../lab/side.ts";
 import type { Snapshot } from "../observe/snapshot.ts";
 import { isDeliberate } from "./deliberate.ts";
 import { type Difference, differencesOf } from "./differences.ts";
-import { toComparableFields } from "./facts.ts";
+import { toComparableFields } from "./fields.ts";
 
 export interface Observation {
   readonly output: Output;

@@ -1,7 +1,7 @@
 import { Agent, request } from "undici";
 import type { HostPlan } from "../../../deploy/lab/plan.ts";
 import { attempt, CommandError, type Output } from "../../../deploy/tools/command.ts";
-import { environment } from "../../e2e/world.ts";
+import { environment } from "../../e2e/harness/cluster.ts";
 import { type Role, variables } from "../generator/scenario.ts";
 
 export type SideName = "skein" | "swarm";

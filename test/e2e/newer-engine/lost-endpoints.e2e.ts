@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts";
-import { docker, engine, eventually, fetchFromClient, lab, linesOf } from "../world.ts";
+import { docker, engine, eventually, fetchFromClient, lab, linesOf } from "../harness/cluster.ts";
 
 /*
  * Each fault has its own service, and a test injects all its faults at once, because most of the time is spent waiting

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { downloadContainerdEngine, downloadNewerEngine } from "../../../deploy/setup/newer-engine.ts";
 import { silentSteps } from "../../../deploy/tools/steps.ts";
-import { docker, engine, eventually, fetchFromClient, lab, linesOf, root } from "../world.ts";
+import { docker, engine, eventually, fetchFromClient, lab, linesOf, root } from "../harness/cluster.ts";
 
 const hosts = ["m1", "w1"] as const;
 
@@ -25,7 +25,10 @@ describe.each([
     if (oldestApi !== undefined) process.env["DOCKER_MIN_API_VERSION"] = oldestApi;
     const images = await silentSteps.step("demo images", buildDemoImages);
     await lab.up({ managers: 1, workers: 1, agents: true, engine: await directory(), images });
-    const [program = "", ...rest] = lab.wrapCommand("client", [process.execPath, `${root}/test/e2e/registry.ts`]);
+    const [program = "", ...rest] = lab.wrapCommand("client", [
+      process.execPath,
+      `${root}/test/e2e/harness/registry.ts`,
+    ]);
     registry = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
     await once(registry.stdout ?? registry, "data");
     image = `${lab.host("client").address}:5000/app:1`;

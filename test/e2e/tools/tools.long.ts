@@ -4,8 +4,8 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { Lab } from "../../../deploy/lab/lab.ts";
 import { findOrInstallTraefik } from "../../../deploy/setup/traefik.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
-import { startSmallLab } from "../small-lab.ts";
-import { environment, eventually, labName, linesOf, root } from "../world.ts";
+import { environment, eventually, labName, linesOf, root } from "../harness/cluster.ts";
+import { startSmallLab } from "../harness/small-lab.ts";
 
 /*
  * Installs each tool according to its own documentation, on one manager and one worker. The labs have no registry, so

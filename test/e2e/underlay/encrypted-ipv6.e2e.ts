@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { dockerLine as on } from "../shell.ts";
-import { engine, lab, skein, skeinTry } from "../world.ts";
+import { engine, lab, skein, skeinTry } from "../harness/cluster.ts";
+import { dockerLine as on } from "../harness/shell.ts";
 import { expectMtus, expectPublished, freshLab, onHost, polling, serve } from "./traffic.ts";
 
 /* Tests an encrypted swarm of two IPv6-only nodes. */

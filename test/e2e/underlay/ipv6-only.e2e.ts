@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, dockerTry, lab, leader, linesOf } from "../world.ts";
+import { docker, dockerTry, lab, leader, linesOf } from "../harness/cluster.ts";
 import {
   containerOf,
   expectMtus,

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, lab, skein } from "../world.ts";
+import { docker, lab, skein } from "../harness/cluster.ts";
 import {
   containerOf,
   expectMtus,

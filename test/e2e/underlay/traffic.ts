@@ -4,7 +4,7 @@ import type { UpOptions } from "../../../deploy/lab/lab.ts";
 import { formatHostPort, getLabPaths } from "../../../deploy/lab/plan.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { silentSteps } from "../../../deploy/tools/steps.ts";
-import { docker, engine, eventually, lab, linesOf } from "../world.ts";
+import { docker, engine, eventually, lab, linesOf } from "../harness/cluster.ts";
 
 /* Helpers for services that send multi-packet responses, and for an underlay that drops large packets. */
 

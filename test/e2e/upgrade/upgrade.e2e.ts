@@ -16,8 +16,8 @@ import {
   startLoad,
   waitForContainers,
   waitUntilHealthy,
-} from "../world.ts";
-import { previousSkeind } from "./former-version.ts";
+} from "../harness/cluster.ts";
+import { previousSkeind } from "./previous-version.ts";
 
 /* Upgrades a running cluster as described in docs/guides/upgrades.md, and then downgrades it. */
 

@@ -1,0 +1,205 @@
+import { createHash } from "node:crypto";
+import type * as grpc from "@grpc/grpc-js";
+import type { Clock, Instant } from "../../../base/clock.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { idFromBytes, type NodeId } from "../../../base/id.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { IssuedCertificate } from "../../../model/cluster/command.ts";
+import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
+import type { Availability, Role } from "../../../model/node/node.ts";
+import { parseDataPathAddress, parseDescription } from "../../../model/parse/node-message.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import { getCallerIdentity } from "../../authz/node-rpc.ts";
+import { getApiChain } from "../../ca/api-chain.ts";
+import type { Identity } from "../../ca/identity.ts";
+import { createUnauthenticatedError, decideIssue, type IssueDecision, requireNotRemoved } from "../../ca/issue.ts";
+import { getNodeValidity } from "../../ca/renewal.ts";
+import { addressOf } from "../dispatcher/session.ts";
+import type { Leader } from "../leader/leader.ts";
+import { type LeaderlessContext, reissueCertificate } from "./reissue.ts";
+
+export interface AuthorityPort {
+  readonly self: NodeId;
+  /** Throws NotLeaderError. */
+  readonly leading: () => Leader;
+  /** Returns undefined while the cluster has a known leader. */
+  readonly leaderless: () => LeaderlessContext | undefined;
+  readonly clock: Clock;
+}
+
+type IssueRequest = skein.v1.IssueRequest.$Properties;
+type IssueResponse = skein.v1.IssueResponse.$Properties;
+type AuthenticatedCall = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext" | "getPeer">;
+
+/**
+ * Issues a certificate to a new node with a join token, or to an existing node whose role changes or whose certificate
+ * is due for renewal, has expired or was signed by a previous root CA.
+ */
+export async function issueCertificate(
+  port: AuthorityPort,
+  request: IssueRequest,
+  call: AuthenticatedCall,
+  signal: AbortSignal,
+): Promise<IssueResponse> {
+  const reissued = await issueWithoutLeader(port, request, call);
+  if (reissued !== undefined) return reissued;
+  const leading = port.leading();
+  const cluster = leading.view().cluster();
+  if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
+  const context = { cluster, request, call };
+  // Checked first, so that a caller with neither a token nor a certificate causes no further work.
+  const known = request.expiredCertificate ? undefined : decide(port, context, callerOf(context));
+  // Imported lazily, because a node that is only restarting does not need it.
+  const { readRequestKey } = await import("../../ca/io/request.ts");
+  const publicKey = readRequestKey(request.request ?? "");
+  const decision = known ?? decide(port, context, await identifyByExpiredCertificate(context, publicKey, leading));
+  const nodeId = decision.kind === "join" ? idOfKey(publicKey) : decision.nodeId;
+  const { role } = decision;
+  const now = port.clock.now();
+  requireNotRemoved(cluster, nodeId, now);
+  if (decision.kind === "renew") requireOutOfRaft(leading, { nodeId, role });
+  const validity = getNodeValidity(now, cluster.spec.CAConfig.NodeCertExpiry);
+  const signer = await leading.signer(cluster);
+  // Sign before storing anything, because an external CA may reject the request.
+  const certificate = await signer.sign({
+    nodeId,
+    role,
+    clusterId: cluster.id,
+    request: request.request ?? "",
+    validity,
+  });
+  const roots = getTrustedRoots(cluster);
+  const issued = await buildCertificateRecord({ call, publicKey, roots, now });
+  if (decision.kind === "join")
+    await registerNode(leading, request, { nodeId, role, issued, peer: call.getPeer() }, signal);
+  else await leading.submit({ kind: "setRole", nodeId, role, issued }, signal);
+  return {
+    nodeId,
+    clusterId: cluster.id,
+    role,
+    certificate: `${certificate.trimEnd()}\n${getApiChain(cluster)}`,
+    rootCertificate: roots,
+    // The leader comes first, so that the new node connects to it.
+    managers: [...leading.managers].sort(
+      (left, grant) => Number(grant.nodeId === port.self) - Number(left.nodeId === port.self),
+    ),
+  };
+}
+
+/**
+ * Issues a certificate while the cluster has no leader. Returns undefined if the request needs a leader. Throws
+ * UNAUTHENTICATED or FORBIDDEN.
+ */
+async function issueWithoutLeader(
+  port: AuthorityPort,
+  request: IssueRequest,
+  call: AuthenticatedCall,
+): Promise<IssueResponse | undefined> {
+  const leaderless = port.leaderless();
+  if (leaderless === undefined) return undefined;
+  // Fail immediately, so that the caller retries with its expired certificate instead of waiting for a leader.
+  if (!request.token && !request.expiredCertificate && getCallerIdentity(call) === undefined)
+    throw createUnauthenticatedError();
+  return await reissueCertificate(leaderless, request);
+}
+
+interface IssueContext {
+  readonly cluster: Cluster;
+  readonly request: IssueRequest;
+  readonly call: AuthenticatedCall;
+}
+
+/** Identifies the caller from its TLS-verified certificate. */
+function callerOf({ cluster, call }: IssueContext): Identity | undefined {
+  const caller = getCallerIdentity(call);
+  return caller?.clusterId === cluster.id ? caller : undefined;
+}
+
+/** Identifies the caller from a certificate that TLS no longer accepts. Throws UNAUTHENTICATED. */
+async function identifyByExpiredCertificate(
+  { cluster, request }: IssueContext,
+  publicKey: Buffer,
+  leading: Leader,
+): Promise<Identity> {
+  const { verifyPresentedCertificate } = await import("../../ca/io/presented-certificate.ts");
+  const shown = verifyPresentedCertificate(request.expiredCertificate ?? "", publicKey, cluster);
+  const { identity } = shown;
+  if (identity.clusterId !== cluster.id) {
+    throw new SkeinError("FORBIDDEN", { reason: "the certificate belongs to another swarm" });
+  }
+  shown.requireLatest(leading.view().node(identity.nodeId)?.certificate);
+  return identity;
+}
+
+function decide(port: AuthorityPort, { cluster, request }: IssueContext, caller: Identity | undefined): IssueDecision {
+  const node = caller === undefined ? undefined : port.leading().view().node(caller.nodeId);
+  return decideIssue({
+    cluster,
+    token: request.expiredCertificate ? "" : (request.token ?? ""),
+    ...(caller === undefined ? {} : { caller }),
+    ...(node === undefined ? {} : { node }),
+  });
+}
+
+/**
+ * Builds the stored record of a new certificate. It includes the caller's current key, which the node keeps using if
+ * the response is lost.
+ */
+async function buildCertificateRecord({
+  call,
+  publicKey,
+  roots,
+  now,
+}: IssuedCertificateInfo): Promise<IssuedCertificate> {
+  const [{ hashPublicKey: keyDigest, hashCertificateKey: keyDigestOf }, { describeTls }] = await Promise.all([
+    import("../../ca/io/presented-certificate.ts"),
+    import("../../ca/io/certificate.ts"),
+  ]);
+  const shown = getCallerIdentity(call) === undefined ? undefined : call.getAuthContext().sslPeerCertificate?.raw;
+  const keys = [...(shown === undefined ? [] : [keyDigestOf(shown)]), keyDigest(publicKey)];
+  return { record: { issuedAt: now, keys }, tls: describeTls(roots) };
+}
+
+interface IssuedCertificateInfo {
+  readonly call: AuthenticatedCall;
+  readonly publicKey: Buffer;
+  readonly roots: string;
+  readonly now: Instant;
+}
+
+/** The ID is derived from the key, so that a node does not join twice if it retries after a lost response. */
+function idOfKey(publicKey: Buffer): NodeId {
+  return idFromBytes<"node">(createHash("sha256").update(publicKey).digest());
+}
+
+interface CertificateSubject {
+  readonly nodeId: NodeId;
+  readonly role: Role;
+}
+
+async function registerNode(
+  leading: Leader,
+  request: IssueRequest,
+  { nodeId, role, issued, peer }: CertificateSubject & { readonly issued: IssuedCertificate; readonly peer: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const description = request.description?.length ? parseDescription(request.description) : undefined;
+  const availability = parseAvailability(request.availability);
+  const dataPathAddress = parseDataPathAddress(request.dataPathAddress ?? "");
+  const described = description === undefined ? {} : { description: { ...description, tls: issued.tls } };
+  const node = { nodeId, role, availability, dataPathAddress, issued, ...described };
+  await leading.submit({ kind: "joinNode", ...node, by: `the ${role} token`, askedFrom: addressOf(peer) }, signal);
+}
+
+/** A manager is issued a worker certificate only after it has left the Raft cluster. */
+function requireOutOfRaft(leading: Leader, { nodeId, role }: CertificateSubject): void {
+  const node = leading.view().node(nodeId);
+  if (node === undefined || node.role === role || role === "manager" || node.manager === undefined) return;
+  throw new SkeinError("UNAVAILABLE", { reason: `node ${nodeId} is still a member of the raft cluster` });
+}
+
+function parseAvailability(text: string | null | undefined): Availability {
+  if (text === undefined || text === null || text === "") return "active";
+  if (text === "active" || text === "pause" || text === "drain") return text;
+  throw new SkeinError("INVALID", { reason: `invalid Availability: "${text}"` });
+}

@@ -1,0 +1,33 @@
+import type { NodeId } from "../../../base/id.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
+import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
+
+/** A step of a CA rotation. */
+export type CaRotationStep =
+  /**
+   * Every reachable node trusts the new root CA and has a certificate from it, so the previous root CA can be removed.
+   */
+  | { readonly kind: "finish" }
+  /** Only unreachable nodes have not rotated. They rotate automatically when they reconnect. */
+  | { readonly kind: "expect"; readonly nodes: readonly NodeId[] };
+
+export interface CaRotationState {
+  readonly cluster: Cluster;
+  readonly nodes: Iterable<Node>;
+  /** Managers that respond to Raft messages, regardless of their Docker Engine's state. */
+  readonly reachable: ReadonlySet<NodeId>;
+}
+
+/** Returns the next step, or undefined if nodes are still rotating or the rotation is complete. */
+export function nextCaRotationStep({ cluster, nodes, reachable }: CaRotationState): CaRotationStep | undefined {
+  const roots = getTrustedRoots(cluster);
+  const unreachable: NodeId[] = [];
+  for (const { id, status, description } of nodes) {
+    if (description?.tls?.trustRoot === roots) continue;
+    if (!isDownOrLocked({ status }) || reachable.has(id)) return undefined;
+    if (description !== undefined) unreachable.push(id);
+  }
+  if (cluster.nextRoot !== undefined) return { kind: "finish" };
+  return unreachable.length === 0 ? undefined : { kind: "expect", nodes: unreachable };
+}

@@ -1,0 +1,218 @@
+import { digestJson } from "../../../base/io/digest.ts";
+import { limits } from "../../../base/limit.ts";
+import type { AssignmentItem, Assignments, SecretOrConfigItem } from "../../../model/task/assignment.ts";
+import { type AssignmentBucket, hasDedicatedBucket } from "../../../model/task/assignment-bucket.ts";
+import type { DesiredAssignments } from "../../assign/assigner.ts";
+import type { SharedPart } from "../../assign/shared-part.ts";
+import { getBuckets } from "./buckets.ts";
+import { partBytesMax, type SharedGroup, sharedDelta } from "./shared-groups.ts";
+
+/** An AssignmentSet with all its fields set. */
+export interface AssignmentPart extends SetContent {
+  readonly complete: boolean;
+  readonly last: boolean;
+  readonly kept: string[];
+  readonly payloadsFollow: boolean;
+}
+
+/** The lists are mutable, because the generated code requires it. */
+interface SetContent {
+  readonly put: Put[];
+  readonly drop: string[];
+  readonly shared: Uint8Array[];
+}
+
+interface Put {
+  readonly key: string;
+  readonly item: Uint8Array;
+}
+
+interface Delta {
+  readonly groups: readonly SharedGroup[];
+  /** Keys sent only to this worker: its own items, and the items of shared parts that it no longer uses. */
+  readonly keys: ReadonlySet<string>;
+  /**
+   * Buckets that are already up to date on the worker. A bucket is a group of shared items, or a single task, secret or
+   * config.
+   */
+  readonly kept: readonly string[];
+}
+
+/** The maximum bytes of new secrets and configs per set. A single larger secret or config is still sent. */
+const payloadBytesMax = 512 * 1024;
+
+/** Tracks the assignments sent to a worker and computes its next messages: a full set first, then deltas. */
+export class AssignmentStream {
+  /** The bucket digests that the worker reported. Cleared after the first set is sent. */
+  #workerDigests: ReadonlyMap<string, string>;
+  #own: Assignments | undefined;
+  /** The version of each shared part that was last sent to the worker. */
+  #shared = new Map<SharedPart, number>();
+  readonly #isIncremental: boolean;
+  #payloadsFollow = false;
+
+  /** `isIncremental` comes from the `incremental` field of the worker's Hello message. */
+  constructor(
+    held: readonly AssignmentBucket[] = [],
+    { isIncremental = false }: { readonly isIncremental?: boolean } = {},
+  ) {
+    this.#workerDigests = new Map(held.map(({ name, digest }) => [name, digest]));
+    this.#isIncremental = isIncremental;
+  }
+
+  /** Whether the last set omitted secrets or configs. If so, `next` has more to send even if nothing changes. */
+  get payloadsFollow(): boolean {
+    return this.#payloadsFollow;
+  }
+
+  /** Returns the messages that bring the worker up to date with `all`, or an empty list if nothing differs. */
+  next(all: DesiredAssignments): readonly AssignmentPart[] {
+    const desired = { ...all, own: this.#isIncremental ? this.#withinPayloadLimit(all.own) : all.own };
+    const { own, shared } = desired;
+    const payloadsFollow = own !== all.own;
+    const difference = this.#own === undefined ? undefined : this.#difference(this.#own, desired);
+    const { groups, keys, kept } = difference ?? this.#fullSet(desired);
+    const isSameState = payloadsFollow === this.#payloadsFollow;
+    this.#own = own;
+    this.#shared = new Map(shared.map((part) => [part, part.version]));
+    this.#payloadsFollow = payloadsFollow;
+    const put: Put[] = [];
+    const drop: string[] = [];
+    for (const key of keys) {
+      const item = bytesOf(desired, key);
+      if (item === undefined) drop.push(key);
+      else put.push({ key, item });
+    }
+    const isEmpty = difference !== undefined && isSameState && groups.length + put.length + drop.length === 0;
+    if (isEmpty) return [];
+    const messages = splitIntoMessages(groups, { put, drop });
+    const last = messages.length - 1;
+    return messages.map((message, at) => ({
+      complete: difference === undefined,
+      last: at === last,
+      kept: at === 0 ? [...kept] : [],
+      payloadsFollow,
+      ...message,
+    }));
+  }
+
+  /**
+   * Defers new secrets and configs that exceed the limit to later sets, smallest first. A set is applied atomically, so
+   * large configs on a slow link would otherwise delay every other change for this node.
+   */
+  #withinPayloadLimit(own: Assignments): Assignments {
+    if (own === this.#own) return own;
+    const missing: (readonly [string, SecretOrConfigItem])[] = [];
+    for (const [key, item] of own) {
+      if (item.kind !== "secret" && item.kind !== "config") continue;
+      if (!(this.#own?.has(key) ?? this.#isOnWorker(key, item))) missing.push([key, item]);
+    }
+    let bytes = 0;
+    const later = missing
+      .sort(([, left], [, right]) => left.data.length - right.data.length)
+      .filter(([, { data }], at) => {
+        bytes += data.length;
+        return at > 0 && bytes > payloadBytesMax;
+      });
+    if (later.length === 0) return own;
+    const now = new Map(own);
+    for (const [key] of later) now.delete(key);
+    return now;
+  }
+
+  /** Whether the worker has this task, secret or config: from an earlier session, or from an earlier set of this session. */
+  #isOnWorker(key: string, item: AssignmentItem): boolean {
+    if (!hasDedicatedBucket(item)) return false;
+    if (this.#own !== undefined) return this.#isIncremental && !differs(this.#own.get(key), item);
+    return this.#workerDigests.has(key) && this.#workerDigests.get(key) === digestJson(item);
+  }
+
+  #fullSet({ own, shared }: DesiredAssignments): Delta {
+    const groups: SharedGroup[] = [];
+    const kept: string[] = [];
+    for (const bucket of shared.flatMap((part) => [...getBuckets(part)])) {
+      if (this.#workerDigests.get(bucket.name) === bucket.digest) kept.push(bucket.name);
+      else groups.push(...bucket.groups);
+    }
+    const keys = new Set<string>();
+    for (const [key, item] of own) {
+      if (this.#isOnWorker(key, item)) kept.push(key);
+      else keys.add(key);
+    }
+    this.#workerDigests = new Map();
+    return { groups, kept, keys };
+  }
+
+  /** Returns undefined if the worker's version of a shared part is too old to compute a delta. */
+  #difference(before: Assignments, { own, shared }: DesiredAssignments): Delta | undefined {
+    const groups: SharedGroup[] = [];
+    const keys = new Set<string>();
+    for (const part of shared) {
+      const version = this.#shared.get(part);
+      if (version === part.version) continue;
+      const delta = version === undefined ? undefined : sharedDelta(part, version);
+      if (delta === undefined && version !== undefined) return undefined;
+      groups.push(...(delta?.groups ?? [...getBuckets(part)].flatMap((bucket) => bucket.groups)));
+      // The worker's own item wins over a shared one with the same key.
+      for (const key of own.keys()) if (delta?.keys.has(key) ?? part.get(key) !== undefined) keys.add(key);
+    }
+    for (const [part, version] of this.#shared) {
+      if (shared.includes(part)) continue;
+      const changed = part.changedSince(version);
+      if (changed === undefined) return undefined;
+      // All keys that the worker got from this part: those that still exist, and those that were removed since.
+      for (const key of [...part.keys(), ...changed]) keys.add(key);
+    }
+    if (own === before) return { groups, keys, kept: [] };
+    for (const [key, item] of own) if (differs(before.get(key), item)) keys.add(key);
+    for (const key of before.keys()) if (!own.has(key)) keys.add(key);
+    return { groups, keys, kept: [] };
+  }
+}
+
+function differs(before: AssignmentItem | undefined, after: AssignmentItem): boolean {
+  if (before === undefined) return true;
+  return before !== after && !isShallowCopy(before, after) && JSON.stringify(before) !== JSON.stringify(after);
+}
+
+/** A cheap check that catches most items that were rebuilt unchanged. */
+function isShallowCopy(before: AssignmentItem, after: AssignmentItem): boolean {
+  const fields = Object.keys({ ...before, ...after }) as (keyof AssignmentItem)[]; // An item has no other fields.
+  return fields.every((field) => before[field] === after[field]);
+}
+
+function bytesOf({ own, shared }: DesiredAssignments, key: string): Uint8Array | undefined {
+  const item = own.get(key);
+  if (item !== undefined) return Buffer.from(JSON.stringify(item));
+  for (const part of shared) {
+    const found = part.get(key);
+    if (found !== undefined) return found.bytes;
+  }
+  return undefined;
+}
+
+/** Returns at least one message, so that an empty set is also sent. */
+function splitIntoMessages(
+  groups: readonly SharedGroup[],
+  { put, drop }: { readonly put: readonly Put[]; readonly drop: readonly string[] },
+): readonly SetContent[] {
+  const empty = (): SetContent => ({ shared: [], put: [], drop: [] });
+  let last = empty();
+  const all = [last];
+  let [count, bytes] = [0, 0];
+  /** Returns a message with enough space, starting a new message if necessary. */
+  const reserveSpace = (more: { readonly count: number; readonly bytes: number }): SetContent => {
+    const isFull = count + more.count > limits.assignmentsPerMessageMax || bytes + more.bytes > partBytesMax;
+    if (isFull && bytes > 0) {
+      last = empty();
+      all.push(last);
+      [count, bytes] = [0, 0];
+    }
+    [count, bytes] = [count + more.count, bytes + more.bytes];
+    return last;
+  };
+  for (const group of groups) reserveSpace({ count: group.count, bytes: group.bytes.length }).shared.push(group.bytes);
+  for (const key of drop) reserveSpace({ count: 0, bytes: key.length }).drop.push(key);
+  for (const entry of put) reserveSpace({ count: 1, bytes: entry.item.length }).put.push(entry);
+  return all;
+}

@@ -1,0 +1,80 @@
+import type { NodeId } from "../../../base/id.ts";
+
+/** "later" is for changes that may arrive a second or two later. */
+export type Urgency = "soon" | "later";
+
+/**
+ * Updates all nodes in batches, one batch per event loop iteration, because a leader with thousands of nodes must also
+ * serve its followers and clients. A delay after each round leaves time for other work.
+ */
+export class Broadcast {
+  readonly #listNodes: () => readonly NodeId[];
+  readonly #update: (node: NodeId) => void;
+  #due: { readonly timer: NodeJS.Timeout; readonly at: number } | undefined;
+  #nextBatch: NodeJS.Immediate | undefined;
+  /** The nodes that this round has not reached yet. */
+  #remaining: readonly NodeId[] = [];
+  /**
+   * Set if another round was requested during the current round. The nodes that were already updated need that round.
+   */
+  #queuedUrgency: Urgency | undefined;
+  #spentMs = 0;
+  /** When the last round ended, on the monotonic clock. */
+  #endedAt = 0;
+
+  constructor(listNodes: () => readonly NodeId[], update: (node: NodeId) => void) {
+    this.#listNodes = listNodes;
+    this.#update = update;
+  }
+
+  /** Schedules another round, after a delay that depends on the urgency. */
+  request(urgency: Urgency): void {
+    if (this.#nextBatch !== undefined) {
+      if (this.#queuedUrgency !== "soon") this.#queuedUrgency = urgency;
+      return;
+    }
+    const at = this.#endedAt + Math.min(this.#spentMs * delayFactor[urgency], delayMsMax);
+    if (this.#due !== undefined && this.#due.at <= at) return;
+    clearTimeout(this.#due?.timer);
+    this.#due = { at, timer: setTimeout(() => this.#begin(), Math.max(0, at - performance.now())) };
+  }
+
+  stop(): void {
+    clearTimeout(this.#due?.timer);
+    clearImmediate(this.#nextBatch);
+  }
+
+  #begin(): void {
+    this.#due = undefined;
+    this.#remaining = this.#listNodes();
+    this.#spentMs = 0;
+    this.#next();
+  }
+
+  #next(): void {
+    this.#nextBatch = undefined;
+    const started = performance.now();
+    for (const node of this.#remaining.slice(0, batchSize)) this.#update(node);
+    this.#remaining = this.#remaining.slice(batchSize);
+    const ended = performance.now();
+    this.#spentMs += ended - started;
+    if (this.#remaining.length > 0) this.#nextBatch = setImmediate(() => this.#next());
+    else this.#end(ended);
+  }
+
+  #end(now: number): void {
+    this.#endedAt = now;
+    const again = this.#queuedUrgency;
+    this.#queuedUrgency = undefined;
+    if (again !== undefined) this.request(again);
+  }
+}
+
+/** Nodes per event loop iteration, which amounts to a few milliseconds of work. */
+const batchSize = 100;
+/**
+ * The delay as a multiple of the round's duration. It is long because most of the work (encrypting and sending the
+ * messages) happens after the round.
+ */
+const delayFactor = { soon: 12, later: 100 } as const;
+const delayMsMax = 2_000;

@@ -1,0 +1,91 @@
+import { assertPresent } from "../../../base/assert.ts";
+import { digestStrings } from "../../../base/io/digest.ts";
+import { type AssignmentBucket, getSharedBucket } from "../../../model/task/assignment-bucket.ts";
+import type { SharedPart } from "../../assign/shared-part.ts";
+import { encodeGroups, type SharedGroup } from "./shared-groups.ts";
+
+/** Returns the current assignment buckets of a shared part. They must be read before the part changes again. */
+export function getBuckets(part: SharedPart): Iterable<SharedBucket> {
+  const known = indexes.get(part) ?? new BucketIndex(part);
+  indexes.set(part, known);
+  return known.current();
+}
+
+const indexes = new WeakMap<SharedPart, BucketIndex>();
+
+/**
+ * The assignment buckets of one shared part. Each call processes only the items that changed since the previous call.
+ */
+class BucketIndex {
+  readonly #part: SharedPart;
+  readonly #buckets = new Map<string, SharedBucket>();
+  #version = 0;
+
+  constructor(part: SharedPart) {
+    this.#part = part;
+  }
+
+  current(): Iterable<SharedBucket> {
+    const changed = this.#part.changedSince(this.#version);
+    this.#version = this.#part.version;
+    if (changed === undefined) this.#buckets.clear();
+    for (const key of changed ?? this.#part.keys()) this.#place(key);
+    return this.#buckets.values();
+  }
+
+  #place(key: string): void {
+    const item = this.#part.get(key)?.item;
+    if (item === undefined) {
+      for (const [name, bucket] of this.#buckets) if (bucket.drop(key)) this.#buckets.delete(name);
+      return;
+    }
+    const name = assertPresent(getSharedBucket(item), "the bucket of a shared item");
+    const shelf = this.#buckets.get(name) ?? new SharedBucket(name, this.#part);
+    shelf.put(key);
+    this.#buckets.set(name, shelf);
+  }
+}
+
+/** The digest and the encoded items are computed on first use, once for all workers. */
+class SharedBucket implements AssignmentBucket {
+  readonly name: string;
+  readonly #part: SharedPart;
+  readonly #keys = new Set<string>();
+  #digest: string | undefined;
+  #groups: readonly SharedGroup[] | undefined;
+
+  constructor(name: string, part: SharedPart) {
+    this.name = name;
+    this.#part = part;
+  }
+
+  get digest(): string {
+    this.#digest ??= digestStrings(
+      [...this.#keys].map((key) => assertPresent(this.#part.get(key), "an item in the bucket").text),
+    );
+    return this.#digest;
+  }
+
+  /** All items in the bucket, encoded. */
+  get groups(): readonly SharedGroup[] {
+    this.#groups ??= encodeGroups(this.#part, this.#keys);
+    return this.#groups;
+  }
+
+  /** Called for an item that is new or has changed. */
+  put(key: string): void {
+    this.#keys.add(key);
+    this.#invalidate();
+  }
+
+  /** Removes an item. Returns true if the bucket is now empty. */
+  drop(key: string): boolean {
+    if (this.#keys.delete(key)) this.#invalidate();
+    return this.#keys.size === 0;
+  }
+
+  #invalidate(): void {
+    this.#digest = undefined;
+    this.#groups = undefined;
+  }
+}

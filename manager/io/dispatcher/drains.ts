@@ -1,0 +1,135 @@
+import type { NodeId } from "../../../base/id.ts";
+import { type DrainRequest, drainOlderNodeMs, drainTimeoutMs, drainTopic } from "../../../model/task/drain.ts";
+import type { Assigner } from "../../assign/assigner.ts";
+import type { Drain } from "../../assign/drain.ts";
+import type { AppliedChange } from "../../store/state.ts";
+import { Broadcast } from "./broadcast.ts";
+import type { NodeQueryClient } from "./node-queries.ts";
+
+export interface DrainsOptions {
+  readonly assigner: Pick<Assigner, "beginDrains" | "endDrain" | "isDown">;
+  /** Returns undefined while the node has no session. */
+  questionsOf(node: NodeId): Pick<NodeQueryClient, "knows" | "ask"> | undefined;
+  /** Sends the node its changed assignments. */
+  update(node: NodeId): void;
+}
+
+interface PendingDrain {
+  readonly drain: Drain;
+  readonly startedAt: number;
+  readonly unconfirmed: Set<NodeId>;
+}
+
+/** How often to check for timeouts and for nodes that have reconnected or gone down. */
+const retryMs = 250;
+/** No more drains are added to a request once it contains this many tasks. */
+const tasksPerRequest = 2_000;
+
+/**
+ * Connection draining: keeps `isDraining` set on a stopping task until every node that may call the task has confirmed that its load
+ * balancers no longer use the task, or until a timeout. Each node has at most one request in flight.
+ */
+export class DrainCoordinator {
+  readonly #options: DrainsOptions;
+  readonly #pending = new Set<PendingDrain>();
+  readonly #inFlight = new Set<NodeId>();
+  readonly #rounds: Broadcast;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: DrainsOptions) {
+    this.#options = options;
+    this.#rounds = new Broadcast(
+      () => [...new Set([...this.#pending].flatMap(({ unconfirmed }) => [...unconfirmed]))],
+      (node) => this.#request(node),
+    );
+    this.#begin(options.assigner.beginDrains()); // The previous leader may not have finished its drains.
+  }
+
+  /** Must be called before the nodes are sent the assignments that follow from these changes. */
+  committed(changes: readonly AppliedChange[]): void {
+    this.#begin(this.#options.assigner.beginDrains(changes));
+  }
+
+  close(): void {
+    this.#pending.clear();
+    this.#rounds.stop();
+    clearInterval(this.#timer);
+  }
+
+  #begin(drains: readonly Drain[]): void {
+    if (drains.length === 0) return;
+    const startedAt = performance.now();
+    for (const drain of drains) this.#pending.add({ drain, startedAt, unconfirmed: new Set(drain.callers) });
+    this.#rounds.request("soon");
+    this.#timer ??= setInterval(() => this.#retry(), retryMs);
+  }
+
+  #retry(): void {
+    for (const pending of this.#pending) if (ageOf(pending) >= drainTimeoutMs) this.#end(pending);
+    if (this.#pending.size > 0) this.#rounds.request("soon");
+    else {
+      clearInterval(this.#timer);
+      this.#timer = undefined;
+    }
+  }
+
+  #request(node: NodeId): void {
+    const waiting = this.#waitingFor(node);
+    const queries = this.#options.questionsOf(node);
+    if (this.#options.assigner.isDown(node)) this.#confirm(node, waiting);
+    else if (queries?.knows(drainTopic) === true) void this.#sendRequest(node, queries, firstBatch(waiting));
+    else if (queries !== undefined) this.#confirm(node, waiting.filter(hasLegacyDelayElapsed));
+  }
+
+  async #sendRequest(
+    node: NodeId,
+    queries: Pick<NodeQueryClient, "ask">,
+    batch: readonly PendingDrain[],
+  ): Promise<void> {
+    if (batch.length === 0 || this.#inFlight.has(node)) return;
+    const request: DrainRequest = { taskIds: batch.flatMap(({ drain }) => drain.tasks.map(({ id }) => id)) };
+    this.#inFlight.add(node);
+    try {
+      await queries.ask(drainTopic, request, AbortSignal.timeout(drainTimeoutMs));
+    } catch {
+      return; // The next retry sends the request again.
+    } finally {
+      this.#inFlight.delete(node);
+    }
+    this.#confirm(node, batch);
+    if (this.#waitingFor(node).length > 0) this.#rounds.request("soon");
+  }
+
+  #waitingFor(node: NodeId): readonly PendingDrain[] {
+    return [...this.#pending].filter(({ unconfirmed }) => unconfirmed.has(node));
+  }
+
+  #confirm(node: NodeId, confirmed: readonly PendingDrain[]): void {
+    for (const pending of confirmed) {
+      pending.unconfirmed.delete(node);
+      if (pending.unconfirmed.size === 0) this.#end(pending);
+    }
+  }
+
+  #end(pending: PendingDrain): void {
+    if (!this.#pending.delete(pending)) return;
+    for (const node of this.#options.assigner.endDrain(pending.drain)) this.#options.update(node);
+  }
+}
+
+function ageOf({ startedAt }: PendingDrain): number {
+  return performance.now() - startedAt;
+}
+
+function hasLegacyDelayElapsed(pending: PendingDrain): boolean {
+  return ageOf(pending) >= drainOlderNodeMs;
+}
+
+function firstBatch(waiting: readonly PendingDrain[]): readonly PendingDrain[] {
+  let count = 0;
+  return waiting.filter(({ drain }) => {
+    const fits = count < tasksPerRequest;
+    count += drain.tasks.length;
+    return fits;
+  });
+}

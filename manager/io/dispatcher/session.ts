@@ -1,0 +1,259 @@
+import type * as grpc from "@grpc/grpc-js";
+import { SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { limits, times } from "../../../base/limit.ts";
+import type { Observation } from "../../../model/cluster/observation.ts";
+import type { NodeStatus } from "../../../model/node/node.ts";
+import {
+  parseDataPathAddress,
+  parseDescription,
+  parseReport,
+  sanitizeText,
+} from "../../../model/parse/node-message.ts";
+import { FragmentReceiver, FragmentSender } from "../../../proto/fragments.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import { toServiceError } from "../../../proto/grpc-error.ts";
+import { dispatcher } from "../../../proto/rpc.ts";
+import type { DesiredAssignments } from "../../assign/assigner.ts";
+import type { ManagerAddresses } from "../membership/addresses.ts";
+import { AssignmentStream } from "./assignment-stream.ts";
+import { NodeQueryClient } from "./node-queries.ts";
+
+export type SessionCall = grpc.ServerDuplexStream<
+  ReturnType<typeof dispatcher.session.requestDeserialize>,
+  Parameters<typeof dispatcher.session.responseSerialize>[0]
+>;
+type WorkerMessage = ReturnType<typeof dispatcher.session.requestDeserialize>;
+type ManagerMessage = Parameters<typeof dispatcher.session.responseSerialize>[0];
+
+/** The leader functions that a session depends on. */
+export interface SessionPort {
+  heartbeatMs(): number;
+  /** The period over which workers reconnect if all lose their sessions at once. */
+  spreadMs(): number;
+  /**
+   * False while earlier entries are still being applied. The state may then lack tasks that a previous leader assigned,
+   * and a worker would stop those tasks.
+   */
+  isCaughtUp(): boolean;
+  /** Called for every message from a node. Its next heartbeat is due after `periodMs`. */
+  recordHeartbeat(node: NodeId, periodMs: number): void;
+  /** Resolves when the observation is committed. */
+  observe(observation: Observation): Promise<void>;
+  /** Returns undefined if the node is no longer part of the swarm. */
+  getAssignments(node: NodeId): DesiredAssignments | undefined;
+  /** Returns the same array as long as nothing has changed. */
+  managers(): ManagerAddresses;
+}
+
+/**
+ * The stream between the leader and a worker. It receives reports and heartbeats and sends assignments, but makes no
+ * decisions.
+ */
+export class Session {
+  readonly node: NodeId;
+  readonly questions = new NodeQueryClient((question) => this.send({ question }));
+  readonly #call: SessionCall;
+  readonly #port: SessionPort;
+  /** Undefined until the worker has reported which assignments it has. */
+  #stream: AssignmentStream | undefined;
+  readonly #fragments = new FragmentReceiver(limits.workerMessageBytesMax);
+  /** Undefined for a worker of an older version. */
+  #sender: FragmentSender | undefined;
+  /** True if the worker needs another update once the in-flight assignments have been sent. */
+  #isBehind = false;
+  /** The heartbeat period last sent to the worker. */
+  #periodMs: number;
+  /** Resolves when the worker's last message is committed. */
+  #lastCommit: Promise<void> = Promise.resolve();
+  #welcomed = false;
+  #full = false;
+  #ended = false;
+  #managersSent: ManagerAddresses = [];
+
+  constructor(node: NodeId, call: SessionCall, port: SessionPort, onEnd: (session: Session) => void) {
+    this.node = node;
+    this.#call = call;
+    this.#port = port;
+    this.#periodMs = port.heartbeatMs();
+    const onClosed = (): void => {
+      if (this.#ended) return;
+      this.#ended = true;
+      this.questions.close();
+      onEnd(this);
+    };
+    call.on("data", (message: WorkerMessage) => {
+      try {
+        this.#receive(message);
+      } catch (error) {
+        this.end(error);
+      }
+    });
+    call.on("drain", () => {
+      this.#full = false;
+      this.update();
+    });
+    call.on("end", () => {
+      onClosed();
+      void this.#lastCommit.then(() => call.end()); // The stream ends only after the worker's last message is committed.
+    });
+    for (const event of ["cancelled", "error", "close"] as const) call.on(event, onClosed);
+  }
+
+  /** The node's status while this session is open and the node can run tasks. */
+  protected get connectedStatus(): Pick<NodeStatus, "state" | "message"> {
+    return { state: "ready", message: "" };
+  }
+
+  /** Sends the worker its changed assignments. Called after every entry that may affect the worker. */
+  update(): void {
+    const stream = this.#stream;
+    if (stream === undefined || !this.#welcomed || this.#full || this.#ended || !this.#port.isCaughtUp()) return;
+    this.#isBehind = this.#sender?.isIdle === false;
+    if (this.#isBehind) return;
+    const desired = this.#port.getAssignments(this.node);
+    if (desired === undefined) {
+      this.end(new SkeinError("FORBIDDEN", { reason: `node ${this.node} is not part of this swarm` }));
+      return;
+    }
+    this.#sendManagers();
+    const parts = stream.next(desired);
+    this.#isBehind = stream.payloadsFollow;
+    for (const assignments of parts) {
+      if (this.#sender === undefined) this.send({ assignments });
+      else this.#sender.send(dispatcher.session.responseSerialize({ assignments }));
+    }
+  }
+
+  /** Sends a small message ahead of any in-flight assignments. */
+  send(message: ManagerMessage, done?: (error?: Error | null) => void): void {
+    // Write even if the buffer is full, because the message will not be recomputed. Further updates wait for the buffer
+    // to drain.
+    if (!this.#ended && !this.#call.write(message, done)) this.#full = true;
+  }
+
+  /** Ends the stream with this error as its status, so that the worker connects to another manager or leaves the swarm. */
+  end(error: unknown): void {
+    if (this.#ended) return;
+    // Not destroy(): grpc-js sends the status only for an "error" event.
+    this.#call.emit("error", toServiceError(error));
+  }
+
+  #receive(message: WorkerMessage): void {
+    if (this.#ended) return;
+    const bytes = message.fragment == null ? undefined : this.#fragments.add(message.fragment);
+    if (bytes !== undefined) this.#dispatch(dispatcher.session.requestDeserialize(bytes));
+    else this.#dispatch(message);
+  }
+
+  #dispatch(message: skein.v1.WorkerMessage.$Properties): void {
+    const { hello, heartbeat, describe, reports, unable, restarting, reply, inventory, fragment } = message;
+    const expectsResponse = hello != null || heartbeat != null;
+    if (expectsResponse) this.#periodMs = this.#port.heartbeatMs();
+    // Use the period that the worker has received or is about to receive. Responses to reports carry no period, so
+    // reports do not change it.
+    this.#port.recordHeartbeat(this.node, restarting != null ? times.restartingHeartbeatMs : this.#periodMs);
+    if (hello != null) this.#handleHello(hello);
+    else if (!this.#welcomed) this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
+    else if (describe != null) this.#observe(this.#nodeStatus({ description: describe.description ?? undefined }));
+    else if (reports != null) this.#handleReports(reports);
+    else if (reply != null) this.questions.handleReply(reply);
+    else if (unable != null) this.#observe(this.#disconnectStatus("down", sanitizeText(unable.reason ?? "")));
+    else if (restarting != null) this.#observe(this.#disconnectStatus("unknown", "skeind is restarting"));
+    else if (inventory != null) this.#startAssignments(inventory.shelves ?? []);
+    else if (fragment == null)
+      this.send({ heartbeat: { heartbeatMs: this.#periodMs, spreadMs: this.#port.spreadMs() } });
+  }
+
+  #handleHello(hello: NonNullable<WorkerMessage["hello"]>): void {
+    this.#welcomed = !hello.unable; // A worker that cannot run tasks disconnects immediately, so it gets no assignments.
+    this.#stream = undefined;
+    if (hello.incremental) {
+      this.#sender ??= new FragmentSender({
+        write: (fragment, done) => this.send({ fragment }, done),
+        onIdle: () => {
+          if (this.#isBehind) this.update();
+        },
+      });
+    }
+    const dataPathAddress = parseDataPathAddress(hello.dataPathAddress ?? "");
+    const description = hello.description ?? undefined;
+    const address = addressOf(this.#call.getPeer());
+    this.#observe(this.#nodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
+    const spreadMs = this.#port.spreadMs();
+    this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs, acceptsFragments: true } });
+    this.questions.open(hello.topics ?? []);
+    if (!hello.inventoryFollows) this.#startAssignments(hello.shelves ?? []);
+  }
+
+  #startAssignments(inventory: readonly skein.v1.Shelf.$Properties[]): void {
+    const held = inventory.map(({ name, digest }) => ({ name: name ?? "", digest: digest ?? "" }));
+    this.#stream = new AssignmentStream(held, { isIncremental: this.#sender !== undefined });
+    this.update();
+  }
+
+  #handleReports(message: NonNullable<WorkerMessage["reports"]>): void {
+    const sequence = message.sequence ?? 0;
+    const given = message.reports ?? [];
+    const { reportsPerMessageMax: max } = limits;
+    if (given.length > max) {
+      throw new SkeinError("BAD_REQUEST", {
+        reason: `${given.length} reports in one message; at most ${max} are allowed`,
+      });
+    }
+    const reports = given.map(parseReport);
+    this.#observe({ kind: "reports", nodeId: this.node, reports }, () => this.send({ reportsTaken: { sequence } }));
+  }
+
+  #observe(observation: Observation, onCommitted: () => void = () => undefined): void {
+    this.#lastCommit = this.#port.observe(observation).then(onCommitted, (error: unknown) => this.end(error));
+  }
+
+  /** Builds the status of a node that is about to disconnect. */
+  #disconnectStatus(state: "down" | "unknown", message: string): Observation {
+    return { kind: "nodeStatus", nodeId: this.node, state, message };
+  }
+
+  #nodeStatus(report: {
+    readonly description?: Uint8Array | undefined;
+    readonly dataPathAddress?: string;
+    readonly address?: string;
+    readonly unable?: string;
+  }): Observation {
+    const description = report.description?.length ? parseDescription(report.description) : undefined;
+    return {
+      kind: "nodeStatus",
+      nodeId: this.node,
+      ...(report.unable ? { state: "down", message: sanitizeText(report.unable) } : this.connectedStatus),
+      ...(report.address === undefined ? {} : { address: report.address }),
+      ...(report.dataPathAddress ? { dataPathAddress: report.dataPathAddress } : {}),
+      ...(description === undefined ? {} : { description }),
+    };
+  }
+
+  #sendManagers(): void {
+    const managers = this.#port.managers();
+    if (managers === this.#managersSent) return;
+    this.#managersSent = managers;
+    this.send({ managers: { managers: managers.map(({ nodeId, address }) => ({ nodeId, address })) } });
+  }
+}
+
+/**
+ * The session of a locked manager. The node is not down, so it keeps its tasks, and it is not ready, so it gets no new
+ * tasks.
+ */
+export class LockedManagerSession extends Session {
+  protected override get connectedStatus(): Pick<NodeStatus, "state" | "message"> {
+    const message = "this manager is locked: run `docker swarm unlock` on it; its tasks keep running";
+    return { state: "disconnected", message };
+  }
+}
+
+/** Extracts the IP address from a grpc-js peer string ("address:port"). */
+export function addressOf(peer: string): string {
+  return peer
+    .replace(/:\d+$/, "")
+    .replace(/^\[|\]$/g, "")
+    .replace(/^::ffff:/, "");
+}

@@ -1,0 +1,115 @@
+import { AdaptiveDebounce } from "../../../base/adaptive-debounce.ts";
+import { SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { CommittedChange } from "../../api/backend.ts";
+import type { Assigner } from "../../assign/assigner.ts";
+import { Broadcast } from "./broadcast.ts";
+import { DrainCoordinator } from "./drains.ts";
+import { LockedManagerSession, Session, type SessionCall, type SessionPort } from "./session.ts";
+
+/** The leader's worker sessions, at most one per node. */
+export class Sessions {
+  readonly #port: SessionPort;
+  readonly #assigner: Assigner;
+  readonly #sessions = new Map<NodeId, Session>();
+  #urgent = new Set<NodeId>();
+  #due: NodeJS.Immediate | undefined;
+  /** Nodes with deferrable changes, and the timer that flushes them. */
+  #deferred = new Set<NodeId>();
+  #deferredTimer: NodeJS.Timeout | undefined;
+  readonly #debounce = new AdaptiveDebounce(deferralMs);
+  readonly #broadcast: Broadcast;
+  readonly #drains: DrainCoordinator;
+  #closed = false;
+
+  readonly #onClosed: (node: NodeId) => void;
+
+  constructor(port: SessionPort, assigner: Assigner, onClosed: (node: NodeId) => void) {
+    this.#port = port;
+    this.#assigner = assigner;
+    this.#onClosed = onClosed;
+    this.#broadcast = new Broadcast(
+      () => [...this.#sessions.keys()],
+      (node) => this.#sessions.get(node)?.update(),
+    );
+    this.#drains = new DrainCoordinator({
+      assigner,
+      questionsOf: (node) => this.#sessions.get(node)?.questions,
+      update: (node) => this.#sessions.get(node)?.update(),
+    });
+  }
+
+  /**
+   * A new session replaces the node's previous session. A worker opens only one session at a time, so the previous
+   * connection must have failed silently.
+   */
+  open(node: NodeId, call: SessionCall, { isLocked = false } = {}): void {
+    const session = new (isLocked ? LockedManagerSession : Session)(node, call, this.#port, (ended) => {
+      if (this.#sessions.get(node) !== ended) return;
+      this.#sessions.delete(node);
+      this.#onClosed(node);
+    });
+    this.#sessions.get(node)?.end(new SkeinError("CONFLICT", { reason: `node ${node} has opened another session` }));
+    this.#sessions.set(node, session);
+  }
+
+  /** Updates all workers. Used when the manager list changes, and when a new leader has caught up. */
+  updateAll(): void {
+    if (!this.#closed) this.#broadcast.request("soon");
+  }
+
+  get(node: NodeId): Session | undefined {
+    return this.#sessions.get(node);
+  }
+
+  /** Closes the session of a node whose lease expired. The node must register again when it reconnects. */
+  expire(node: NodeId): void {
+    this.#sessions.get(node)?.end(new SkeinError("UNAVAILABLE", { reason: "heartbeat timeout" }));
+  }
+
+  /**
+   * Updates the affected workers, once for all entries committed in the same event loop iteration. Deferrable changes,
+   * such as new backends, are batched. Changes for all workers (a peer, an ingress port) are rate limited, because they
+   * would otherwise saturate the leader of a large cluster.
+   */
+  onCommit(changes: readonly CommittedChange[]): void {
+    if (this.#closed) return;
+    const { nodes, deferrable: patient, affectsAll: everybody, canWait } = this.#assigner.onCommit(changes);
+    this.#drains.committed(changes);
+    for (const node of nodes) (patient.has(node) ? this.#deferred : this.#urgent).add(node);
+    if (this.#urgent.size > 0) this.#due ??= setImmediate(() => this.#flushUrgent());
+    if (this.#deferred.size > 0)
+      this.#deferredTimer ??= setTimeout(() => this.#flushDeferred(), this.#debounce.begin(performance.now()));
+    if (everybody) this.#broadcast.request(canWait ? "later" : "soon");
+  }
+
+  close(error: unknown): void {
+    this.#closed = true;
+    clearImmediate(this.#due);
+    clearTimeout(this.#deferredTimer);
+    this.#broadcast.stop();
+    this.#drains.close();
+    for (const session of this.#sessions.values()) session.end(error);
+    this.#sessions.clear();
+  }
+
+  #flushUrgent(): void {
+    this.#due = undefined;
+    const nodes = this.#urgent;
+    this.#urgent = new Set();
+    for (const node of nodes) {
+      this.#deferred.delete(node); // This update includes the deferred changes.
+      this.#sessions.get(node)?.update();
+    }
+  }
+
+  #flushDeferred(): void {
+    this.#deferredTimer = undefined;
+    const nodes = this.#deferred;
+    this.#deferred = new Set();
+    for (const node of nodes) this.#sessions.get(node)?.update();
+  }
+}
+
+/** How long to defer announcing additional backends of a service that already has backends. */
+const deferralMs = { firstMs: 20, maxMs: 1_000 } as const;

@@ -1,0 +1,69 @@
+import { limits } from "../../../base/limit.ts";
+import { v1 } from "../../../proto/rpc.ts";
+import type { SharedPart } from "../../assign/shared-part.ts";
+
+/** An encoded AssignmentGroup. */
+export interface SharedGroup {
+  readonly bytes: Uint8Array;
+  /** The number of items that the group adds or removes. */
+  readonly count: number;
+}
+
+/** The difference between two versions of a shared part. */
+export interface SharedDelta {
+  readonly groups: readonly SharedGroup[];
+  /** The keys of all items that are added or removed. */
+  readonly keys: ReadonlySet<string>;
+}
+
+interface DeltaCache {
+  readonly version: number;
+  /** Deltas to this version, keyed by their base version. */
+  readonly deltas: Map<number, SharedDelta | undefined>;
+}
+
+/**
+ * The maximum bytes per message, unless a single item is larger. An interrupted transfer resumes after the last
+ * complete message.
+ */
+export const partBytesMax = 256 * 1024;
+
+const caches = new WeakMap<SharedPart, DeltaCache>();
+
+/**
+ * Returns the delta from version `since` to the current version, computed once for all workers on that version. Returns
+ * undefined if that version is too old.
+ */
+export function sharedDelta(part: SharedPart, since: number): SharedDelta | undefined {
+  const known = caches.get(part);
+  const current: DeltaCache = known?.version === part.version ? known : { version: part.version, deltas: new Map() };
+  if (current !== known) caches.set(part, current);
+  if (!current.deltas.has(since)) current.deltas.set(since, deltaOf(part, since));
+  return current.deltas.get(since);
+}
+
+function deltaOf(part: SharedPart, since: number): SharedDelta | undefined {
+  const keys = part.changedSince(since);
+  return keys && { keys, groups: encodeGroups(part, keys) };
+}
+
+/** Encodes the part's items with these keys. Keys without an item are encoded as removed. */
+export function encodeGroups(part: SharedPart, keys: Iterable<string>): readonly SharedGroup[] {
+  const groups: SharedGroup[] = [];
+  let [put, drop, bytes]: [{ key: string; item: Uint8Array }[], string[], number] = [[], [], 0];
+  const close = (): void => {
+    const count = put.length + drop.length;
+    if (count > 0) groups.push({ bytes: v1.AssignmentGroup.encode({ put, drop }).finish(), count });
+    [put, drop, bytes] = [[], [], 0];
+  };
+  for (const key of keys) {
+    const item = part.get(key)?.bytes;
+    const size = item?.length ?? 0;
+    if (put.length + drop.length >= limits.assignmentsPerMessageMax || bytes + size > partBytesMax) close();
+    if (item === undefined) drop.push(key);
+    else put.push({ key, item });
+    bytes += size;
+  }
+  close();
+  return groups;
+}

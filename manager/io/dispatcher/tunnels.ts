@@ -1,0 +1,137 @@
+import * as grpc from "@grpc/grpc-js";
+import { SkeinError } from "../../../base/error.ts";
+import { asId, type NodeId } from "../../../base/id.ts";
+import { times } from "../../../base/limit.ts";
+import { sanitizeText } from "../../../model/parse/node-message.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import { toServiceError } from "../../../proto/grpc-error.ts";
+import type { Session } from "./session.ts";
+
+type Part = skein.v1.TunnelPart.$Properties;
+export type TunnelCall = grpc.ServerDuplexStream<Part, Part>;
+
+export interface TunnelsPort {
+  readonly sessionOf: (node: NodeId) => Pick<Session, "send"> | undefined;
+  /** Returns the node's name for error messages. */
+  readonly nameOf: (node: NodeId) => string;
+  readonly mint: () => string;
+}
+
+/** A manager's call that is waiting for a node to connect to its Docker Engine. */
+interface PendingTunnel {
+  readonly node: NodeId;
+  readonly call: TunnelCall;
+  readonly timer: NodeJS.Timeout;
+}
+
+/**
+ * Connects managers to the Docker Engines on nodes. A node opens its side of a tunnel when it receives a request over
+ * its session.
+ */
+export class Tunnels {
+  readonly #port: TunnelsPort;
+  readonly #pending = new Map<string, PendingTunnel>();
+  readonly #calls = new Set<TunnelCall>();
+
+  constructor(port: TunnelsPort) {
+    this.#port = port;
+  }
+
+  /**
+   * Handles a manager's call. The first message identifies the node. Further messages are held until the node connects.
+   */
+  open(call: TunnelCall): void {
+    this.#onFirstMessage(call, ({ id }) => this.#requestTunnel(asId(id ?? ""), call));
+  }
+
+  /** Handles a node's call. The first message contains the ID from the leader's request. */
+  accept(node: NodeId, call: TunnelCall): void {
+    this.#onFirstMessage(call, ({ id, error }) => {
+      const pending = this.#takePending(id ?? "", node);
+      if (pending === undefined) return failCall(call, new SkeinError("NOT_FOUND", { kind: "tunnel", name: id ?? "" }));
+      if (!error) return join(pending.call, call);
+      const reason = `failed to connect to Docker Engine on node ${this.#port.nameOf(node)}: ${sanitizeText(error)}`;
+      failCall(pending.call, new SkeinError("UNAVAILABLE", { reason }));
+      call.end();
+    });
+  }
+
+  /** Fails the node's pending tunnels after its session has closed. */
+  onSessionClosed(node: NodeId): void {
+    for (const [id, pending] of this.#pending)
+      if (pending.node === node) this.#failPending(id, "is no longer reachable");
+  }
+
+  close(error: unknown): void {
+    for (const { timer } of this.#pending.values()) clearTimeout(timer);
+    this.#pending.clear();
+    for (const call of this.#calls) failCall(call, error);
+  }
+
+  #onFirstMessage(call: TunnelCall, take: (part: Part) => void): void {
+    this.#calls.add(call);
+    for (const event of ["close", "cancelled"]) call.on(event, () => this.#calls.delete(call));
+    // Send the headers immediately. Until they arrive, grpc-js on the caller buffers everything that it sends for a
+    // possible retry.
+    call.sendMetadata(new grpc.Metadata());
+    call.once("data", (part: Part) => {
+      call.pause();
+      take(part);
+    });
+  }
+
+  #requestTunnel(node: NodeId, call: TunnelCall): void {
+    const session = this.#port.sessionOf(node);
+    if (session === undefined) {
+      const reason = `node ${this.#port.nameOf(node)} is not reachable`;
+      failCall(call, new SkeinError("UNAVAILABLE", { reason }));
+      return;
+    }
+    const id = this.#port.mint();
+    const timer = setTimeout(() => this.#failPending(id, "timed out connecting to its Docker Engine"), times.requestMs);
+    this.#pending.set(id, { node, call, timer });
+    call.on("cancelled", () => this.#takePending(id, node));
+    session.send({ tunnelRequest: { id } });
+  }
+
+  #takePending(id: string, node: NodeId): PendingTunnel | undefined {
+    const pending = this.#pending.get(id);
+    if (pending?.node !== node) return undefined;
+    clearTimeout(pending.timer);
+    this.#pending.delete(id);
+    return pending;
+  }
+
+  #failPending(id: string, cause: string): void {
+    const pending = this.#pending.get(id);
+    if (pending === undefined) return;
+    this.#takePending(id, pending.node);
+    const reason = `node ${this.#port.nameOf(pending.node)} ${cause}`;
+    failCall(pending.call, new SkeinError("UNAVAILABLE", { reason }));
+  }
+}
+
+/** Forwards messages in both directions until either call ends. */
+function join(manager: TunnelCall, node: TunnelCall): void {
+  manager.write({});
+  for (const [from, to] of [
+    [manager, node],
+    [node, manager],
+  ] as const) {
+    from.on("data", (part: Part) => {
+      if (to.write(part)) return;
+      from.pause();
+      to.once("drain", () => from.resume());
+    });
+    from.on("end", () => to.end());
+    from.resume();
+    from.on("cancelled", () =>
+      failCall(to, new SkeinError("UNAVAILABLE", { reason: "the other end of the tunnel disconnected" })),
+    );
+  }
+}
+
+function failCall(call: TunnelCall, error: unknown): void {
+  // Not destroy(): grpc-js sends the status only for an "error" event.
+  if (!call.cancelled) call.emit("error", toServiceError(error));
+}

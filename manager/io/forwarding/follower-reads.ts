@@ -1,0 +1,121 @@
+import { setImmediate } from "node:timers/promises";
+import type { Instant } from "../../../base/clock.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { asId, type NodeId } from "../../../base/id.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Task } from "../../../model/task/task.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import type { RaftNode } from "../../../raft/io/types.ts";
+import type { ReadBackend } from "../../api/backend.ts";
+import { isUpToDate } from "../leader/up-to-date.ts";
+
+export interface FollowerReadsOptions {
+  readonly raft: Pick<RaftNode, "applied" | "status">;
+  readonly view: () => View;
+  /** Requests the read index from the leader. Resolves to undefined if the leader does not respond. */
+  readonly requestReadIndex: () => Promise<skein.v1.ReadPointResponse.$Properties | undefined>;
+  /** Aborts when this manager stops. */
+  readonly stopped: AbortSignal;
+}
+
+/**
+ * Serves linearizable reads on a follower: it requests the leader's read index and waits until that index is applied
+ * locally. Reads that arrive while a request is in flight share the next request.
+ */
+export class FollowerReads {
+  readonly #options: FollowerReadsOptions;
+  #last: Promise<unknown> = Promise.resolve();
+  /** The next request. It has not been sent yet, so reads can still join it. */
+  #next: Promise<ReadBackend | undefined> | undefined;
+  /**
+   * Set when the local state lags too far behind. Until this index is applied, forwarding reads to the leader is
+   * faster.
+   */
+  #catchUpIndex = 0;
+
+  constructor(options: FollowerReadsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Returns the local state, including everything committed before the call, or undefined if the read must be forwarded
+   * to the leader.
+   */
+  async rows(signal: AbortSignal): Promise<ReadBackend | undefined> {
+    if (this.#options.raft.status().appliedIndex < this.#catchUpIndex) return undefined;
+    this.#next ??= this.#requestNext();
+    return await abortable(this.#next, signal);
+  }
+
+  async #requestNext(): Promise<ReadBackend | undefined> {
+    await this.#last;
+    // Let reads that have already arrived join this request. Otherwise the first read of a burst would be sent alone.
+    await setImmediate();
+    this.#next = undefined;
+    const request = this.#request();
+    this.#last = request;
+    return await request;
+  }
+
+  async #request(): Promise<ReadBackend | undefined> {
+    const point = await this.#options.requestReadIndex();
+    if (point === undefined || !(await this.#waitUntilApplied(point.index ?? 0))) return undefined;
+    return new FollowerReadView(this.#options.view, point);
+  }
+
+  async #waitUntilApplied(index: number): Promise<boolean> {
+    const { raft, stopped } = this.#options;
+    if (raft.status().appliedIndex >= index) return true;
+    try {
+      await withTimeout(lagMsMax, stopped, (signal) => raft.applied(index, { signal }));
+      return true;
+    } catch {
+      // This manager is stopping or lagging, so the leader serves the read instead.
+      this.#catchUpIndex = index;
+      return false;
+    }
+  }
+}
+
+/** A healthy follower applies an entry within a few milliseconds of the leader. */
+const lagMsMax = 100;
+
+class FollowerReadView implements ReadBackend {
+  readonly view: () => View;
+  readonly #now: Instant;
+  readonly #managers: ReadonlyMap<NodeId, { readonly leader: boolean; readonly reachable: boolean }>;
+  readonly #repeatedUpdates: ReadonlySet<string>;
+
+  constructor(view: () => View, { nowMs, managers, askedAgain }: skein.v1.ReadPointResponse.$Properties) {
+    this.view = view;
+    this.#now = nowMs ?? 0;
+    this.#managers = new Map(
+      (managers ?? []).map(({ nodeId, leader, reachable }) => [
+        asId(nodeId ?? ""),
+        { leader: leader === true, reachable: reachable === true },
+      ]),
+    );
+    this.#repeatedUpdates = new Set(askedAgain);
+  }
+
+  now(): Instant {
+    return this.#now;
+  }
+
+  managerStates(): ReadonlyMap<NodeId, { readonly leader: boolean; readonly reachable: boolean }> {
+    return this.#managers;
+  }
+
+  isUpToDate(task: Task): boolean {
+    return isUpToDate(this.view(), task);
+  }
+
+  /** The local state may be newer than the leader's response, so the leader must confirm a positive result. */
+  wasLastUpdateNoOp({ id }: Service): boolean {
+    if (this.#repeatedUpdates.has(id)) throw new SkeinError("NO_LEADER", {});
+    return false;
+  }
+}

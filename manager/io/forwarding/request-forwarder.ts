@@ -1,0 +1,159 @@
+import type { Duplex } from "node:stream";
+import * as grpc from "@grpc/grpc-js";
+import { SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { Tunnel } from "../../../base/io/tunnel.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import { fromServiceError, getRedirect, isServiceError } from "../../../proto/grpc-error.ts";
+import { managers } from "../../../proto/rpc.ts";
+import type { RaftNode } from "../../../raft/io/types.ts";
+import type { ForwardedRequest, ForwardedResponse } from "../../api/backend.ts";
+import { isRead } from "../../api/forwarding/idempotency.ts";
+import { callOn, createClient } from "../rpc/calls.ts";
+import type { Trust } from "../rpc/trust.ts";
+import { type ForwardResult, forwardOnce } from "./forward.ts";
+import type { StatusChanges } from "./status-changes.ts";
+
+interface RequestForwarderOptions {
+  readonly raft: Pick<RaftNode, "status">;
+  readonly raftId: number;
+  readonly trust: Trust;
+  readonly statusChanges: StatusChanges;
+  /** Aborts when this manager stops. */
+  readonly stopped: AbortSignal;
+  readonly isLeader: () => boolean;
+  readonly handleLocally: (request: ForwardedRequest, signal: AbortSignal) => Promise<ForwardedResponse>;
+  /** Returns the error for a request that timed out waiting for a leader. */
+  readonly noLeaderError: (signal: AbortSignal) => unknown;
+}
+
+/**
+ * How long a client request waits for a leader, measured from the loss of the last leader. The request then fails with
+ * NO_LEADER.
+ */
+export const leaderTimeoutMs = 15_000;
+/** How long to wait for a deposed leader to learn from the new leader which entries were committed. */
+const deposedGraceMs = 2_000;
+
+/** Sends a manager's requests to the current leader: forwarded client requests, read index requests and tunnels. */
+export class RequestForwarder {
+  readonly #options: RequestForwarderOptions;
+  #client:
+    | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
+    | undefined;
+  /** The term of a leader that is too old to support the ReadPoint RPC. */
+  #termWithoutReadIndex: number | undefined;
+
+  constructor(options: RequestForwarderOptions) {
+    this.#options = options;
+  }
+
+  /** Requests the read index from the leader. Returns undefined if the request fails. */
+  async requestReadIndex(): Promise<skein.v1.ReadPointResponse.$Properties | undefined> {
+    const address = this.remoteLeaderAddress();
+    const { id: raftId, term } = this.#options.raft.status();
+    if (address === undefined || term === this.#termWithoutReadIndex) return undefined;
+    try {
+      return await this.#whileLeading(address, 0, (deposed) => {
+        const signal = AbortSignal.any([deposed, this.#options.stopped]);
+        return callOn(this.#clientTo(address), managers.readPoint, { raftId, term }, { signal });
+      });
+    } catch (error) {
+      if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
+      return undefined; // The reads are forwarded instead, and fail there if the error persists.
+    }
+  }
+
+  /** Returns the leader's address, or undefined if there is no leader or this manager is the leader. */
+  remoteLeaderAddress(): string | undefined {
+    const { leaderId, leaderAddress } = this.#options.raft.status();
+    return leaderId === 0 || leaderId === this.#options.raftId ? undefined : leaderAddress;
+  }
+
+  /** Forwards a request to the leader. If that manager is no longer the leader, retries with the next leader. */
+  async forward(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse> {
+    const timeout = AbortSignal.any([signal, this.#options.stopped, AbortSignal.timeout(leaderTimeoutMs)]);
+    for (;;) {
+      const address = this.remoteLeaderAddress();
+      if (address !== undefined) {
+        const attempt = await this.#attempt(address, request, signal);
+        if (attempt.kind === "answered") return attempt.response;
+      } else if (this.#options.isLeader()) {
+        const response = await this.#handleLocally(request, signal);
+        if (response !== undefined) return response;
+      }
+      if (timeout.aborted) throw this.#options.noLeaderError(signal);
+      await this.#options.statusChanges.next(AbortSignal.any([timeout, AbortSignal.timeout(100)]));
+    }
+  }
+
+  /** Opens a tunnel to a node's Docker Engine through the leader at this address. */
+  openTunnel(address: string, node: NodeId): Duplex {
+    const { path, requestSerialize, responseDeserialize } = managers.tunnel;
+    const call = this.#clientTo(address).makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+    return new Tunnel(call, { first: { id: node }, convertError: leaderError });
+  }
+
+  close(): void {
+    this.#client?.client.close();
+  }
+
+  /**
+   * Handles the request locally, because this manager has since been elected. Returns undefined if it loses leadership
+   * before changing anything.
+   */
+  async #handleLocally(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse | undefined> {
+    try {
+      return await this.#options.handleLocally(request, signal);
+    } catch (error) {
+      if (error instanceof SkeinError && error.code === "NO_LEADER") return undefined;
+      throw error;
+    }
+  }
+
+  /**
+   * Forwards a request once. If the target leader is deposed, waits only long enough to learn the outcome of a write.
+   */
+  #attempt(address: string, request: ForwardedRequest, signal: AbortSignal): Promise<ForwardResult> {
+    return this.#whileLeading(address, isRead(request) ? 0 : deposedGraceMs, (deposed) =>
+      forwardOnce(this.#clientTo(address), request, { signal, deposed }),
+    );
+  }
+
+  /** Runs the callback with a signal that aborts `graceMs` after the manager at this address loses leadership. */
+  async #whileLeading<Result>(
+    address: string,
+    graceMs: number,
+    call: (deposed: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const deposed = new AbortController();
+    let timer: NodeJS.Timeout | undefined;
+    const check = (): void => {
+      if (this.remoteLeaderAddress() === address) return;
+      timer ??= setTimeout(() => deposed.abort(new SkeinError("NO_LEADER", {})), graceMs);
+    };
+    const unsubscribe = this.#options.statusChanges.subscribe(check);
+    try {
+      return await call(deposed.signal);
+    } finally {
+      unsubscribe();
+      clearTimeout(timer);
+    }
+  }
+
+  #clientTo(address: string): grpc.Client {
+    const channel = this.#options.trust.channel();
+    if (this.#client?.address === address && this.#client.channel === channel) return this.#client.client;
+    // In-flight calls continue. New calls use the new certificate.
+    this.#client?.client.close();
+    this.#client = { address, channel, client: createClient(address, channel) };
+    return this.#client.client;
+  }
+}
+
+/** Converts a tunnel error. The target manager may no longer be the leader. */
+function leaderError(error: Error): Error {
+  if (getRedirect(error) !== undefined) return new SkeinError("NO_LEADER", {});
+  const decoded = fromServiceError(error);
+  return decoded instanceof SkeinError ? decoded : new SkeinError("UNAVAILABLE", { reason: error.message }, error);
+}

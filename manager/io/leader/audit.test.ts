@@ -1,0 +1,124 @@
+import { expect, test } from "vitest";
+import { never } from "../../../base/clock.ts";
+import { asId, type Id } from "../../../base/id.ts";
+import { limits } from "../../../base/limit.ts";
+import type { AuditBatch, AuditedChange } from "../../../model/cluster/audit.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import { serviceSpec } from "../../plan/scenario/spec.ts";
+import { apply, createState, type State } from "../../store/state.ts";
+import { runPlanningCycle } from "./planning-cycle.ts";
+
+/** A leader state that applies each planning cycle immediately. */
+class TestLeader {
+  readonly state: State = createState();
+  #now = 0;
+  #minted = 0;
+
+  run(...commands: readonly Command[]): readonly string[] {
+    this.#now += 32; // Old audit entries are pruned at these times.
+    const turn = runPlanningCycle(
+      this.state,
+      commands.map((command) => ({ kind: "command", command })),
+      {
+        context: { now: this.#now, mint: this.#mint, voters: [] },
+        plan: () => never,
+        quarantine: fail,
+        onInternalError: fail,
+      },
+    );
+    if (turn.entry !== undefined) apply(this.state, { index: this.#now, ...turn.entry });
+    return turn.outcomes.map((outcome) => (outcome.kind === "done" ? "done" : outcome.error.code));
+  }
+
+  get audited(): readonly (AuditedChange & Pick<AuditBatch, "meta">)[] {
+    return [...this.state.auditBatches()].flatMap(({ meta, changes }) =>
+      changes.map((change) => ({ meta, ...change })),
+    );
+  }
+
+  readonly #mint = <Kind extends string>(): Id<Kind> => {
+    this.#minted += 1;
+    return asId(`id${this.#minted}`);
+  };
+}
+
+function fail(error: Error): never {
+  throw error;
+}
+
+const createSecret = (name: string, by: string): Command => ({
+  kind: "createSecret",
+  spec: { Name: name, Labels: {}, Data: "" },
+  by,
+});
+const remove = (id: string, by: string): Command => ({ kind: "removeSecret", id: asId(id), by });
+
+test("records a rejected change with its reason, and still returns the error", () => {
+  const turns = new TestLeader();
+  const spec = serviceSpec("web", ["constraint=nonsense"]);
+  expect(turns.run({ kind: "createService", spec, by: "alice", askedFrom: "10.0.0.7" })).toEqual(["UNKNOWN"]);
+  expect(turns.audited).toMatchObject([
+    {
+      by: "alice",
+      from: "10.0.0.7",
+      asked: "service create web",
+      details: "image web:1",
+      objects: [],
+      refused: { count: 1, reason: expect.stringContaining("constraint expected") },
+    },
+  ]);
+});
+
+test("merges a repeated rejection into one entry with the latest time, separately for each user", () => {
+  const turns = new TestLeader();
+  expect(turns.run(createSecret("key", "alice"), createSecret("key", "bob"))).toEqual(["done", "PAYLOAD_EXISTS"]);
+  turns.run(createSecret("key", "bob"), createSecret("key", "bob"));
+  turns.run(createSecret("key", "alice"));
+  const refused = turns.audited.filter((row) => row.refused !== undefined);
+  expect(refused.map(({ by, refused: { count } = { count: 0 }, meta }) => [by, count, meta])).toMatchObject([
+    ["bob", 3, { createdAt: 32, updatedAt: 64 }],
+    ["alice", 1, { createdAt: 96, updatedAt: 96 }],
+  ]);
+});
+
+test("does not store a rejection as the result for an Idempotency-Key", () => {
+  const turns = new TestLeader();
+  const keyed: Command = { ...createSecret("key", "alice"), key: { id: "k", digest: "d" } };
+  const noted: Command = {
+    kind: "noteRefusal",
+    refused: keyed,
+    reason: "no",
+    by: "alice",
+    key: { id: "k", digest: "d" },
+  };
+  expect(turns.run(noted, keyed)).toEqual(["done", "done"]);
+  expect([...turns.state.secrets()]).toHaveLength(1);
+});
+
+test("does not evict other users' entries when one user floods the log with rejected changes", () => {
+  const turns = new TestLeader();
+  turns.run(createSecret("key", "alice"), remove("nothing", "alice"));
+  const size = limits.auditedChangesMax;
+  for (const turn of [1, 2, 3])
+    turns.run(...Array.from({ length: size }, (_, at) => remove(`${turn}-${at}`, "mallory")));
+  const of = (name: string) => turns.audited.filter(({ by }) => by === name).map(({ asked }) => asked);
+  expect(of("alice")).toEqual(["secret create key", "secret rm nothing"]);
+  expect(of("mallory")).toHaveLength(limits.auditedDenialsMax - 1);
+  expect(of("mallory").at(-1)).toBe(`secret rm 3-${size - 1}`);
+});
+
+test("keeps at least the latest 1,000 entries, and all entries of the current cycle so that events can name their authors", () => {
+  const turns = new TestLeader();
+  const size = limits.auditedChangesMax;
+  const create = (name: string, count: number) =>
+    turns.run(...Array.from({ length: count }, (_, at) => createSecret(`${name}${at}`, "alice")));
+  create("first", 2 * size);
+  create("second", size - 1);
+  expect(turns.audited).toHaveLength(3 * size - 1);
+  create("third", 1);
+  expect(turns.audited).toHaveLength(size);
+  expect(turns.audited.map(({ asked }) => asked).slice(-2)).toEqual([
+    `secret create second${size - 2}`,
+    "secret create third0",
+  ]);
+});

@@ -1,0 +1,39 @@
+import type { Clock, Instant } from "../../../base/clock.ts";
+
+/** If the wall clock is further behind than this, assume that the earlier time was wrong and follow the wall clock. */
+const behindMsMax = 24 * 3_600_000;
+/** A smaller clock lag is not logged. */
+const noticeMs = 1_000;
+
+/**
+ * The clock for the leader's decisions. It never runs backwards. Otherwise a restart due in five seconds would wait an
+ * hour if the wall clock were set back by an hour, or if the next leader's clock were behind. Instead, it runs at half
+ * speed until the wall clock catches up.
+ */
+export class LeaderClock {
+  readonly #clock: Clock;
+  readonly #onBehind: (ms: number) => void;
+  #time: Instant;
+  #at: number;
+  #isBehind = false;
+
+  /** `atLeast` is the time of the previous leader's last decision. */
+  constructor(clock: Clock, atLeast: Instant, onBehind: (ms: number) => void) {
+    this.#clock = clock;
+    this.#time = atLeast;
+    this.#at = clock.monotonic();
+    this.#onBehind = onBehind;
+  }
+
+  now(): Instant {
+    const at = this.#clock.monotonic();
+    const slow = this.#time + (at - this.#at) / 2;
+    const wall = this.#clock.now();
+    const behindMs = slow - wall;
+    if (behindMs > noticeMs && !this.#isBehind) this.#onBehind(Math.round(behindMs));
+    this.#isBehind = behindMs > noticeMs;
+    this.#time = behindMs > 0 && behindMs <= behindMsMax ? slow : wall;
+    this.#at = at;
+    return Math.floor(this.#time);
+  }
+}

@@ -1,0 +1,126 @@
+import { writeFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+import { skein } from "../../../cli/test/session.ts";
+import { type TestCluster, type TestNode, until } from "../../../test/cluster/harness/cluster.ts";
+import { useTestCluster } from "../../../test/cluster/harness/hooks.ts";
+
+let world: TestCluster;
+useTestCluster((fresh) => {
+  world = fresh;
+});
+
+const service = (name: string) => ({ Name: name, TaskTemplate: { ContainerSpec: { Image: "busybox" } } });
+
+/** Starts three managers and returns the leader first. */
+async function threeManagers(): Promise<readonly [TestNode, TestNode, TestNode]> {
+  const first = await world.start("m1");
+  await first.request("POST", "/swarm/init", {});
+  const JoinToken = (await first.request("GET", "/swarm")).body.JoinTokens.Manager;
+  const others = [await world.start("m2"), await world.start("m3")] as const;
+  for (const { request: ask } of others) {
+    expect((await ask("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken })).status).toBe(200);
+  }
+  for (const { engine } of [first, ...others]) engine.images.add("busybox:latest");
+  return [first, ...others];
+}
+
+const namesAt = async (machine: TestNode): Promise<readonly string[]> =>
+  (await machine.request("GET", "/services")).body.map(({ Spec }: { Spec: { Name: string } }) => Spec.Name);
+
+describe("without a quorum", () => {
+  test("blocks reads and writes on the leader until quorum returns, and applies each write once", async () => {
+    const [first, second, third] = await threeManagers();
+    await second.stop();
+    await third.stop();
+    const change = first.request("POST", "/services/create", service("web"));
+    await until("its leadership to be over", async () => !first.node.isLeader);
+    const read = first.request("GET", "/services");
+    const early = first.request("POST", "/services/create", service("later"));
+    await world.start("m2");
+    expect(await change).toMatchObject({ status: 201, body: { ID: expect.stringMatching(/^\w{25}$/) } });
+    expect(await early).toMatchObject({ status: 201 });
+    expect(await read).toMatchObject({ status: 200 });
+    expect([...(await namesAt(first))].sort()).toEqual(["later", "web"]);
+  });
+
+  test("still reports the manager role and explains the loss of quorum, also after a restart", async () => {
+    const [first, second, third] = await threeManagers();
+    await second.stop();
+    await third.stop();
+    await until("its leadership to be over", async () => !first.node.isLeader);
+    const info = {
+      Swarm: {
+        ControlAvailable: true,
+        LocalNodeState: "active",
+        Error: expect.stringContaining("does not have a leader"),
+      },
+    };
+    expect((await first.request("GET", "/info")).body).toMatchObject(info);
+    await first.stop();
+    const again = await world.start("m1");
+    const leave = await again.request("POST", "/swarm/leave");
+    expect(leave.body.message).toContain("leaving erases this manager's copy of the swarm state");
+    expect((await again.request("GET", "/info")).body).toMatchObject(info);
+  });
+});
+
+describe("the skein command", () => {
+  const create = ["service", "create", "--no-resolve-image", "--name", "web", "--update-monitor", "1s", "busybox"];
+  const runOn = ({ socket }: TestNode, words: readonly string[]) =>
+    skein(words, { host: `unix://${socket}`, now: () => performance.now() });
+
+  test("keeps waiting while its manager restarts and there is no leader", async () => {
+    const [first, second, third] = await threeManagers();
+    const created = runOn(second, create);
+    await until("the service to be there", async () => (await namesAt(first)).includes("web"));
+    await second.stop();
+    await third.stop();
+    await until("the leadership to be over", async () => !first.node.isLeader);
+    await world.start("m2");
+    const { exitCode, stdout, stderr } = await created;
+    expect({ exitCode, stderr }).toEqual({
+      exitCode: 0,
+      stderr: expect.stringMatching(/^waiting for the managers: .*\n$/),
+    });
+    expect(stdout).toContain("Service converged");
+  });
+
+  test("times out and reports that the managers are unavailable", async () => {
+    const [first, second, third] = await threeManagers();
+    const words = ["service", "create", "--no-resolve-image", "--timeout", "4s", "nowhere/nothing"];
+    const created = runOn(first, words);
+    await until("the service to be there", async () => (await namesAt(first)).length === 1);
+    await second.stop();
+    await third.stop();
+    const { exitCode, stderr } = await created;
+    expect(exitCode).toBe(1);
+    expect(stderr).toContain("not converged after 4s; the swarm goes on trying:\nthe managers cannot be asked: ");
+  });
+
+  test("applies a change exactly once when the manager crashes while handling it", async () => {
+    const [first, second, third] = await threeManagers();
+    await second.stop();
+    await third.stop();
+    const created = runOn(first, ["service", "create", "--detach", ...create.slice(2)]);
+    await until("its leadership to be over", async () => !first.node.isLeader);
+    await first.stop();
+    for (const name of ["m1", "m2"]) await world.start(name);
+    expect(await created).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^\w{25}\n$/) });
+    const again = await world.start("m3");
+    expect(await namesAt(again)).toEqual(["web"]);
+  });
+
+  test("reports that there is no leader and how to recover", async () => {
+    const [first, second, third] = await threeManagers();
+    await second.stop();
+    await third.stop();
+    await until("its leadership to be over", async () => !first.node.isLeader);
+    const file = `${world.directory}/compose.yml`;
+    writeFileSync(file, "services: { a: { image: busybox } }");
+    const { exitCode, stderr } = await runOn(first, ["stack", "deploy", "-c", file, "shop"]);
+    expect({ exitCode, stderr }).toEqual({
+      exitCode: 1,
+      stderr: expect.stringContaining("The swarm does not have a leader"),
+    });
+  });
+});

@@ -1,0 +1,442 @@
+import type { Duplex } from "node:stream";
+import { assertPresent } from "../../../base/assert.ts";
+import type { Clock, Instant, Random } from "../../../base/clock.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { asId, idFromBytes, type NodeId, type ServiceId } from "../../../base/id.ts";
+import { createLoadMeter } from "../../../base/io/load.ts";
+import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import type { Observation } from "../../../model/cluster/observation.ts";
+import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { NodeFit } from "../../../model/node/fit.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { OutageCause, ServiceOutage } from "../../../model/node/outage.ts";
+import type { Move } from "../../../model/service/rebalance.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Task } from "../../../model/task/task.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import type { RaftNode } from "../../../raft/io/types.ts";
+import type {
+  CommittedChange,
+  LogRecord,
+  LogsRequest,
+  ManagerBackend,
+  NodeClient,
+  SwarmEvent,
+} from "../../api/backend.ts";
+import { Assigner } from "../../assign/assigner.ts";
+import type { Signer, SignerOptions } from "../../ca/io/signer.ts";
+import { createJoinToken, secretBytes } from "../../ca/join-token.ts";
+import { formatUnlockKey, unlockKeyBytes } from "../../ca/unlock-key.ts";
+import { explainService } from "../../plan/explain.ts";
+import { simulateOutage } from "../../plan/outage.ts";
+import { previewMoves } from "../../plan/reconcile/rebalance.ts";
+import { captureSnapshot } from "../../store/snapshot.ts";
+import { nextCaRotationStep } from "../certificates/ca-rotation.ts";
+import { Sessions } from "../dispatcher/sessions.ts";
+import { Tunnels } from "../dispatcher/tunnels.ts";
+import { LogRelay } from "../logs/relay.ts";
+import { type ManagerAddresses, managerAddresses } from "../membership/addresses.ts";
+import { FullDiskGuard, isHealthy, logDiskChanges } from "../membership/full-disks.ts";
+import { type MembershipAction, nextMembershipAction, UnknownMembers } from "../membership/reconcile.ts";
+import { AlertNotifier } from "../monitoring/alerts.ts";
+import { AutoscaleLoop, createUsageReader } from "../monitoring/autoscale-loop.ts";
+import { UsageCollector } from "../monitoring/usage-collector.ts";
+import { VolumeCollector } from "../monitoring/volume-collector.ts";
+import { post } from "../monitoring/webhook.ts";
+import type { Store } from "../store.ts";
+import { AsyncQueue } from "./async-queue.ts";
+import { LeaderLoop, type LoopOptions } from "./loop.ts";
+import { RepeatedUpdates } from "./repeated-updates.ts";
+import { isUpToDate } from "./up-to-date.ts";
+
+export interface LeaderOptions {
+  readonly self: NodeId;
+  readonly store: Store;
+  readonly raft: RaftNode;
+  /** How long the swarm had no leader before this election, or Infinity if unknown. */
+  readonly leaderlessMs: number;
+  readonly clock: Clock;
+  readonly random: Random;
+  /** This manager's own certificate and key. */
+  readonly credentials: SignerOptions["credentials"];
+  readonly log: LoopOptions["log"];
+  /** Opens a connection to a node's engine. */
+  readonly engineOf: (node: NodeId) => Duplex;
+  /** Called when the leader loop fails. The process must then exit. */
+  readonly onFatal: (error: unknown) => void;
+}
+
+/**
+ * The maximum number of changes queued for an event stream client. If the client reads too slowly, the stream ends with
+ * an error and the client must reconnect.
+ */
+const watchMax = 10_000;
+const reconcileIntervalMs = 2_000;
+
+/**
+ * Owns the components that run only on the leader. Created when this manager is elected, and discarded when it loses
+ * leadership.
+ */
+export class Leader implements ManagerBackend {
+  readonly loop: LeaderLoop;
+  readonly sessions: Sessions;
+  readonly relay: LogRelay;
+  readonly tunnels: Tunnels;
+  readonly usage: UsageCollector;
+  /** Raft IDs of the managers that are currently joining. */
+  readonly joining = new Set<number>();
+  readonly #options: LeaderOptions;
+  readonly #shutdown = new AbortController();
+  readonly #watchers = new Set<AsyncQueue<CommittedChange>>();
+  readonly #repeated = new RepeatedUpdates();
+  readonly #unknown = new UnknownMembers();
+  readonly #diskGuard: FullDiskGuard;
+  readonly #stopListening: () => void;
+  #managers: ManagerAddresses;
+  #signer: { readonly cluster: Cluster; readonly signer: Signer } | undefined;
+  #reconciliation: Promise<void> = Promise.resolve();
+  #isReconcileScheduled = false;
+
+  constructor(options: LeaderOptions) {
+    this.#options = options;
+    const { store, raft, leaderlessMs, clock, random, log } = options;
+    const loop = new LeaderLoop({
+      store,
+      raft,
+      leaderlessMs,
+      clock,
+      random,
+      log,
+      load: createLoadMeter(),
+      onExpired: (node) => this.sessions.expire(node),
+      onCaughtUp: () => {
+        this.sessions.updateAll();
+        this.#scheduleReconcile();
+        this.#startAutoscaler();
+        this.#startAlerts();
+      },
+    });
+    this.loop = loop;
+    this.#diskGuard = new FullDiskGuard(
+      () => raft.status(),
+      () => store.state,
+    );
+    const assigner = new Assigner(
+      () => store.state,
+      (error) => log(error.message, { stack: error.stack }, "error"),
+    );
+    this.#managers = managerAddresses(store.state);
+    const volumes = new VolumeCollector(this, { log, signal: this.#shutdown.signal });
+    const port = {
+      heartbeatMs: () => loop.heartbeatMs,
+      spreadMs: () => loop.spreadMs,
+      isCaughtUp: () => loop.isCaughtUp,
+      recordHeartbeat: (node: NodeId, periodMs: number) => loop.recordHeartbeat(node, periodMs),
+      observe: (observation: Observation) => loop.observe(observation).then(() => volumes.onObservation(observation)),
+      getAssignments: (node: NodeId) => assigner.getAssignments(node),
+      managers: () => this.#managers,
+    };
+    const relayOptions = {
+      sessionOf: (node: NodeId) => this.sessions.get(node),
+      mint: () => idFromBytes(random.bytes(25)),
+    };
+    this.relay = new LogRelay({
+      ...relayOptions,
+      view: () => store.state,
+      now: () => clock.now(),
+      onCommit: (listener) => store.onCommit(listener),
+    });
+    this.tunnels = new Tunnels({
+      ...relayOptions,
+      nameOf: (node) => store.state.node(node)?.description?.hostname ?? node,
+    });
+    this.sessions = new Sessions(port, assigner, (node) => {
+      this.relay.onSessionClosed(node);
+      this.tunnels.onSessionClosed(node);
+    });
+    this.usage = new UsageCollector({
+      nodes: () => [...store.state.nodes()].map(({ id }) => id),
+      questionsOf: (node) => this.sessions.get(node)?.questions,
+      clock,
+      signal: this.#shutdown.signal,
+    });
+    this.#stopListening = store.onCommit((changes) => this.#onCommit(changes));
+  }
+
+  /** Runs until `stop`. */
+  start(): void {
+    this.loop.run().catch((error: unknown) => this.#options.onFatal(error));
+    this.usage.run().catch((error: unknown) => this.#options.onFatal(error));
+    const timer = setInterval(() => this.checkManagers(), reconcileIntervalMs);
+    this.#shutdown.signal.addEventListener("abort", () => clearInterval(timer), { once: true });
+  }
+
+  /** Checks the Raft members for full disks, and reconciles them with the node rows. */
+  checkManagers(): void {
+    this.#diskGuard.check();
+    this.#scheduleReconcile();
+  }
+
+  /** Stops the leader and fails all pending client and worker requests. Streams end with `error`. */
+  stop(error: unknown): void {
+    this.#shutdown.abort(new SkeinError("NO_LEADER", {}));
+    this.#diskGuard.check(); // A full disk may have caused the loss of leadership.
+    this.#stopListening();
+    this.loop.stop();
+    this.sessions.close(error);
+    this.relay.close(new SkeinError("NO_LEADER", {}));
+    this.tunnels.close(error);
+    for (const watcher of this.#watchers) watcher.close(new SkeinError("NO_LEADER", {}));
+  }
+
+  /** The addresses of all managers. Returns the same array as long as nothing has changed. */
+  get managers(): ManagerAddresses {
+    return this.#managers;
+  }
+
+  view(): View {
+    return this.#options.store.state;
+  }
+
+  now(): Instant {
+    return this.#options.clock.now();
+  }
+
+  managerStates(): ReadonlyMap<NodeId, { readonly leader: boolean; readonly reachable: boolean }> {
+    const { raft, store } = this.#options;
+    const { members, leaderId } = raft.status();
+    const states = new Map<NodeId, { readonly leader: boolean; readonly reachable: boolean }>();
+    for (const node of store.state.nodes()) {
+      const member = members.find(({ id }) => id === node.manager?.raftId);
+      if (node.manager === undefined) continue;
+      states.set(node.id, { leader: member?.id === leaderId, reachable: member !== undefined && isHealthy(member) });
+    }
+    return states;
+  }
+
+  submit(command: Command, signal: AbortSignal): Promise<CommandResult> {
+    return this.#diskGuard.run((guarded) => this.loop.submit(command, guarded), signal);
+  }
+
+  isUpToDate(task: Task): boolean {
+    return isUpToDate(this.view(), task);
+  }
+
+  wasLastUpdateNoOp(service: Service): boolean {
+    return this.#repeated.has(service);
+  }
+
+  recordNoOpUpdate(service: Service): void {
+    this.#repeated.record(service);
+  }
+
+  /** Returns the data that a follower needs to serve reads with the same results as this leader. */
+  readPoint(index: number): skein.v1.ReadPointResponse.$Properties {
+    return {
+      index,
+      nowMs: this.now(),
+      managers: [...this.managerStates()].map(([nodeId, state]) => ({ nodeId, ...state })),
+      askedAgain: [...this.#repeated.ids(this.view())],
+    };
+  }
+
+  moves(id: ServiceId): readonly Move[] {
+    const service = this.view().service(id);
+    return service === undefined ? [] : previewMoves(this.view(), service, this.#options.clock.now());
+  }
+
+  explain(service: Service): readonly NodeFit[] {
+    return explainService(this.view(), service);
+  }
+
+  outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[] {
+    return simulateOutage(this.#options.store.state, node, this.#options.clock.now(), cause);
+  }
+
+  questionsOf(node: NodeId): NodeClient | undefined {
+    return this.sessions.get(node)?.questions;
+  }
+
+  /** Returns the signer for this cluster's certificates. */
+  async signer(cluster: Cluster): Promise<Signer> {
+    if (this.#signer?.cluster === cluster) return this.#signer.signer;
+    // Imported lazily, because a node that is only restarting does not need it.
+    const { createSigner } = await import("../../ca/io/signer.ts");
+    const signer = createSigner(cluster, this.#options);
+    this.#signer = { cluster, signer };
+    return signer;
+  }
+
+  async prepareCa(config: CaConfig): Promise<PreparedCa> {
+    const { prepareCa } = await import("../../ca/io/prepare-root.ts");
+    return await prepareCa(assertPresent(this.view().cluster(), "the cluster object"), config, this.#options);
+  }
+
+  mintToken(): string {
+    return this.#createJoinToken(this.#options.store.state.cluster()?.rootCa.certificate ?? "");
+  }
+
+  #createJoinToken(root: string): string {
+    return createJoinToken(root, this.#options.random.bytes(secretBytes));
+  }
+
+  mintUnlockKey(): string {
+    return formatUnlockKey(this.#options.random.bytes(unlockKeyBytes));
+  }
+
+  logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord> {
+    return this.relay.read(request, signal);
+  }
+
+  watch(signal: AbortSignal): AsyncIterable<CommittedChange> {
+    const forget = (): void => {
+      this.#watchers.delete(channel);
+    };
+    const channel = new AsyncQueue<CommittedChange>({ onClosed: forget });
+    const abort = (): void => {
+      channel.close();
+      forget();
+    };
+    if (signal.aborted) abort();
+    else this.#watchers.add(channel);
+    signal.addEventListener("abort", abort, { once: true });
+    return channel;
+  }
+
+  latestEvents(): readonly SwarmEvent[] {
+    return this.#options.store.latestEvents;
+  }
+
+  snapshot(): ReturnType<ManagerBackend["snapshot"]> {
+    const { state } = this.#options.store;
+    return { index: state.index, chunks: captureSnapshot(state) };
+  }
+
+  #onCommit(changes: readonly CommittedChange[]): void {
+    const nodes = changes.filter(({ change }) => change.table === "node");
+    const affectsManagers = nodes.some(affectsManager);
+    if (affectsManagers || changes.length === 0) this.#refreshManagers();
+    this.sessions.onCommit(changes);
+    for (const watcher of this.#watchers) {
+      for (const change of changes) watcher.push(change);
+      if (watcher.weight <= watchMax) continue;
+      watcher.close(new SkeinError("BUSY", { queue: "the event stream queue", limit: String(watchMax) }));
+      this.#watchers.delete(watcher);
+    }
+    for (const { change, before } of nodes) if (before === undefined) this.loop.expect(asId(change.id));
+    const isRotatingCa = this.#options.store.state.cluster()?.nextRoot !== undefined;
+    if (affectsManagers || (isRotatingCa && changes.length > 0)) this.#scheduleReconcile();
+  }
+
+  #startAlerts(): void {
+    const { clock } = this.#options;
+    const submit = (command: Command, signal: AbortSignal): Promise<unknown> => this.submit(command, signal);
+    const alerts = new AlertNotifier({ view: () => this.view(), clock, post, submit });
+    alerts.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
+  }
+
+  #startAutoscaler(): void {
+    const { engineOf, clock, log } = this.#options;
+    const scaling = new AutoscaleLoop({
+      view: () => this.view(),
+      clock,
+      log,
+      usageOf: createUsageReader(engineOf),
+      submit: (command, signal) => this.submit(command, signal),
+    });
+    scaling.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
+  }
+
+  #refreshManagers(): void {
+    const managers = managerAddresses(this.#options.store.state);
+    if (JSON.stringify(managers) === JSON.stringify(this.#managers)) return;
+    this.#managers = managers;
+    // Send the new list to all workers, even if nothing else changed. A worker with an outdated manager list could not
+    // reconnect.
+    this.sessions.updateAll();
+  }
+
+  /** Compares the Raft members with the managers in the cluster state, and fixes the differences one at a time. */
+  #scheduleReconcile(): void {
+    if (this.#isReconcileScheduled || this.#shutdown.signal.aborted) return;
+    this.#isReconcileScheduled = true;
+    this.#reconciliation = this.#reconciliation.then(async () => {
+      this.#isReconcileScheduled = false;
+      try {
+        await this.#recordFullDisks();
+        await this.#reconcileMembers();
+        await this.#advanceCaRotation();
+      } catch (error) {
+        // The next run retries. A member that cannot be removed now, for example without a quorum, remains a member.
+        if (!this.#shutdown.signal.aborted)
+          this.#options.log("failed to reconcile Raft membership", { error: getErrorMessage(error) });
+      }
+    });
+  }
+
+  async #recordFullDisks(): Promise<void> {
+    const { raft, store } = this.#options;
+    if (!this.loop.isCaughtUp) return;
+    await Promise.all(logDiskChanges(raft.status(), store.state).map((change) => this.loop.observe(change)));
+  }
+
+  async #reconcileMembers(): Promise<void> {
+    const { self, store, raft, clock } = this.#options;
+    for (let steps = 0; steps < 16 && !this.#shutdown.signal.aborted; steps += 1) {
+      const { id: raftId, members, role } = raft.status();
+      if (role !== "leader" || store.state.cluster() === undefined) return;
+      const nodes = [...store.state.nodes()];
+      const forgotten = this.#unknown.forgotten({ nodes, members }, this.joining, clock.monotonic());
+      const action = nextMembershipAction({ self, raftId, nodes, members, forgotten });
+      if (action === undefined) return;
+      this.#options.log("changing Raft membership", { ...action });
+      await this.#applyMembershipAction(action);
+    }
+  }
+
+  /** Completes a CA rotation once the nodes have certificates from the new root CA. */
+  async #advanceCaRotation(): Promise<void> {
+    const { store, raft } = this.#options;
+    const { signal } = this.#shutdown;
+    const cluster = store.state.cluster();
+    if (cluster?.rootMoveMs === undefined || !this.loop.isCaughtUp || signal.aborted) return;
+    // A manager with a full disk is still a member, and needs a certificate from the new root CA.
+    const responding = raft.status().members.flatMap(({ id, reachable }) => (reachable === true ? [id] : []));
+    const managers = [...store.state.nodes()].filter(({ manager }) => manager && responding.includes(manager.raftId));
+    const reachable = new Set(managers.map(({ id }) => id));
+    const step = nextCaRotationStep({ cluster, nodes: store.state.nodes(), reachable });
+    if (step?.kind === "finish" && cluster.nextRoot !== undefined) {
+      const { certificate } = cluster.nextRoot;
+      const joinTokens = { worker: this.#createJoinToken(certificate), manager: this.#createJoinToken(certificate) };
+      await this.submit({ kind: "finishRoot", certificate, joinTokens }, signal);
+      this.#options.log("CA rotation completed; the join tokens have changed", {});
+    }
+    if (step?.kind === "expect") {
+      const { describeTls } = await import("../../ca/io/certificate.ts");
+      await this.submit({ ...step, kind: "expectOnRoot", tls: describeTls(getTrustedRoots(cluster)) }, signal);
+    }
+  }
+
+  async #applyMembershipAction(action: MembershipAction): Promise<void> {
+    const { raft, self } = this.#options;
+    const { signal } = this.#shutdown;
+    if (action.kind === "takeOver") {
+      const { id: raftId, address } = action.manager;
+      const takeOver = { kind: "takeOver", nodeId: self, manager: { raftId, address }, lost: action.lost } as const;
+      await this.submit({ ...takeOver, by: "an admin of that node" }, signal);
+      return;
+    }
+    if (action.kind === "handOver") return await raft.transferLeadership(undefined, { signal });
+    if (action.kind !== "clearRow") await raft.removeMember(action.raftId, { signal });
+    if (action.kind !== "removeStray") await this.submit({ kind: "setManager", nodeId: action.nodeId }, signal);
+  }
+}
+
+/** Whether the change affects a manager. Raft membership does not depend on worker rows. */
+function affectsManager({ change, before }: CommittedChange): boolean {
+  // The casts are safe because the caller passes only node changes.
+  const rows = [change.row as Node | undefined, before as Node | undefined];
+  return rows.some((row) => row?.manager !== undefined);
+}

@@ -1,0 +1,74 @@
+import type { NodeId } from "../../../base/id.ts";
+import { times } from "../../../base/limit.ts";
+import { DelayTracker } from "../../../raft/core/delay-tracker.ts";
+
+interface Lease {
+  readonly until: number;
+  /** When the node's next heartbeat is due. Undefined before the first heartbeat. */
+  readonly dueAt: number | undefined;
+  readonly delays: DelayTracker;
+}
+
+/** A heartbeat may be late by this multiple of the node's longest recent delay. */
+const margin = 4;
+/** The adaptive timeout never exceeds this multiple of the normal timeout. */
+const factorMax = 5;
+
+/** Tracks each node's liveness deadline on the monotonic clock. */
+export class Leases {
+  readonly #leases = new Map<NodeId, Lease>();
+  /** A lower bound on the next expiry. Renewals only extend leases, so they do not need to update it. */
+  #earliest = Number.POSITIVE_INFINITY;
+
+  /** Gives the node a lease before its first heartbeat. */
+  renew(node: NodeId, until: number): void {
+    this.#set(node, { until, dueAt: undefined, delays: new DelayTracker() });
+  }
+
+  /**
+   * Records a heartbeat. The next heartbeat is due after `periodMs`. A CPU-starved host sends late heartbeats but is
+   * still alive, so a node that was late before gets a longer timeout.
+   */
+  recordHeartbeat(node: NodeId, now: number, periodMs: number): void {
+    const { dueAt, delays } = this.#leases.get(node) ?? { dueAt: undefined, delays: new DelayTracker() };
+    if (dueAt !== undefined && now > dueAt) delays.add(now - dueAt, now);
+    const usualMs = periodMs * times.heartbeatGrace;
+    const neededMs = Math.min(periodMs + margin * delays.getRecentDelay(now), usualMs * factorMax);
+    this.#set(node, { until: now + Math.max(usualMs, neededMs), dueAt: now + periodMs, delays });
+  }
+
+  has(node: NodeId): boolean {
+    return this.#leases.has(node);
+  }
+
+  /** When to call `takeExpired` again. */
+  get next(): number {
+    return this.#earliest;
+  }
+
+  /** Removes the expired leases and returns their nodes. */
+  takeExpired(now: number): readonly NodeId[] {
+    if (now < this.#earliest) return [];
+    const expired: NodeId[] = [];
+    this.#earliest = Number.POSITIVE_INFINITY;
+    for (const [node, { until }] of this.#leases) {
+      if (until <= now) expired.push(node);
+      else this.#earliest = Math.min(this.#earliest, until);
+    }
+    for (const node of expired) this.#leases.delete(node);
+    return expired;
+  }
+
+  /** Extends all leases after this process was stalled for `ms` and could not receive heartbeats. */
+  postpone(ms: number): void {
+    for (const [node, { until, dueAt, delays }] of this.#leases) {
+      this.#leases.set(node, { until: until + ms, dueAt: dueAt === undefined ? undefined : dueAt + ms, delays });
+    }
+    this.#earliest += ms;
+  }
+
+  #set(node: NodeId, lease: Lease): void {
+    this.#leases.set(node, lease);
+    this.#earliest = Math.min(this.#earliest, lease.until);
+  }
+}

@@ -1,0 +1,403 @@
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import { realClock, realRandom } from "../../../base/io/real.ts";
+import { limits, times } from "../../../base/limit.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { Change } from "../../../model/cluster/view.ts";
+import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
+import { NotLeaderError, OutcomeUnknownError, QueueFullError } from "../../../raft/io/errors.ts";
+import { decodeEntry, encodeEntry } from "../../store/codec.ts";
+import { Store } from "../store.ts";
+import { LeaderLoop, type LoopOptions } from "./loop.ts";
+
+/** A fake Raft node for the loop. The test controls when proposals commit. */
+class FakeRaft {
+  readonly store = new Store();
+  readonly proposed: Uint8Array[] = [];
+  readonly #waiting: { readonly commit: () => void; readonly fail: (error: Error) => void }[] = [];
+  readonly #arrivals: (() => void)[] = [];
+  automatic = true;
+
+  readonly port = {
+    readIndex: async () => this.store.state.index,
+    status: () =>
+      ({
+        id: 1,
+        term: 1,
+        role: "leader",
+        leaderId: 1,
+        commitIndex: 0,
+        appliedIndex: 0,
+        members: [],
+        diskFull: false,
+      }) as const,
+    propose: (data: Uint8Array): Promise<number> => {
+      this.proposed.push(data);
+      const index = this.proposed.length;
+      const commit = (): number => {
+        this.store.apply([{ index, term: 1, data }]);
+        return index;
+      };
+      for (const arrived of this.#arrivals.splice(0)) arrived();
+      if (this.automatic) return Promise.resolve(commit());
+      const { promise, resolve, reject } = Promise.withResolvers<number>();
+      this.#waiting.push({ commit: () => resolve(commit()), fail: reject });
+      return promise;
+    },
+  };
+
+  /** Resolves at the next proposal. */
+  arrival(): Promise<void> {
+    return new Promise((resolve) => this.#arrivals.push(resolve));
+  }
+  commit(): void {
+    this.#waiting.shift()?.commit();
+  }
+  fail(error: Error = new OutcomeUnknownError("the test is over")): void {
+    this.#waiting.shift()?.fail(error);
+  }
+}
+
+let quorum: FakeRaft;
+let loop: LeaderLoop;
+let run: Promise<void>;
+const { signal } = new AbortController();
+
+beforeEach(async () => {
+  quorum = new FakeRaft();
+  loop = loopOf({});
+  run = loop.run();
+  await loop.submit(seed(), signal);
+});
+afterEach(async () => {
+  loop.stop();
+  quorum.fail();
+  await run;
+});
+
+describe("a planning cycle", () => {
+  test("commits all queued inputs as one entry, and responds to each", async () => {
+    quorum.automatic = false;
+    const first = loop.submit(secret("s0"), signal);
+    await quorum.arrival();
+    const before = quorum.proposed.length;
+    const rest = ["s1", "s2", "s2", "s3"].map((name) => loop.submit(secret(name), signal).then(({ id }) => id, String));
+    const next = quorum.arrival();
+    quorum.commit();
+    await first;
+    await next;
+    quorum.commit();
+    const answers = await Promise.all(rest);
+    expect(quorum.proposed.length - before).toBe(1);
+    expect(answers.map((answer) => answer?.length === 25)).toEqual([true, true, false, true]);
+    expect(answers[2]).toContain("s2 already exists");
+  });
+
+  test("is split when it exceeds the entry size limit, and the next cycle does the rest", async () => {
+    quorum.automatic = false;
+    const first = loop.submit(secret("s0"), signal);
+    await quorum.arrival();
+    const before = quorum.proposed.length;
+    const rest = ["a", "b", "c", "d"].map((name) => loop.submit(secret(name, 450_000), signal));
+    quorum.automatic = true;
+    quorum.commit();
+    await Promise.all([first, ...rest]);
+    const sizes = quorum.proposed.slice(before).map(({ byteLength }) => byteLength);
+    expect(sizes.length).toBeGreaterThan(1);
+    expect(Math.max(...sizes)).toBeLessThanOrEqual(limits.entryBytesMax);
+    const names = quorum.proposed.slice(before).flatMap((bytes) => decodeEntry(bytes).changes);
+    expect(names).toHaveLength(4);
+  });
+});
+
+test("retries marking a node as down when Raft rejects the entry", async () => {
+  let time = 0;
+  let refusals = 0;
+  const propose = (data: Uint8Array): Promise<number> => {
+    const isLoss = decodeEntry(data).changes.some(({ table, row }) => table === "node" && row?.status.state === "down");
+    if (!isLoss || refusals > 0) return quorum.port.propose(data);
+    refusals += 1;
+    return Promise.reject(new QueueFullError("of this test"));
+  };
+  loop.stop();
+  await run;
+  loop = loopOf({ clock: { now: realClock.now, monotonic: () => time }, raft: { ...quorum.port, propose } });
+  run = loop.run();
+  await loop.submit(joinOf("w1"), signal);
+  await loop.observe({ kind: "nodeStatus", nodeId: asId("w1"), state: "ready", message: "" });
+  loop.recordHeartbeat(asId("w1"), 1_000);
+  const refused: unknown[] = [];
+  for (; time < 3_200; time += 100) {
+    await loop.submit(secret(`at${time}`), signal).catch((error: unknown) => refused.push(error));
+  }
+  expect(refused).toMatchObject([{ code: "BUSY" }]);
+  expect(quorum.store.state.node(asId("w1"))?.status.state).toBe("down");
+});
+
+test("suggests unlocking when a manager misses heartbeats and autolock is on", async () => {
+  const spec = { ...defaultSwarmSpec, EncryptionConfig: { AutoLockManagers: true } };
+  const version = quorum.store.state.cluster()?.meta.version ?? 0;
+  await loop.submit({ kind: "updateCluster", version, spec, newUnlockKey: "key" }, signal);
+  await loop.submit({ kind: "tellUnlockKey", unlockKey: "key" }, signal);
+  loop.stop();
+  await run;
+  let time = 0;
+  loop = loopOf({ clock: { now: realClock.now, monotonic: () => time } });
+  run = loop.run();
+  for (const name of ["m1", "w1"]) {
+    if (name === "w1") await loop.submit(joinOf(name), signal);
+    await loop.observe({ kind: "nodeStatus", nodeId: asId(name), state: "ready", message: "" });
+    loop.recordHeartbeat(asId(name), 1_000);
+  }
+  for (; time < 3_200; time += 100) await loop.submit(secret(`at${time}`), signal);
+  const said = [...quorum.store.state.nodes()].map(({ status }) => status.message);
+  const hint = ": if this manager was restarted, run `docker swarm unlock` on it";
+  expect(said).toEqual([`heartbeat failure${hint}`, "heartbeat failure"]);
+});
+
+test("skips unreadable rows after an election, and logs that once", async () => {
+  await loop.submit(joinOf("w1"), signal);
+  loop.stop();
+  await run;
+  const node = quorum.store.state.node(asId("w1"));
+  const status = { state: "ready", message: "", address: "" };
+  const row = { ...node, status, description: { hostname: "w1", genericResources: 5 } };
+  const lacking = { ...node, id: "w2", status: undefined };
+  const changes = [row, lacking].map((one) => ({ table: "node", id: one.id, row: one }) as Change); // Simulates corrupt rows left by an older version.
+  await quorum.port.propose(encodeEntry(0, changes));
+  const logged: string[] = [];
+  loop = loopOf({ log: (message) => logged.push(message) });
+  run = loop.run();
+  for (const name of ["s1", "s2"]) await loop.submit(secret(name), signal);
+  expect([...quorum.store.state.secrets()]).toHaveLength(2);
+  expect(logged.filter((line) => line.startsWith("node")).sort()).toEqual([
+    "node w1 is set aside: description.genericResources is not a list",
+    "node w2 is set aside: status is not an object",
+  ]);
+});
+
+describe("loss of leadership", () => {
+  test("reports an unknown outcome for an unresolved proposal, and rejects queued inputs", async () => {
+    quorum.automatic = false;
+    const flying = loop.submit(secret("s1"), signal);
+    await quorum.arrival();
+    const waiting = loop.submit(secret("s2"), signal);
+    loop.stop();
+    quorum.fail(new OutcomeUnknownError("leadership was lost"));
+    quorum.store.close();
+    await expect(flying).rejects.toMatchObject({ code: "OUTCOME_UNKNOWN" });
+    await expect(waiting).rejects.toMatchObject({ code: "NO_LEADER" });
+    await expect(loop.submit(secret("s3"), signal)).rejects.toMatchObject({ code: "NO_LEADER" });
+    expect([...quorum.store.state.secrets()]).toEqual([]);
+  });
+
+  test("reports success when the next leader commits the proposal", async () => {
+    quorum.automatic = false;
+    const flying = loop.submit(secret("s1"), signal);
+    await quorum.arrival();
+    loop.stop();
+    quorum.fail(new OutcomeUnknownError("leadership was lost"));
+    quorum.store.apply([{ index: 100, term: 2, data: quorum.proposed.at(-1) ?? new Uint8Array() }]);
+    const { id } = await flying;
+    expect([...quorum.store.state.secrets()].map((row) => row.id)).toEqual([id]);
+  });
+
+  test("reports that nothing was changed when the next leader commits a different entry", async () => {
+    quorum.automatic = false;
+    const flying = loop.submit(secret("s1"), signal);
+    await quorum.arrival();
+    loop.stop();
+    quorum.fail(new OutcomeUnknownError("leadership was lost"));
+    quorum.store.apply([{ index: 100, term: 2, data: encodeEntry(1, []) }]);
+    await expect(flying).rejects.toMatchObject({ code: "NO_LEADER" });
+  });
+
+  test("reports NO_LEADER when nothing was written yet", async () => {
+    quorum.automatic = false;
+    const refused = loop.submit(secret("s1"), signal);
+    await quorum.arrival();
+    quorum.fail(new NotLeaderError({ id: 0, address: undefined }));
+    await expect(refused).rejects.toMatchObject({ code: "NO_LEADER" });
+  });
+});
+
+describe("a new leader", () => {
+  test("marks nodes that connected before the first cycle as ready, and all other nodes as unknown", async () => {
+    await loop.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "" });
+    loop.stop();
+    await run;
+    const applied = Promise.withResolvers<void>();
+    const readIndex = () => applied.promise.then(() => quorum.store.state.index);
+    loop = loopOf({ raft: { ...quorum.port, readIndex } });
+    run = loop.run();
+    const came = loop.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "" });
+    applied.resolve();
+    await came;
+    await loop.submit(secret("after"), signal);
+    expect([...quorum.store.state.nodes()].map(({ status }) => status.state)).toEqual(["ready"]);
+  });
+
+  describe("when a node does not reconnect to the new leader", () => {
+    let time: number;
+    /**
+     * Advances to the given time and returns the node states. Uses small steps, so that the loop does not detect a
+     * stall.
+     */
+    const states = async (untilMs: number): Promise<Record<string, string>> => {
+      for (; time < untilMs; await loop.submit(secret(`at${time}`), signal)) time += 100;
+      return Object.fromEntries([...quorum.store.state.nodes()].map(({ id, status }) => [id, status.state]));
+    };
+    const succeed = async (options: Partial<LoopOptions>): Promise<void> => {
+      for (const id of ["m1", "w1", "w2"] as const) await seen(id);
+      loop.stop();
+      await run;
+      time = 0;
+      loop = loopOf({ clock: { now: realClock.now, monotonic: () => time }, ...options });
+      run = loop.run();
+      await seen("m1");
+    };
+    const seen = async (id: string): Promise<void> => {
+      const nodeId = asId<"node">(id);
+      if (quorum.store.state.node(nodeId) === undefined) await loop.submit(joinOf(id), signal);
+      loop.recordHeartbeat(nodeId, 1_000);
+      await loop.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", address: "127.0.0.1" });
+    };
+    const keepAlive = (): void => loop.recordHeartbeat(asId("m1"), 1_000);
+
+    test("marks the node as down within the normal heartbeat timeout", async () => {
+      await succeed({ leaderlessMs: 0 });
+      expect(await states(2_900)).toEqual({ m1: "ready", w1: "unknown", w2: "unknown" });
+      keepAlive();
+      expect(await states(3_200)).toEqual({ m1: "ready", w1: "down", w2: "down" });
+    });
+
+    test("waits four times as long after a leaderless period, because nodes reconnect with backoff", async () => {
+      await succeed({ leaderlessMs: times.leaderlessBackoffAfterMs + 1 });
+      for (const at of [2_800, 5_600, 8_400, 11_200]) {
+        keepAlive();
+        expect(await states(at)).toEqual({ m1: "ready", w1: "unknown", w2: "unknown" });
+      }
+      keepAlive();
+      expect(await states(12_200)).toEqual({ m1: "ready", w1: "down", w2: "down" });
+    });
+
+    test("also waits four times as long when the node never reconnected to the previous leader", async () => {
+      await succeed({});
+      loop.stop();
+      await run;
+      time = 0;
+      loop = loopOf({ clock: { now: realClock.now, monotonic: () => time } });
+      run = loop.run();
+      await seen("m1");
+      await states(2_900);
+      keepAlive();
+      expect(await states(5_800)).toEqual({ m1: "ready", w1: "unknown", w2: "unknown" });
+    });
+
+    test("does not expire a reconnected node while other nodes are still reconnecting", async () => {
+      await succeed({});
+      await states(200);
+      await seen("w1");
+      await states(2_800);
+      await seen("w2"); // A reconnecting node can delay the heartbeats of other nodes.
+      expect(await states(5_700)).toEqual({ m1: "ready", w1: "ready", w2: "ready" });
+      expect(await states(6_000)).toEqual({ m1: "down", w1: "down", w2: "down" });
+    });
+
+    test("extends the grace period while other nodes are still reconnecting", async () => {
+      await succeed({});
+      await states(2_800);
+      keepAlive();
+      await seen("w1");
+      expect(await states(3_700)).toEqual({ m1: "ready", w1: "ready", w2: "unknown" });
+      expect(await states(4_000)).toEqual({ m1: "ready", w1: "ready", w2: "down" });
+    });
+  });
+});
+
+describe("heartbeats", () => {
+  test("use the period from the spec, and a longer period with more than 1,000 nodes", async () => {
+    expect(loop.heartbeatMs).toBe(times.heartbeatMs);
+    const names = Array.from({ length: 1_499 }, (_, at) => `w${at}`);
+    await Promise.all(names.map((name) => loop.submit(joinOf(name), signal)));
+    expect(loop.heartbeatMs).toBe(1_500);
+    expect(loop.spreadMs).toBe(9_000);
+  });
+});
+
+describe("the input queue", () => {
+  test("rejects inputs when it is full", async () => {
+    quorum.automatic = false;
+    const first = loop.submit(secret("s0"), signal);
+    await quorum.arrival();
+    const many = Array.from({ length: limits.inboxMax }, (_, at) => loop.submit(secret(`n${at}`), signal));
+    const settled = Promise.allSettled(many);
+    await expect(loop.submit(secret("more"), signal)).rejects.toMatchObject({ code: "BUSY" });
+    loop.stop();
+    quorum.commit();
+    await first;
+    await settled;
+  });
+
+  test("drops an input when its caller aborts", async () => {
+    quorum.automatic = false;
+    const first = loop.submit(secret("s0"), signal);
+    await quorum.arrival();
+    const impatient = new AbortController();
+    const gone = loop.submit(secret("gone"), impatient.signal);
+    impatient.abort(new Error("enough"));
+    await expect(gone).rejects.toThrow("enough");
+    quorum.automatic = true;
+    quorum.commit();
+    await first;
+    await loop.submit(secret("s1"), signal);
+    expect([...quorum.store.state.secrets()].map(({ spec }) => spec.Name)).toEqual(["s0", "s1"]);
+  });
+});
+
+function loopOf(options: Partial<LoopOptions>): LeaderLoop {
+  return new LeaderLoop({
+    store: quorum.store,
+    raft: quorum.port,
+    clock: realClock,
+    random: realRandom,
+    log: () => undefined,
+    leaderlessMs: 0,
+    load: () => 0,
+    onExpired: () => undefined,
+    ...options,
+  });
+}
+
+function joinOf(id: string): Command {
+  return { kind: "joinNode", nodeId: asId(id), role: "worker", availability: "active", dataPathAddress: "127.0.0.1" };
+}
+
+function secret(name: string, bytes = 1): Command {
+  return { kind: "createSecret", spec: { Name: name, Labels: {}, Data: Buffer.alloc(bytes).toString("base64") } };
+}
+
+function seed(): Command {
+  return {
+    kind: "seedCluster",
+    clusterId: asId("c1"),
+    spec: {
+      ...defaultSwarmSpec,
+      Dispatcher: { HeartbeatPeriod: 0 },
+      CAConfig: { NodeCertExpiry: 7_776_000_000_000_000 },
+    },
+    rootCa: { certificate: "root", key: "key" },
+    joinTokens: { worker: "w", manager: "m" },
+    defaultAddressPool: ["10.0.0.0/8"],
+    subnetSize: 24,
+    dataPathPort: 4789,
+    node: {
+      kind: "joinNode",
+      nodeId: asId("m1"),
+      role: "manager",
+      availability: "active",
+      dataPathAddress: "127.0.0.1",
+      manager: { raftId: 1, address: "127.0.0.1:1" },
+    },
+  };
+}

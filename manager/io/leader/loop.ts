@@ -1,0 +1,374 @@
+import { assert } from "../../../base/assert.ts";
+import type { Clock, Instant, Random } from "../../../base/clock.ts";
+import { never } from "../../../base/clock.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { type Id, idFromBytes, type NodeId } from "../../../base/id.ts";
+import { limits, times } from "../../../base/limit.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import type { Observation } from "../../../model/cluster/observation.ts";
+import { getActiveUnlockKeys } from "../../../model/cluster/unlock-keys.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { RaftError } from "../../../raft/io/errors.ts";
+import type { RaftNode } from "../../../raft/io/types.ts";
+import type { Draft } from "../../store/draft.ts";
+import type { State } from "../../store/state.ts";
+import { votersOf } from "../membership/reconcile.ts";
+import type { Store } from "../store.ts";
+import { LeaderClock } from "./clock.ts";
+import { Leases } from "./leases.ts";
+import { Notifier } from "./notifier.ts";
+import { IncrementalPlanner } from "./planning.ts";
+import { type Input, type Outcome, type PlanningCycle, runPlanningCycle } from "./planning-cycle.ts";
+import { ReconnectGrace } from "./reconnect-grace.ts";
+import { splitReports } from "./split-reports.ts";
+
+export interface LoopOptions {
+  readonly store: Store;
+  readonly raft: Pick<RaftNode, "propose" | "readIndex" | "status">;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: (message: string, fields: Record<string, unknown>, level?: "warn" | "error") => void;
+  /** How long the swarm had no leader before this election, or Infinity if unknown. */
+  readonly leaderlessMs: number;
+  /** Returns the fraction of time that this process was busy since the last call. */
+  readonly load: () => number;
+  /** Called when a node's heartbeat times out. */
+  readonly onExpired: (node: NodeId) => void;
+  /** Called once the state includes everything that previous leaders committed. */
+  readonly onCaughtUp?: () => void;
+}
+
+interface QueuedInput {
+  readonly input: Input;
+  readonly resolve: (result: CommandResult) => void;
+  readonly reject: (error: unknown) => void;
+  /** True if the caller has aborted. The input is dropped unless a planning cycle has already taken it. */
+  isAborted: boolean;
+  readonly isOwn: boolean;
+}
+
+/**
+ * The leader's main loop, which runs from election until leadership is lost. Each planning cycle takes all queued
+ * inputs and proposes one Raft entry.
+ */
+export class LeaderLoop {
+  readonly #options: LoopOptions;
+  readonly #planning = new IncrementalPlanner();
+  readonly #leases = new Leases();
+  /** Tracks the previous leader's nodes until they reconnect. Empty until the state is up to date. */
+  #reconnectGrace = new ReconnectGrace([], { now: 0, timeoutMs: 0, quietMs: 0, graceMs: 0, timeoutMsMax: 0 });
+  readonly #notifier = new Notifier();
+  readonly #shutdown = new AbortController();
+  #queue: QueuedInput[] = [];
+  #wakeAt: Instant = 0;
+  #stallCheckAt = 0;
+  #isCaughtUp = false;
+  #time: LeaderClock;
+
+  constructor(options: LoopOptions) {
+    this.#options = options;
+    this.#time = this.#createClock(0);
+  }
+
+  /** Runs until `stop` is called. Rejects on a fatal error. */
+  async run(): Promise<void> {
+    const { raft, clock } = this.#options;
+    try {
+      // Apply everything that previous leaders committed before making the first decision.
+      await raft.readIndex({ signal: this.#shutdown.signal });
+    } catch (error) {
+      if (error instanceof RaftError || this.#shutdown.signal.aborted) return; // Leadership was lost before the loop started. The owner calls `stop`.
+      throw error;
+    }
+    if (this.#shutdown.signal.aborted) return;
+    this.#time = this.#createClock(lastWriteOf(this.#options.store.state));
+    this.#takeOver();
+    this.#isCaughtUp = true;
+    this.#options.onCaughtUp?.();
+    this.#stallCheckAt = clock.monotonic();
+    const stallTimer = setInterval(() => this.#detectStall(), stallCheckMs);
+    this.#shutdown.signal.addEventListener("abort", () => clearInterval(stallTimer), { once: true });
+    while (!this.#shutdown.signal.aborted) {
+      this.#expire();
+      const taken = this.#take();
+      if (taken.length > 0 || this.#wakeAt <= this.#time.now()) await this.#runCycle(taken);
+      else await this.#sleep();
+    }
+  }
+
+  /** Call when leadership is lost or the process shuts down. Rejects all queued inputs. */
+  stop(): void {
+    this.#shutdown.abort();
+    for (const waiting of this.#queue.splice(0)) waiting.reject(new SkeinError("NO_LEADER", {}));
+  }
+
+  /** Resolves when the command is committed. Throws SkeinError, or the signal's reason. */
+  submit(command: Command, signal: AbortSignal): Promise<CommandResult> {
+    return this.#enqueue({ kind: "command", command }, signal);
+  }
+
+  /** Resolves when the changes caused by the observation are committed. Throws SkeinError. */
+  async observe(observation: Observation): Promise<void> {
+    const parts = splitReports(this.#options.store.state, observation);
+    await Promise.all(parts.map((part) => this.#enqueue({ kind: "observation", observation: part }, undefined)));
+  }
+
+  /** Records a heartbeat from the node. Its next heartbeat is due after `periodMs`. */
+  recordHeartbeat(node: NodeId, periodMs: number): void {
+    const now = this.#options.clock.monotonic();
+    this.#leases.recordHeartbeat(node, now, periodMs);
+    this.#reconnectGrace.markReconnected(node, now);
+  }
+
+  /**
+   * Starts a lease for a node that was just issued a certificate. The timeout is long, because a manager joins Raft
+   * before it opens its first session.
+   */
+  expect(node: NodeId): void {
+    this.#leases.renew(node, this.#options.clock.monotonic() + firstSessionMs);
+  }
+
+  /** False until all entries from previous leaders are applied. Until then, the state may be stale. */
+  get isCaughtUp(): boolean {
+    return this.#isCaughtUp;
+  }
+
+  /** The heartbeat period from the swarm spec, increased in large clusters to limit the load on the leader. */
+  get heartbeatMs(): number {
+    const { state } = this.#options.store;
+    const nanos = state.cluster()?.spec.Dispatcher.HeartbeatPeriod ?? 0;
+    const configuredMs = nanos > 0 ? nanos / 1_000_000 : times.heartbeatMs;
+    return Math.max(configuredMs, state.count("node") * times.heartbeatMsPerNode);
+  }
+
+  /** The period over which nodes spread their reconnects when all sessions are lost at once. */
+  get spreadMs(): number {
+    const nodes = this.#options.store.state.count("node");
+    return nodes * times.spreadMsPerNode + Math.max(0, nodes - 1_000) * times.spreadMsPerExtraNode;
+  }
+
+  /** Marks the nodes as unknown. Each node must connect to this leader before it is ready again. */
+  #takeOver(): void {
+    const { store, clock } = this.#options;
+    const unknown: QueuedInput[] = [];
+    const expected: NodeId[] = [];
+    let isLate = this.#options.leaderlessMs > times.leaderlessBackoffAfterMs;
+    for (const { id, status } of store.state.nodes()) {
+      if (status?.state === "down") continue; // A row written by an older version may lack any field.
+      const isNew = status?.address === "";
+      // A node may have registered before this cycle, and must keep its lease.
+      if (isNew && !this.#leases.has(id)) this.expect(id);
+      if (!this.#leases.has(id)) expected.push(id);
+      // The node did not connect to the previous leader either.
+      if (status?.state === "unknown" && !isNew) isLate = true;
+      if (status?.state === "unknown") continue;
+      const message = 'Node moved to "unknown" state due to leadership change in cluster';
+      unknown.push(ownInput({ kind: "nodeStatus", nodeId: id, state: "unknown", message }));
+    }
+    const timeoutMs = this.heartbeatMs * times.heartbeatGrace * (isLate ? times.lateLeaderGraceFactor : 1);
+    const timeoutMsMax = timeoutMs * times.reconnectGraceFactorMax;
+    const now = clock.monotonic();
+    const [quietMs, graceMs] = [this.heartbeatMs, this.heartbeatMs * times.heartbeatGrace];
+    this.#reconnectGrace = new ReconnectGrace(expected, {
+      now,
+      timeoutMs,
+      timeoutMsMax,
+      quietMs,
+      graceMs,
+    });
+    // Queue these first. A node that has already connected reports that it is ready only once, so that report must be
+    // applied last.
+    this.#queue.unshift(...unknown);
+  }
+
+  /** Detects event loop stalls. Heartbeats sent during a stall have not been read yet, so all leases are extended. */
+  #detectStall(): void {
+    const now = this.#options.clock.monotonic();
+    const lateMs = now - this.#stallCheckAt - stallCheckMs;
+    if (lateMs > this.heartbeatMs / 2) {
+      this.#leases.postpone(lateMs);
+      this.#reconnectGrace.postpone(lateMs);
+    }
+    this.#stallCheckAt = now;
+    if (this.#options.load() > busyThreshold) this.#reconnectGrace.markBusy(now);
+  }
+
+  #expire(): void {
+    if (this.#options.clock.monotonic() - this.#stallCheckAt > 2 * stallCheckMs) this.#detectStall();
+    const now = this.#options.clock.monotonic();
+    const expired = now < this.#reconnectGrace.suppressExpiryUntil ? [] : this.#leases.takeExpired(now);
+    for (const node of [...expired, ...this.#reconnectGrace.takeMissing(now)]) {
+      const row = this.#options.store.state.node(node);
+      if (row === undefined || row.status?.state === "down") continue;
+      const unknown = row.status?.state === "unknown" ? ' for node in "unknown" state' : "";
+      const message = `heartbeat failure${unknown}${this.#unlockHint(row)}`;
+      this.#push({ kind: "nodeStatus", nodeId: node, state: "down", message });
+      this.#options.log("marking node as down", { node, hostname: getHostname(row) });
+      this.#options.onExpired(node);
+    }
+  }
+
+  /** A locked manager cannot report that it is locked, so the leader adds this hint. */
+  #unlockHint({ manager }: Node): string {
+    const cluster = this.#options.store.state.cluster();
+    if (manager === undefined || cluster === undefined || getActiveUnlockKeys(cluster).length === 0) return "";
+    return ": if this manager was restarted, run `docker swarm unlock` on it";
+  }
+
+  #take(): readonly QueuedInput[] {
+    return this.#queue.splice(0, limits.cycleInputsMax).filter((queued) => !queued.isAborted);
+  }
+
+  async #runCycle(taken: readonly QueuedInput[]): Promise<void> {
+    const { store, log } = this.#options;
+    const now = this.#time.now();
+    const inputs = taken.map(({ input }) => input);
+    const plan = (draft: Draft): Instant => this.#planning.plan(draft, { now, mint: this.#mint });
+    const context = { now, mint: this.#mint, voters: votersOf(this.#options.raft.status()) };
+    const cycle = runPlanningCycle(store.state, inputs, {
+      context,
+      plan,
+      quarantine: (error) => {
+        for (const message of this.#planning.quarantine(error, now)) log(message, { stack: stackOf(error) }, "error");
+      },
+      onInternalError: (error) => log(error.message, { stack: stackOf(error) }, "error"),
+    });
+    const decided = taken.slice(0, cycle.outcomes.length);
+    this.#queue.unshift(...taken.slice(decided.length));
+    // Prevents a busy loop when a plan requests an immediate wake-up but changes nothing.
+    this.#wakeAt = cycle.entry === undefined ? Math.max(cycle.wakeAt, now + 10) : cycle.wakeAt;
+    try {
+      await this.#commit(cycle.entry, inputs);
+      this.#planning.markCommitted();
+      for (const [at, queued] of decided.entries()) respond(queued, cycle.outcomes[at]);
+    } catch (error) {
+      this.#planning.markLost();
+      const failure = toProposalError(error);
+      // Requeue the leader's own observations, because they will not be reported again.
+      this.#queue.unshift(...decided.filter(({ isOwn }) => isOwn));
+      if (failure.code === "OUTCOME_UNKNOWN") this.#respondWhenResolved(decided, cycle, failure);
+      else for (const queued of decided) queued.reject(failure);
+      if (!this.#shutdown.signal.aborted) await this.#notifier.wait(20, this.#shutdown.signal);
+    }
+  }
+
+  /**
+   * Leadership was lost, but the next leader may still commit the entry. Responds to the pending commands once the
+   * outcome is known.
+   */
+  #respondWhenResolved(decided: readonly QueuedInput[], { entry, outcomes }: PlanningCycle, failure: SkeinError): void {
+    const isCommand = ({ input }: QueuedInput): boolean => input.kind === "command";
+    for (const queued of decided) if (!isCommand(queued)) queued.reject(failure);
+    void (entry === undefined ? Promise.resolve("lost") : this.#options.store.proposalOutcome()).then(
+      (proposalOutcome) => {
+        for (const [at, queued] of decided.entries()) {
+          if (!isCommand(queued)) continue;
+          if (proposalOutcome === "committed") respond(queued, outcomes[at]);
+          else queued.reject(proposalOutcome === "lost" ? new SkeinError("NO_LEADER", {}) : failure);
+        }
+      },
+    );
+  }
+
+  /**
+   * Commits the entry. If a command changed nothing, there is no entry, but this manager must still confirm that it is
+   * the leader.
+   */
+  async #commit(entry: PlanningCycle["entry"], inputs: readonly Input[]): Promise<void> {
+    const { raft, store } = this.#options;
+    if (entry !== undefined) {
+      store.propose(entry);
+      await raft.propose(entry.bytes);
+    } else if (inputs.some(({ kind }) => kind === "command")) await raft.readIndex();
+  }
+
+  async #sleep(): Promise<void> {
+    const { clock } = this.#options;
+    const toWake = this.#wakeAt === never ? never : this.#wakeAt - this.#time.now();
+    const expiresAt = Math.max(this.#leases.next, this.#reconnectGrace.suppressExpiryUntil);
+    const toExpire = Math.min(expiresAt, this.#reconnectGrace.next) - clock.monotonic();
+    await this.#notifier.wait(Math.min(toWake, toExpire), this.#shutdown.signal);
+  }
+
+  #enqueue(input: Input, signal: AbortSignal | undefined): Promise<CommandResult> {
+    if (signal?.aborted === true) return Promise.reject(signal.reason);
+    if (this.#shutdown.signal.aborted) return Promise.reject(new SkeinError("NO_LEADER", {}));
+    if (this.#queue.length >= limits.inboxMax) {
+      return Promise.reject(
+        new SkeinError("BUSY", { queue: "the leader's request queue", limit: String(limits.inboxMax) }),
+      );
+    }
+    const { promise, resolve, reject } = Promise.withResolvers<CommandResult>();
+    const queued: QueuedInput = { input, resolve, reject, isAborted: false, isOwn: false };
+    this.#queue.push(queued);
+    this.#notifier.notify();
+    if (signal === undefined) return promise;
+    const abort = (): void => {
+      queued.isAborted = true;
+      reject(signal.reason);
+    };
+    signal.addEventListener("abort", abort, { once: true });
+    return promise.finally(() => signal.removeEventListener("abort", abort));
+  }
+
+  #push(observation: Observation): void {
+    this.#queue.push(ownInput(observation));
+  }
+
+  #createClock(atLeast: Instant): LeaderClock {
+    const { clock, log } = this.#options;
+    return new LeaderClock(clock, atLeast, (behindMs) =>
+      log("this host's clock is behind the swarm's clock", { behindMs }, "warn"),
+    );
+  }
+
+  readonly #mint = <Kind extends string>(): Id<Kind> => idFromBytes<Kind>(this.#options.random.bytes(25));
+}
+
+const stallCheckMs = 250;
+/** If this process was busy for more than this fraction of a stall check interval, it may have unread heartbeats. */
+const busyThreshold = 0.9;
+const firstSessionMs = 30_000;
+
+/** Returns the latest update time of any node, service or task. */
+function lastWriteOf(state: State): Instant {
+  let last = 0;
+  for (const rows of [state.nodes(), state.services(), state.tasks()]) {
+    for (const { meta } of rows) last = Math.max(last, meta.updatedAt);
+  }
+  return last;
+}
+
+/** Returns the stack trace of the underlying error. */
+function stackOf({ cause, stack }: Error): string | undefined {
+  return cause instanceof Error ? cause.stack : stack;
+}
+
+/** Wraps an observation that the leader made itself, so no caller is waiting for it. */
+function ownInput(observation: Observation): QueuedInput {
+  const noop = (): void => undefined;
+  return { input: { kind: "observation", observation }, resolve: noop, reject: noop, isAborted: false, isOwn: true };
+}
+
+function respond(queued: QueuedInput, outcome: Outcome | undefined): void {
+  assert(outcome !== undefined, "every processed input has an outcome");
+  if (outcome.kind === "done") queued.resolve(outcome.result);
+  else queued.reject(outcome.error);
+}
+
+/** Converts a failed proposal into an error for callers. A non-Raft error is a bug and is fatal. */
+function toProposalError(error: unknown): SkeinError {
+  if (!(error instanceof RaftError)) throw error;
+  switch (error.code) {
+    case "NOT_LEADER":
+    case "DISK_FULL": // Nothing was written, and this manager steps down.
+      return new SkeinError("NO_LEADER", {}, error);
+    case "QUEUE_FULL":
+      return new SkeinError("BUSY", { queue: "the Raft log", limit: "its limit" }, error);
+    case "PROPOSAL_TOO_LARGE":
+      return new SkeinError("INVALID", { reason: "the change is too large for one Raft log entry" }, error);
+    default:
+      return new SkeinError("OUTCOME_UNKNOWN", {}, error);
+  }
+}

@@ -1,0 +1,223 @@
+import type { Instant } from "../../../base/clock.ts";
+import { invalid, SkeinError } from "../../../base/error.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import type { Observation } from "../../../model/cluster/observation.ts";
+import type { Change } from "../../../model/cluster/view.ts";
+import { trimAuditLog } from "../../control/audit/record.ts";
+import type { Context } from "../../control/context.ts";
+import { execute } from "../../control/control.ts";
+import { evictIdempotencyKeys } from "../../control/idempotency.ts";
+import { observe } from "../../control/observe.ts";
+import { UnplannableError } from "../../plan/fault/unplannable.ts";
+import { type Entry, encodeEntry } from "../../store/codec.ts";
+import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
+import { EntrySize, jsonBytes } from "../../store/entry-size.ts";
+import type { State } from "../../store/state.ts";
+
+/** An input to the leader's planning cycle. */
+export type Input =
+  | { readonly kind: "command"; readonly command: Command }
+  | { readonly kind: "observation"; readonly observation: Observation };
+
+/** The result of applying an input to the draft. It is valid only once the entry is committed. */
+export type Outcome =
+  | { readonly kind: "done"; readonly result: CommandResult }
+  | { readonly kind: "refused"; readonly error: SkeinError };
+
+export interface PlanningCycle {
+  /** One outcome per processed input, in order. The remaining inputs are left for the next cycle. */
+  readonly outcomes: readonly Outcome[];
+  /** The entry to propose, with its content; undefined if nothing has changed. */
+  readonly entry: (Entry & { readonly bytes: Uint8Array }) | undefined;
+  readonly wakeAt: Instant;
+}
+
+export interface CycleOptions {
+  readonly context: Context;
+  /**
+   * Writes all consequences of the inputs to the draft, and returns the time of the next plan. May throw
+   * UnplannableError.
+   */
+  readonly plan: (draft: Draft) => Instant;
+  /** Quarantines the rows that the error identifies. */
+  readonly quarantine: (error: UnplannableError) => void;
+  /** Called on an internal error. The cluster continues without the input that caused it. */
+  readonly onInternalError: (error: Error) => void;
+  readonly entryBytesMax?: number;
+}
+
+/**
+ * Runs one planning cycle: applies each input to a separate draft, plans over the result, and returns one Raft entry.
+ * Reports are limited to what fits into an entry. If the entry is still too large, the cycle retries with half of the
+ * inputs, down to a single input, which may use Raft's maximum entry size. The next cycle processes the remaining
+ * inputs and continues an unfinished plan.
+ */
+export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
+  for (let take = countFittingInputs(inputs); ; take = Math.ceil(take / 2)) {
+    const cycle = attemptPlannable(state, inputs.slice(0, take), options);
+    if (cycle === undefined) continue;
+    const bytes = cycle.entry?.bytes.byteLength ?? 0;
+    if (take <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return cycle;
+    take = cycle.outcomes.length;
+  }
+}
+
+/** Returns undefined if one of several inputs makes planning fail. The caller then bisects the inputs to find it. */
+function attemptPlannable(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle | undefined {
+  const { quarantine, onInternalError } = options;
+  for (;;) {
+    const cycle = tryAttempt(state, inputs, options);
+    if (!(cycle instanceof UnplannableError)) return cycle;
+    // If planning also fails without the inputs, the cause is in the stored rows. Each pass quarantines some rows, so
+    // the loop terminates.
+    const before = cycle.isOld || inputs.length === 0 ? cycle : tryAttempt(state, [], options);
+    if (before instanceof UnplannableError) {
+      quarantine(before);
+      continue;
+    }
+    if (inputs.length > 1) return undefined;
+    const isCommand = inputs[0]?.kind === "command";
+    // Commit the plan without the input, because the planner's cache reflects that plan.
+    if (cycle.cause instanceof EntryTooLargeError && (isCommand || cycle.faultyRows.length === 0)) {
+      return { ...before, outcomes: [{ kind: "refused", error: invalid(cycle.cause.message) }] };
+    }
+    // A resource is exhausted, such as the ports of a node. That is not a bug.
+    if (isCommand && cycle.cause instanceof SkeinError && cycle.cause.code === "PRECONDITION") {
+      return { ...before, outcomes: [{ kind: "refused", error: cycle.cause }] };
+    }
+    if (isCommand) {
+      onInternalError(cycle);
+      return { ...before, outcomes: [toRejection(cycle)] };
+    }
+    quarantine(cycle);
+  }
+}
+
+function tryAttempt(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle | UnplannableError {
+  try {
+    return attempt(state, inputs, options);
+  } catch (error) {
+    if (error instanceof UnplannableError) return error;
+    throw error;
+  }
+}
+
+/** Returns how many inputs to try first. A discarded cycle costs as much as a committed one. */
+function countFittingInputs(inputs: readonly Input[]): number {
+  let reports = 0;
+  const tooMany = inputs.findIndex((input) => {
+    if (input.kind === "observation" && input.observation.kind === "reports")
+      reports += input.observation.reports.length;
+    return reports > limits.cycleReportsMax;
+  });
+  return tooMany < 0 ? inputs.length : Math.max(1, tooMany);
+}
+
+function attempt(
+  state: State,
+  inputs: readonly Input[],
+  { context, plan, onInternalError }: CycleOptions,
+): PlanningCycle {
+  const draft = createDraft(state);
+  const size = new EntrySize();
+  const outcomes: Outcome[] = [];
+  for (const input of inputs) {
+    // Otherwise a hundred large configs would be encoded and discarded in each of a hundred cycles.
+    if (size.bytes >= limits.entryBytesMax) break;
+    outcomes.push(take(draft, input, { context, onInternalError, size }));
+  }
+  if (inputs.some(hasIdempotencyKey)) evictIdempotencyKeys(draft, context.now);
+  if (inputs.some(isUserCommand) && context.now % auditPruneInterval === 0) trimAuditLog(draft, context.now);
+  const unplanned = draft.changes();
+  const wakeAt = plan(draft);
+  const changes = draft.changes();
+  if (changes.length === 0) return { outcomes, entry: undefined, wakeAt };
+  const { now: nowMs } = context;
+  const bytes = encodeEntry(nowMs, changes);
+  if (inputs.length <= 1 && bytes.length > limits.proposalBytesMax) throw tooLarge(bytes.length, changes, unplanned);
+  return { outcomes, entry: { bytes, nowMs, changes }, wakeAt };
+}
+
+class EntryTooLargeError extends Error {}
+
+/**
+ * Blames the service with the largest share of the entry, so that it is quarantined. Otherwise Raft would reject the
+ * same plan in every cycle. Only objects accepted by an older version can be this large.
+ */
+function tooLarge(bytes: number, changes: readonly Change[], unplanned: readonly Change[]): UnplannableError {
+  const cause = new EntryTooLargeError(
+    `the change exceeds the limit of ${limits.proposalBytesMax} bytes for a Raft entry (${bytes} bytes)`,
+  );
+  const given = new Set(unplanned.map(({ row }) => row));
+  const sizes = new Map<string, EntrySize>();
+  for (const change of changes) {
+    if (change.row === undefined || given.has(change.row)) continue;
+    if (change.table !== "task" && change.table !== "service") continue;
+    const id = change.table === "task" ? change.row.serviceId : change.id;
+    const size = sizes.get(id) ?? new EntrySize();
+    size.add(change);
+    sizes.set(id, size);
+  }
+  const largest = [...sizes].sort(([, left], [, right]) => right.bytes - left.bytes).slice(0, 1);
+  return new UnplannableError(
+    largest.map(([id]) => ({ table: "service", id, cause })),
+    { cause },
+  );
+}
+
+function hasIdempotencyKey(input: Input): boolean {
+  return input.kind === "command" && input.command.key !== undefined;
+}
+
+function isUserCommand(input: Input): boolean {
+  return input.kind === "command" && input.command.by !== undefined;
+}
+
+/** Old audit entries are pruned about once in this many cycles, because pruning scans all entries. */
+const auditPruneInterval = 32;
+
+type ApplyOptions = Pick<CycleOptions, "context" | "onInternalError"> & { readonly size: EntrySize };
+
+/** Applies one input. If a user's command is rejected, only the rejection is recorded, in the audit log. */
+function take(draft: Draft, input: Input, options: ApplyOptions): Outcome {
+  const outcome = tryInput(draft, input, options);
+  if (outcome.kind === "done" || input.kind !== "command" || input.command.by === undefined) return outcome;
+  const { by, askedFrom } = input.command;
+  const author = { by, ...(askedFrom !== undefined && { askedFrom }) };
+  const reason = outcome.error.message;
+  tryInput(
+    draft,
+    { kind: "command", command: { kind: "noteRefusal", refused: input.command, reason, ...author } },
+    options,
+  );
+  return outcome;
+}
+
+function tryInput(draft: Draft, input: Input, { context, onInternalError, size }: ApplyOptions): Outcome {
+  const sub = createDraft(draft);
+  try {
+    const result = input.kind === "command" ? execute(sub, input.command, context) : noResult;
+    if (input.kind === "observation") observe(sub, input.observation, context);
+    for (const change of sub.changes()) {
+      // All commands in a cycle append to one audit record, which appears once in the entry.
+      if (change.table === "audit") size.addBytes(jsonBytes(change.row?.changes.at(-1)));
+      else size.add(change);
+    }
+    mergeDraft(draft, sub);
+    return { kind: "done", result };
+  } catch (error) {
+    if (error instanceof SkeinError) return { kind: "refused", error };
+    // Discard the input's draft. Crashing would not help: the client would retry and crash one manager after another.
+    const internalError = error instanceof Error ? error : new Error(String(error));
+    onInternalError(internalError);
+    return toRejection(internalError);
+  }
+}
+
+function toRejection(internalError: Error): Outcome {
+  const reason = `internal error, nothing was changed: ${internalError.message}`;
+  return { kind: "refused", error: new SkeinError("INTERNAL", { reason }, internalError) };
+}
+
+const noResult: CommandResult = { warnings: [] };

@@ -1,0 +1,32 @@
+import type { ServiceId } from "../../../base/id.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+
+/**
+ * Tracks services whose last update repeated their current spec. In that case Docker also reports the current spec as
+ * the previous spec.
+ */
+export class RepeatedUpdates {
+  readonly #specs = new Map<ServiceId, ServiceSpec>();
+
+  record({ id, spec }: Service): void {
+    this.#specs.delete(id);
+    this.#specs.set(id, spec);
+    const [oldest] = this.#specs.keys();
+    if (this.#specs.size > servicesMax && oldest !== undefined) this.#specs.delete(oldest);
+  }
+
+  has({ id, spec }: Service): boolean {
+    return this.#specs.get(id) === spec;
+  }
+
+  /** Returns the IDs of the tracked services, after evicting services whose spec has since changed. */
+  ids(view: View): readonly ServiceId[] {
+    for (const [id, spec] of this.#specs) if (view.service(id)?.spec !== spec) this.#specs.delete(id);
+    return [...this.#specs.keys()];
+  }
+}
+
+/** Every ReadPoint response includes all tracked services. */
+const servicesMax = 1_000;

@@ -1,0 +1,27 @@
+import { limits } from "../../../base/limit.ts";
+import type { Observation } from "../../../model/cluster/observation.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { TaskReport } from "../../../model/task/assignment.ts";
+import { EntrySize, textBytes } from "../../store/entry-size.ts";
+
+/**
+ * Splits a node's task reports into observations that each fit into a Raft entry. A report is small, but it rewrites the task's whole row.
+ * If the leader rejected the reports as too large, the node would send the same reports again in every session.
+ */
+export function splitReports(view: View, observation: Observation): readonly Observation[] {
+  if (observation.kind !== "reports" || observation.reports.length <= 1) return [observation];
+  const groups: TaskReport[][] = [];
+  let size = new EntrySize();
+  for (const report of observation.reports) {
+    if (groups.length === 0 || size.bytes >= limits.entryBytesMax) {
+      groups.push([]);
+      size = new EntrySize();
+    }
+    groups.at(-1)?.push(report);
+    const task = view.task(report.taskId);
+    if (task !== undefined) size.addTask(task);
+    const { message, error, containerId, hostname, containerName } = report;
+    for (const text of [message, error, containerId, hostname, containerName]) size.addBytes(textBytes(text));
+  }
+  return groups.map((reports) => ({ ...observation, reports }));
+}

@@ -1,0 +1,104 @@
+import { EventEmitter } from "node:events";
+import { expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import { sampleNode, sampleTask } from "../../../scheduler/test/sample.ts";
+import { createState, stateOf } from "../../store/state.ts";
+import type { Session } from "../dispatcher/session.ts";
+import { LogRelay } from "./relay.ts";
+
+test("sends response headers immediately, so that the worker does not buffer the logs that it has sent", () => {
+  const relay = new LogRelay({
+    now: () => 0,
+    view: () => createState(),
+    sessionOf: () => undefined,
+    onCommit: () => () => undefined,
+    mint: () => "id",
+  });
+  const sent: object[] = [];
+  const call = Object.assign(new EventEmitter(), { sendMetadata: (metadata: object) => sent.push(metadata) });
+  // The cast is safe because the relay uses only this part of a gRPC stream.
+  relay.publish(asId("w1"), call as unknown as Parameters<LogRelay["publish"]>[1], () => undefined);
+  expect(sent).toHaveLength(1);
+});
+
+test("reports the loss of leadership to a client that follows a service with no tasks", async () => {
+  let listeners = 0;
+  const relay = new LogRelay({
+    now: () => 0,
+    view: () => createState(),
+    sessionOf: () => undefined,
+    onCommit: () => {
+      listeners += 1;
+      return () => {
+        listeners -= 1;
+      };
+    },
+    mint: () => "id",
+  });
+  const target = { kind: "service", id: asId<"service">("web") } as const;
+  const request = { target, follow: true, stdout: true, stderr: true, tail: "all", since: "" };
+  const lines = relay.read(request, new AbortController().signal)[Symbol.asyncIterator]();
+  const next = expect(lines.next()).rejects.toThrow("no longer");
+  relay.close(new Error("no longer"));
+  expect(listeners).toBe(0);
+  await next;
+});
+
+test("reports no error for a task that was abandoned before it had a container", async () => {
+  const rejected = sampleTask("t1", { state: "rejected", node: "w1" });
+  const relay = new LogRelay({
+    now: () => 0,
+    view: () => stateOf([{ table: "task", id: rejected.id, row: rejected }], 1),
+    sessionOf: () => undefined,
+    onCommit: () => () => undefined,
+    mint: () => "id",
+  });
+  const target = { kind: "service", id: rejected.serviceId } as const;
+  const request = { target, follow: false, stdout: true, stderr: true, tail: "all", since: "" };
+  const lines = relay.read(request, new AbortController().signal)[Symbol.asyncIterator]();
+  expect(await lines.next()).toEqual({ done: true, value: undefined });
+});
+
+test("streams lines while another node is slow, and names that node at the end if it disconnects", async () => {
+  const tasks = ["w1", "w2"].map((node) => {
+    const task = sampleTask(`t-${node}`, { state: "running", node });
+    return { ...task, status: { ...task.status, containerId: `c-${node}` } };
+  });
+  const asked: skein.v1.ManagerMessage.$Properties[] = [];
+  // The cast is safe because the relay uses only these members.
+  const session = { send: (message: skein.v1.ManagerMessage.$Properties) => asked.push(message) } as unknown as Session;
+  let minted = 0;
+  const relay = new LogRelay({
+    now: () => 0,
+    view: () =>
+      stateOf(
+        [
+          ...tasks.map((row) => ({ table: "task", id: row.id, row }) as const),
+          { table: "node", id: asId("w2"), row: sampleNode("w2", {}, { hostname: "shop" }) },
+        ],
+        1,
+      ),
+    sessionOf: () => session,
+    onCommit: () => () => undefined,
+    mint: () => {
+      minted += 1;
+      return `log${minted}`;
+    },
+  });
+  const target = { kind: "service", id: tasks[0]?.serviceId ?? asId<"service">("") } as const;
+  const request = { target, follow: false, stdout: true, stderr: true, tail: "all", since: "" };
+  const lines = relay.read(request, new AbortController().signal)[Symbol.asyncIterator]();
+  const first = asked.find(({ logRequest }) => logRequest?.taskId === "t-w1")?.logRequest?.id ?? "";
+  const call = Object.assign(new EventEmitter(), { sendMetadata: () => undefined });
+  // The cast is safe because the relay uses only these members.
+  relay.publish(asId("w1"), call as unknown as Parameters<LogRelay["publish"]>[1], () => undefined);
+  call.emit("data", { id: first, lines: [{ stream: 1, timestamp: "", text: Buffer.from("hello\n") }] });
+  call.emit("end");
+  expect(await lines.next()).toMatchObject({ value: { kind: "line", taskId: "t-w1" } });
+  const next = lines.next();
+  relay.onSessionClosed(asId("w2"));
+  const message = expect.stringContaining("node shop is not available");
+  expect(await next).toEqual({ done: false, value: { kind: "error", message } });
+  expect(await lines.next()).toEqual({ done: true, value: undefined });
+});

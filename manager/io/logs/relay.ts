@@ -1,0 +1,105 @@
+import * as grpc from "@grpc/grpc-js";
+import { SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { sanitizeText, sanitizeTimestamp } from "../../../model/parse/node-message.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import { toServiceError } from "../../../proto/grpc-error.ts";
+import type { dispatcher } from "../../../proto/rpc.ts";
+import type { LogRecord, LogsRequest } from "../../api/backend.ts";
+import { LogFollower } from "./log-follower.ts";
+import { LogReader, type LogSource, nodeName, type RelayPort } from "./log-source.ts";
+import { readOnce } from "./read-once.ts";
+
+type PublishCall = grpc.ServerReadableStream<
+  ReturnType<typeof dispatcher.publishLog.requestDeserialize>,
+  Parameters<typeof dispatcher.publishLog.responseSerialize>[0]
+>;
+type PublishReply = grpc.sendUnaryData<Parameters<typeof dispatcher.publishLog.responseSerialize>[0]>;
+
+/**
+ * Relays task logs from nodes to clients. The leader requests a log over the worker's session, and the worker streams
+ * it in a separate RPC.
+ */
+export class LogRelay {
+  readonly #port: RelayPort;
+  readonly #sources = new Map<string, LogSource>();
+  readonly #readers = new Set<LogReader>();
+
+  constructor(port: RelayPort) {
+    this.#port = port;
+  }
+
+  /**
+   * Streams the log lines of the requested tasks until all logs have ended. With `follow`, it also includes tasks that
+   * start later.
+   */
+  read(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord> {
+    const reader = new LogReader(this.#port, this.#sources);
+    const abort = (): void => reader.close(signal.reason);
+    this.#readers.add(reader);
+    signal.addEventListener("abort", abort, { once: true });
+    reader.onClose(() => {
+      this.#readers.delete(reader);
+      signal.removeEventListener("abort", abort);
+    });
+    if (signal.aborted) abort();
+    else if (request.follow) new LogFollower(reader, request, this.#port).start();
+    else readOnce(reader, request, this.#port);
+    return reader.records;
+  }
+
+  /** Handles the RPC in which a worker streams the log of one task. */
+  publish(node: NodeId, call: PublishCall, reply: PublishReply): void {
+    let source: LogSource | undefined;
+    let isRejected = false;
+    // Send the headers immediately. Until they arrive, grpc-js on the worker buffers everything that it sends for a
+    // possible retry.
+    call.sendMetadata(new grpc.Metadata());
+    call.on("data", (chunk: skein.v1.LogChunk.$Properties) => {
+      if (isRejected) return;
+      const found = this.#sources.get(source?.id ?? chunk.id ?? "");
+      if (found?.node !== node) {
+        isRejected = true;
+        reply(toServiceError(new SkeinError("NOT_FOUND", { kind: "log", name: chunk.id ?? "" })), null);
+        return;
+      }
+      source = found;
+      receive(source, chunk);
+      source.reader.pauseIfFull(call);
+    });
+    call.on("end", () => {
+      source?.onEnd({ kind: "complete" });
+      if (!isRejected) reply(null, {});
+    });
+    for (const event of ["error", "cancelled"] as const) {
+      call.on(event, () => {
+        source?.onEnd({
+          kind: "disconnected",
+          message: `the log stream from node ${nodeName(this.#port.view(), node)} was interrupted`,
+        });
+      });
+    }
+  }
+
+  /** Called when the node's session closes. Fails the log requests that the node has not started to serve. */
+  onSessionClosed(node: NodeId): void {
+    for (const source of [...this.#sources.values()]) {
+      if (source.node !== node || source.hasBegun) continue;
+      source.onEnd({ kind: "disconnected", message: `node ${nodeName(this.#port.view(), node)} is not available` });
+    }
+  }
+
+  /** Ends all readers' streams with the error. */
+  close(error: unknown): void {
+    for (const reader of this.#readers) reader.close(error);
+  }
+}
+
+function receive(source: LogSource, chunk: skein.v1.LogChunk.$Properties): void {
+  source.hasBegun = true;
+  for (const line of chunk.lines ?? []) {
+    const stream = line.stream === 2 ? "stderr" : "stdout";
+    source.onLine({ stream, timestamp: sanitizeTimestamp(line.timestamp ?? ""), text: line.text ?? new Uint8Array() });
+  }
+  if (chunk.error) source.onEnd({ kind: "failed", message: sanitizeText(chunk.error) });
+}

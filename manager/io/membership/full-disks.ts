@@ -1,0 +1,86 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { Observation } from "../../../model/cluster/observation.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { RaftStatus } from "../../../raft/io/types.ts";
+
+/* Managers with no disk space for the Raft log still respond to heartbeats, but can neither vote nor store entries. */
+
+type Members = Pick<RaftStatus, "members">;
+
+/** Whether the member counts towards a quorum. */
+export function isHealthy({ reachable, fullDirectory }: RaftStatus["members"][number]): boolean {
+  return reachable === true && fullDirectory === undefined;
+}
+
+/**
+ * Describes the managers with full disks, including the directories and the fix. Returns undefined if there are none.
+ */
+export function describeFullManagers({ members }: Members, view: View): string | undefined {
+  const full = members.filter(({ fullDirectory }) => fullDirectory !== undefined);
+  if (full.length === 0) return undefined;
+  const nodes = [...view.nodes()];
+  const disks = full.map(({ id, address, fullDirectory }) => {
+    const node = nodes.find(({ manager }) => manager?.raftId === id);
+    return `${fullDirectory} on manager ${(node && getHostname(node)) || address}`;
+  });
+  return `no space left for the Raft log in ${disks.join(" and in ")}. Free disk space there; recovery is automatic`;
+}
+
+/** Whether full disks prevent a quorum. Only the leader has the reachability of the members. */
+export function lacksQuorumForSpace({ members }: Members): boolean {
+  const voters = members.filter(({ learner }) => !learner);
+  const withSpace = voters.filter(({ fullDirectory }) => fullDirectory === undefined);
+  const usable = withSpace.filter(({ reachable }) => reachable !== false);
+  return withSpace.length < voters.length && 2 * usable.length <= voters.length;
+}
+
+/** Returns the observations that update `fullLogDirectory` in the node rows. */
+export function logDiskChanges({ members }: Members, view: View): readonly Observation[] {
+  return [...view.nodes()].flatMap(({ id: nodeId, manager, fullLogDirectory }) => {
+    const member = manager && members.find(({ id }) => id === manager.raftId);
+    // Keep the last reported value for an unreachable manager.
+    if (member?.reachable === false || member?.fullDirectory === fullLogDirectory) return [];
+    return [{ kind: "logDisk", nodeId, fullDirectory: member?.fullDirectory } as const];
+  });
+}
+
+/**
+ * Fails the leader's commands while full disks prevent a quorum. Otherwise clients would time out with no explanation.
+ */
+export class FullDiskGuard {
+  readonly #status: () => Members;
+  readonly #view: () => View;
+  readonly #pending = new Set<AbortController>();
+
+  constructor(status: () => Members, view: () => View) {
+    this.#status = status;
+    this.#view = view;
+  }
+
+  /** Runs `submit`. Throws SkeinError UNAVAILABLE instead if the command cannot be committed. */
+  async run<Result>(submit: (signal: AbortSignal) => Promise<Result>, signal: AbortSignal): Promise<Result> {
+    const disks = this.#blockingDisks();
+    if (disks !== undefined) throw new SkeinError("UNAVAILABLE", { reason: `failed to store the change: ${disks}` });
+    const pending = new AbortController();
+    this.#pending.add(pending);
+    try {
+      return await submit(AbortSignal.any([signal, pending.signal]));
+    } finally {
+      this.#pending.delete(pending);
+    }
+  }
+
+  /** Fails the pending commands if the quorum has been lost since they were submitted. */
+  check(): void {
+    const disks = this.#blockingDisks();
+    if (disks === undefined) return;
+    const reason = `outcome unknown, the change may still take effect later: ${disks}`;
+    for (const pending of this.#pending) pending.abort(new SkeinError("UNAVAILABLE", { reason }));
+  }
+
+  #blockingDisks(): string | undefined {
+    const status = this.#status();
+    return lacksQuorumForSpace(status) ? describeFullManagers(status, this.#view()) : undefined;
+  }
+}

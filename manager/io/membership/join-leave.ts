@@ -1,0 +1,157 @@
+import type * as grpc from "@grpc/grpc-js";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { isIpAddress } from "../../../base/ip/address.ts";
+import type { skein } from "../../../proto/gen/skein.js";
+import { NotLeaderError } from "../../../proto/grpc-error.ts";
+import { managers } from "../../../proto/rpc.ts";
+import type { RaftNode } from "../../../raft/io/types.ts";
+import { requireIdentity } from "../../authz/node-rpc.ts";
+import type { Leader } from "../leader/leader.ts";
+import { callOnce, InProgressError } from "../rpc/calls.ts";
+
+export interface MemberChangePort {
+  /** Throws NotLeaderError. */
+  readonly leading: () => Leader;
+  readonly raft: () => RaftNode;
+  readonly self: NodeId;
+  readonly credentials: () => grpc.ChannelCredentials;
+}
+
+type AuthenticatedCall = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext">;
+const dialBackMs = 5_000;
+/** How long a single call waits for a new manager to catch up. Well below the caller's timeout. */
+const catchUpMs = 5_000;
+
+/**
+ * Adds a node with a manager certificate to the Raft cluster, after verifying that the leader can reach its address.
+ */
+export async function addManager(
+  port: MemberChangePort,
+  request: skein.v1.JoinManagerRequest.$Properties,
+  call: AuthenticatedCall,
+  signal: AbortSignal,
+): Promise<skein.v1.JoinManagerResponse.$Properties> {
+  const { nodeId } = requireIdentity(call);
+  const address = request.address ?? "";
+  const raftId = parseRaftId(request.raftId);
+  if (!isAddressWithPort(address)) {
+    throw new SkeinError("BAD_REQUEST", {
+      reason: `invalid manager address: expected an IP address and port, such as 192.0.2.7:2377`,
+    });
+  }
+  const leading = port.leading();
+  const row = leading.view().node(nodeId);
+  if (row?.spec.Role !== "manager") {
+    throw new SkeinError("PRECONDITION", { reason: `node ${nodeId} does not have the manager role` });
+  }
+  requireRaftIdAvailable(leading, { nodeId, raftId });
+  const raft = port.raft();
+  // A new leader's member list may be stale until it has applied all earlier entries.
+  if (request.returns) await raft.readIndex({ signal });
+  const member = raft.status().members.find(({ id }) => id === raftId);
+  // Do not re-add a removed member. It could process its removal at any moment and stop, while the quorum depends on
+  // its vote.
+  if (request.returns && member === undefined) return { removed: true };
+  const isRegistered = row.manager?.raftId === raftId && row.manager.address === address;
+  // Every manager sends this request at startup, including the leader.
+  if (nodeId === port.self || (isRegistered && member?.learner === false && member.address === address)) return {};
+  // An earlier call already verified a learner's address, and its link may now be saturated by the state transfer.
+  if (!(member?.learner === true && member.address === address)) await dialBack(port, { nodeId, address }, signal);
+  leading.joining.add(raftId);
+  try {
+    const before = row.manager;
+    // The manager lost its disk, so its old Raft member will never respond again.
+    if (before !== undefined && before.raftId !== raftId) await raft.removeMember(before.raftId, { signal });
+    if (member !== undefined && member.address !== address)
+      await raft.updateMember({ id: raftId, address }, { signal });
+    await addVoter(raft, { id: raftId, address }, signal);
+    await leading.submit({ kind: "setManager", nodeId, manager: { raftId, address } }, signal);
+    return {};
+  } finally {
+    leading.joining.delete(raftId);
+  }
+}
+
+/**
+ * Throws InProgressError if the new member is reachable but has not caught up yet: a large cluster state takes minutes on a slow link. The
+ * member stays a learner, and the transfer continues between calls.
+ */
+async function addVoter(
+  raft: RaftNode,
+  member: { readonly id: number; readonly address: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const timeout = AbortSignal.timeout(catchUpMs);
+  try {
+    await raft.addMember(member, { signal: AbortSignal.any([signal, timeout]) });
+  } catch (error) {
+    if (error !== timeout.reason) throw error;
+    const isReachable = raft.status().members.some(({ id, reachable }) => id === member.id && reachable === true);
+    if (isReachable) throw new InProgressError(`the manager at ${member.address} is still receiving the cluster state`);
+    const reason = `failed to add the manager at ${member.address}: it does not respond to Raft messages`;
+    throw new SkeinError("UNAVAILABLE", { reason }, error);
+  }
+}
+
+/** Removes a manager from Raft, even if it has not finished joining. The node remains in the swarm as a worker. */
+export async function removeManager(
+  port: MemberChangePort,
+  request: skein.v1.LeaveManagerRequest.$Properties,
+  call: AuthenticatedCall,
+  signal: AbortSignal,
+): Promise<void> {
+  const { nodeId } = requireIdentity(call);
+  const leading = port.leading();
+  const registeredRaftId = leading.view().node(nodeId)?.manager?.raftId;
+  const raft = port.raft();
+  if (nodeId === port.self) {
+    // The next leader removes this manager. A leader that removed itself would leave the swarm leaderless for a while.
+    await raft.transferLeadership(undefined, { signal });
+    throw new NotLeaderError(raft.status().leaderAddress);
+  }
+  const raftId = parseRaftId(request.raftId);
+  requireRaftIdAvailable(leading, { nodeId, raftId });
+  for (const id of new Set([registeredRaftId ?? raftId, raftId])) await raft.removeMember(id, { signal });
+  if (registeredRaftId !== undefined) await leading.submit({ kind: "setManager", nodeId }, signal);
+}
+
+/** Throws SkeinError BAD_REQUEST if the value is not a valid Raft ID. */
+function parseRaftId(given: number | null | undefined): number {
+  if (typeof given === "number" && Number.isSafeInteger(given) && given >= 0) return given;
+  throw new SkeinError("BAD_REQUEST", { reason: "invalid Raft ID: must be a non-negative integer" });
+}
+
+/** Accepts only IP addresses. Resolving a hostname would send a DNS query to a server chosen by the caller. */
+function isAddressWithPort(text: string): boolean {
+  const at = text.lastIndexOf(":");
+  const port = text.slice(at + 1);
+  const isPort = /^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535;
+  return isPort && isIpAddress(text.slice(0, at).replace(/^\[(.*)\]$/, "$1"));
+}
+
+/** Throws SkeinError if the Raft id belongs to another node. */
+function requireRaftIdAvailable(
+  leading: Leader,
+  { nodeId, raftId }: { readonly nodeId: NodeId; readonly raftId: number },
+): void {
+  const taken = [...leading.view().nodes()].some((node) => node.id !== nodeId && node.manager?.raftId === raftId);
+  if (taken) throw new SkeinError("PRECONDITION", { reason: `Raft ID ${raftId} belongs to another node` });
+}
+
+/** Verifies that the address reaches the calling node, before the quorum depends on that node. */
+async function dialBack(
+  port: MemberChangePort,
+  { nodeId, address }: { readonly nodeId: NodeId; readonly address: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const settings = { address, credentials: port.credentials(), signal, timeoutMs: dialBackMs };
+  const found = await callOnce(managers.ping, {}, settings).catch((error: unknown) => {
+    const reason = `could not connect to prospective new cluster member using its advertised address ${address}`;
+    throw new SkeinError("PRECONDITION", { reason: `${reason}: ${getErrorMessage(error)}` }, error);
+  });
+  if (found.nodeId === nodeId) return;
+  throw new SkeinError("PRECONDITION", {
+    reason: `the advertised address ${address} belongs to a different node (${found.nodeId})`,
+  });
+}

@@ -1,0 +1,85 @@
+import { describe, expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import type { Node, Role } from "../../../model/node/node.ts";
+import { type MembershipState, nextMembershipAction, UnknownMembers, unknownMemberTimeoutMs } from "./reconcile.ts";
+
+const node = (id: string, wanted: Role, raftId?: number): Node =>
+  // The decision uses only these fields.
+  ({
+    id,
+    spec: { Role: wanted },
+    ...(raftId === undefined ? {} : { manager: { raftId, address: "" } }),
+  }) as unknown as Node;
+const members = (...ids: number[]) => ids.map((id) => ({ id, address: "", learner: false, reachable: true }));
+const nextAction = (part: Partial<MembershipState>) =>
+  nextMembershipAction({
+    self: asId("n1"),
+    raftId: 1,
+    nodes: [],
+    members: [],
+    forgotten: new Set(),
+    ...part,
+  });
+
+describe("nextMembershipAction", () => {
+  const settled = [node("n1", "manager", 1), node("n2", "manager", 2), node("w", "worker")];
+
+  test("returns nothing when the node rows match the Raft members", () => {
+    expect(nextAction({ nodes: settled, members: members(1, 2) })).toBeUndefined();
+  });
+
+  test("removes a demoted manager from Raft, then updates its row", () => {
+    const nodes = [node("n1", "manager", 1), node("n2", "worker", 2)];
+    expect(nextAction({ nodes, members: members(1, 2) })).toEqual({ kind: "demote", nodeId: "n2", raftId: 2 });
+    expect(nextAction({ nodes, members: members(1) })).toEqual({ kind: "clearRow", nodeId: "n2" });
+  });
+
+  test("transfers leadership when the leader is demoted", () => {
+    const nodes = [node("n1", "worker", 1), node("n2", "manager", 2)];
+    expect(nextAction({ nodes, members: members(1, 2) })).toEqual({ kind: "handOver" });
+  });
+
+  test("never removes the last manager", () => {
+    expect(nextAction({ nodes: [node("n1", "worker", 1)], members: members(1) })).toBeUndefined();
+  });
+
+  test("never removes a member needed for quorum, and removes unreachable members first", () => {
+    const away = (gone: readonly number[], ...ids: number[]) =>
+      members(...ids).map((one) => ({ ...one, reachable: !gone.includes(one.id) }));
+    const nodes = [...settled, node("n3", "worker", 3), node("n4", "worker", 4), node("n5", "manager", 5)];
+    expect(nextAction({ nodes, members: away([4, 5], 1, 2, 3, 4, 5) })).toEqual({
+      kind: "demote",
+      nodeId: "n4",
+      raftId: 4,
+    });
+    expect(nextAction({ nodes, members: away([5], 1, 2, 3, 5) })).toEqual({ kind: "demote", nodeId: "n3", raftId: 3 });
+    expect(nextAction({ nodes, members: away([2, 5], 1, 2, 3, 5) })).toEqual({ kind: "clearRow", nodeId: "n4" });
+    expect(nextAction({ nodes: nodes.slice(0, 4), members: away([2], 1, 2, 3) })).toBeUndefined();
+  });
+
+  test("updates the node rows after a recovery from loss of quorum", () => {
+    const own = { id: 9, address: "", learner: false };
+    const nodes = [...settled, node("n3", "manager", 3)];
+    expect(nextAction({ raftId: 9, nodes, members: [own] })).toEqual({
+      kind: "takeOver",
+      manager: own,
+      lost: ["n2", "n3"],
+    });
+    // A manager that joined after the recovery remains a manager.
+    const joined = [own, ...members(3)];
+    expect(nextAction({ raftId: 9, nodes, members: joined })).toEqual({ kind: "takeOver", manager: own, lost: ["n2"] });
+  });
+
+  test("removes a member that has no node row once its join has timed out", () => {
+    const expired = { nodes: settled, members: members(1, 2, 9) };
+    const unknown = new UnknownMembers();
+    const next = (now: number, ...joining: number[]) =>
+      nextAction({ ...expired, forgotten: unknown.forgotten(expired, new Set(joining), now) });
+    expect(next(0)).toBeUndefined();
+    // A member that is far behind needs several attempts to catch up.
+    expect(next(unknownMemberTimeoutMs, 9)).toBeUndefined();
+    expect(next(unknownMemberTimeoutMs + 1)).toBeUndefined();
+    expect(next(2 * unknownMemberTimeoutMs)).toBeUndefined();
+    expect(next(2 * unknownMemberTimeoutMs + 1)).toEqual({ kind: "removeStray", raftId: 9 });
+  });
+});

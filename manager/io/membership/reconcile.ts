@@ -1,0 +1,89 @@
+import type { NodeId } from "../../../base/id.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Member, RaftStatus } from "../../../raft/io/types.ts";
+import { keepsQuorum, type Voter } from "../../control/context.ts";
+import { isHealthy } from "./full-disks.ts";
+
+/** A step that makes Raft's members match the managers in the rows. */
+export type MembershipAction =
+  /**
+   * This manager has recovered alone from a loss of quorum. The rows still contain its previous Raft ID and managers
+   * that are no longer members.
+   */
+  | { readonly kind: "takeOver"; readonly manager: Member; readonly lost: readonly NodeId[] }
+  /** Demotes a manager: removes it from Raft, then updates its row. */
+  | { readonly kind: "demote"; readonly nodeId: NodeId; readonly raftId: number }
+  /** The leader itself is being demoted, so it must transfer leadership first. */
+  | { readonly kind: "handOver" }
+  /** Removes a member that has no node row, because its node was removed or its join was abandoned. */
+  | { readonly kind: "removeStray"; readonly raftId: number }
+  /** Raft has removed the member, but its row still lists the node as a manager. */
+  | { readonly kind: "clearRow"; readonly nodeId: NodeId };
+
+export interface MembershipState {
+  readonly self: NodeId;
+  /** The Raft id of this leader. */
+  readonly raftId: number;
+  readonly nodes: Iterable<Node>;
+  readonly members: RaftStatus["members"];
+  /** Raft IDs of members that have no node row and are no longer joining. */
+  readonly forgotten: ReadonlySet<number>;
+}
+
+/**
+ * Returns the next step, or undefined if the rows match the Raft members. Steps run one at a time, because each step
+ * changes the quorum for the next. A member is not removed while its removal would cause a loss of quorum.
+ */
+export function nextMembershipAction(state: MembershipState): MembershipAction | undefined {
+  const { self, raftId, members, forgotten } = state;
+  const nodes = [...state.nodes];
+  const managers = nodes.filter((node) => node.manager !== undefined);
+  const canRemove = (id: number): boolean => keepsQuorum(votersOf(state), new Set([id]));
+  const isMember = (id: number | undefined): boolean => members.some((member) => member.id === id);
+  const own = members.find((member) => member.id === raftId);
+  const registeredRaftId = managers.find((node) => node.id === self)?.manager?.raftId;
+  if (
+    own !== undefined &&
+    registeredRaftId !== undefined &&
+    registeredRaftId !== raftId &&
+    !isMember(registeredRaftId)
+  ) {
+    const lost = managers.filter(({ id, manager }) => id !== self && !isMember(manager?.raftId));
+    return { kind: "takeOver", manager: own, lost: lost.map(({ id }) => id) };
+  }
+  for (const { id, spec, manager } of managers) {
+    if (manager === undefined || spec.Role === "manager") continue;
+    if (!isMember(manager.raftId)) return { kind: "clearRow", nodeId: id };
+    if (!managers.some((other) => other.id !== id && other.spec.Role === "manager")) continue; // Never demote the last manager.
+    if (!canRemove(manager.raftId)) continue;
+    return id === self ? { kind: "handOver" } : { kind: "demote", nodeId: id, raftId: manager.raftId };
+  }
+  const expired = [...forgotten].find((id) => canRemove(id));
+  return expired === undefined ? undefined : { kind: "removeStray", raftId: expired };
+}
+
+/** Returns the voting members as seen by the leader. A member with a full disk is treated as unreachable. */
+export function votersOf({ members }: Pick<RaftStatus, "members">): readonly Voter[] {
+  return members.filter(({ learner }) => !learner).map((member) => ({ id: member.id, reachable: isHealthy(member) }));
+}
+
+/** How long a member may exist without a node row. It may have started joining under the previous leader. */
+export const unknownMemberTimeoutMs = 30_000;
+
+/** Tracks Raft members that have no node row, and reports them for removal after a timeout. */
+export class UnknownMembers {
+  readonly #since = new Map<number, number>();
+
+  /** Members in `joining` are exempt, because a join can take several attempts. */
+  forgotten(
+    { nodes, members }: Pick<MembershipState, "nodes" | "members">,
+    joining: ReadonlySet<number>,
+    now: number,
+  ): ReadonlySet<number> {
+    const known = new Set([...nodes].map((node) => node.manager?.raftId));
+    const unknown = members.map(({ id }) => id).filter((id) => !known.has(id) && !joining.has(id));
+    for (const id of this.#since.keys()) if (!unknown.includes(id)) this.#since.delete(id);
+    for (const id of unknown) if (!this.#since.has(id)) this.#since.set(id, now);
+    return new Set(unknown.filter((id) => now - (this.#since.get(id) ?? now) >= unknownMemberTimeoutMs));
+  }
+}

@@ -1,0 +1,101 @@
+import { beforeEach, expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import type { WebhookRequest } from "../../api/overview/alert-message.ts";
+import { FakeManager, sample } from "../../api/test/fake-manager.ts";
+import { AlertNotifier } from "./alerts.ts";
+
+let manager: FakeManager;
+let sent: WebhookRequest[];
+let now: number;
+let refusal: Error | undefined;
+const signal = new AbortController().signal;
+
+const port = {
+  view: () => manager.view(),
+  clock: { now: () => now },
+  post: async (request: WebhookRequest) => {
+    if (refusal !== undefined) throw refusal;
+    sent.push(request);
+  },
+  submit: async (command) => {
+    const alert = manager.tables.alert.get(command.id);
+    const { kind: _, failure, ...noted } = command;
+    if (alert !== undefined) manager.put("alert", { ...alert, ...noted, failure });
+  },
+};
+
+/** Runs a check every ten seconds for the given duration. */
+async function watch(alerts: AlertNotifier, seconds: number) {
+  for (let passed = 0; passed < seconds; passed += 10) {
+    await alerts.check(signal);
+    now += 10_000;
+  }
+}
+
+function texts() {
+  return sent.splice(0).map(({ body }) => JSON.parse(body).text.split("\n")[0]);
+}
+
+beforeEach(() => {
+  manager = new FakeManager();
+  [sent, now, refusal] = [[], sample.at, undefined];
+  const meta = { version: 1, createdAt: 0, updatedAt: 0 };
+  const url = "https://example.com/hook";
+  manager.put("alert", { id: asId("a"), meta, url, format: "json", told: [], isGreeted: false });
+});
+
+const lost = () => sample.node("n1", "w1", { status: { state: "down", message: "", address: "", downSince: now } });
+
+test("sends one alert when a problem starts and one when it is resolved, even across a leader change", async () => {
+  const first = new AlertNotifier(port);
+  await watch(first, 10);
+  expect(texts()).toEqual([expect.stringContaining("Skein will post here")]);
+  manager.put("node", lost());
+  await watch(first, 20);
+  expect(texts()).toEqual([]);
+  await watch(first, 60);
+  expect(texts()).toEqual(["Node w1 is down"]);
+  const next = new AlertNotifier(port);
+  await watch(next, 60);
+  expect(texts()).toEqual([]);
+  manager.put("node", sample.node("n1", "w1"));
+  await watch(next, 60);
+  expect(texts()).toEqual([expect.stringMatching(/^Resolved after \d+ min: Node w1 is down$/)]);
+});
+
+test("sends no alert for a problem that is resolved within 30 seconds", async () => {
+  const alerts = new AlertNotifier(port);
+  await watch(alerts, 10);
+  manager.put("node", lost());
+  await watch(alerts, 20);
+  manager.put("node", sample.node("n1", "w1"));
+  await watch(alerts, 60);
+  expect(texts()).toHaveLength(1);
+});
+
+test("retries an unresponsive webhook with backoff, and shows the error in the webhook list", async () => {
+  const alerts = new AlertNotifier(port);
+  refusal = new Error("the webhook returned HTTP status 500");
+  await watch(alerts, 300);
+  expect(manager.tables.alert.get("a")).toMatchObject({
+    isGreeted: false,
+    failure: "the webhook returned HTTP status 500",
+  });
+  refusal = undefined;
+  await watch(alerts, 600);
+  expect(texts()).toHaveLength(1);
+  expect(manager.tables.alert.get("a")?.failure).toBeUndefined();
+});
+
+test("delivers all messages to a rate-limited webhook without increasing the backoff", async () => {
+  let takenAt = 0;
+  const post = async (request: WebhookRequest) => {
+    if (takenAt === now) throw new Error("the webhook returned HTTP status 429");
+    takenAt = now;
+    sent.push(request);
+  };
+  const { status } = lost();
+  for (let at = 0; at < 10; at += 1) manager.put("node", sample.node(`n${at}`, `w${at}`, { status }));
+  await watch(new AlertNotifier({ ...port, post }), 140);
+  expect(texts()).toHaveLength(11);
+});

@@ -1,0 +1,110 @@
+import { nextBackoffDelay } from "../../../base/backoff.ts";
+import type { Clock } from "../../../base/clock.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { AlertId } from "../../../base/id.ts";
+import { repeat } from "../../../base/io/wait.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import type { Alert, NotifiedProblem } from "../../../model/cluster/alert.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { type AlertMessage, buildWebhookRequest, type WebhookRequest } from "../../api/overview/alert-message.ts";
+import { findProblems } from "../../api/overview/problem.ts";
+
+export interface AlertsPort {
+  readonly view: () => View;
+  readonly clock: Pick<Clock, "now">;
+  /** Rejects if the webhook did not accept the message. */
+  readonly post: (request: WebhookRequest, signal: AbortSignal) => Promise<void>;
+  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
+}
+
+const periodMs = 10_000;
+/** Transient problems are ignored, because deploys and restarts cause them briefly. */
+const settleMs = 30_000;
+const retryMsMax = 600_000;
+
+/**
+ * Notifies webhooks once when a problem starts and once when it is resolved. Each webhook's row records the alerts
+ * already sent.
+ */
+export class AlertNotifier {
+  readonly #port: AlertsPort;
+  /** When each problem appeared or, for a problem that was already reported, disappeared. */
+  #changedAt = new Map<string, number>();
+  readonly #backoffs = new Map<AlertId, { readonly until: number; readonly ms: number }>();
+
+  constructor(port: AlertsPort) {
+    this.#port = port;
+  }
+
+  /** Runs until the signal aborts. */
+  run(signal: AbortSignal): Promise<void> {
+    return repeat(() => this.check(signal), periodMs, signal);
+  }
+
+  /** Checks the cluster once, and sends each webhook the alerts that it has not received yet. */
+  async check(signal: AbortSignal): Promise<void> {
+    const { view, clock } = this.#port;
+    const alerts = [...view().alerts()];
+    if (alerts.length === 0) return this.#changedAt.clear();
+    const now = clock.now();
+    const problems = new Map(findProblems(view(), now).map((problem) => [problem.id, problem]));
+    const told = new Set(alerts.flatMap((alert) => alert.told.map(({ id }) => id)));
+    const changing = [...problems.keys()]
+      .filter((id) => !told.has(id))
+      .concat([...told].filter((id) => !problems.has(id)));
+    this.#changedAt = new Map(changing.map((id) => [id, this.#changedAt.get(id) ?? now]));
+    const isSettled = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= settleMs;
+    // A newly added webhook immediately receives the alerts that other webhooks already have.
+    const isLasting = ({ id }: Problem): boolean => told.has(id) || isSettled(id);
+    const lasting = [...problems.values()].filter(isLasting);
+    const isOver = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);
+    await Promise.all(alerts.map((alert) => this.#notify(alert, { lasting, isOver, now }, signal)));
+  }
+
+  async #notify(alert: Alert, update: AlertUpdate, signal: AbortSignal): Promise<void> {
+    const { now } = update;
+    const backoff = this.#backoffs.get(alert.id);
+    if (backoff !== undefined && backoff.until > now) return;
+    let { told, isGreeted } = alert;
+    let failure: string | undefined;
+    const send = async (message: AlertMessage): Promise<void> =>
+      this.#port.post(buildWebhookRequest(alert, message), signal);
+    try {
+      if (!isGreeted) await send({ kind: "greeting" });
+      isGreeted = true;
+      for (const problem of update.lasting.filter(({ id }) => !alert.told.some((sent) => sent.id === id))) {
+        await send({ kind: "begins", problem });
+        told = [...told, { id: problem.id, title: problem.title, since: problem.since }];
+      }
+      for (const problem of alert.told.filter(update.isOver)) {
+        await send({ kind: "ends", problem, now });
+        told = told.filter(({ id }) => id !== problem.id);
+      }
+      this.#backoffs.delete(alert.id);
+    } catch (error) {
+      if (signal.aborted) return;
+      failure = getErrorMessage(error);
+      // A webhook that accepted some messages is only rate limiting, so the backoff is reset.
+      const ms = nextBackoffDelay({ first: periodMs, max: retryMsMax }, told === alert.told ? backoff?.ms : undefined);
+      this.#backoffs.set(alert.id, { until: now + ms, ms });
+    }
+    const isSame = told === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
+    if (isSame) return;
+    const command = {
+      kind: "noteTold",
+      id: alert.id,
+      told,
+      isGreeted,
+      ...(failure !== undefined && { failure }),
+    } as const;
+    // If this write fails, the next leader sends a duplicate alert, which is better than a lost alert.
+    await this.#port.submit(command, signal).catch(() => undefined);
+  }
+}
+
+interface AlertUpdate {
+  readonly lasting: readonly Problem[];
+  readonly isOver: (problem: NotifiedProblem) => boolean;
+  readonly now: number;
+}

@@ -1,0 +1,69 @@
+import { expect, test } from "vitest";
+import { SkeinError } from "../../../base/error.ts";
+import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { AutoscaleLoop } from "./autoscale-loop.ts";
+
+const intervalMs = 10_000;
+
+/** Creates two nodes and a service that autoscales between 1 and 4 replicas, with a configurable CPU usage per task. */
+function world(): {
+  measure: (cores: number) => Promise<void>;
+  replicas: () => number | undefined;
+  logged: string[];
+  away: Set<string>;
+} {
+  const script = new ScenarioRunner();
+  for (const line of ["nodes w1", "create web replicas=1 skein.autoscale=1..4", "create other replicas=1", "work"])
+    script.run(line);
+  const { world } = script;
+  const [logged, away]: [string[], Set<string>] = [[], new Set()];
+  let used = 0;
+  const scaling = new AutoscaleLoop({
+    view: () => world.state,
+    clock: { now: () => world.now },
+    usageOf: async ({ serviceName, nodeId }) => {
+      if (serviceName !== "web") throw new Error("nobody scales the others");
+      if (away.has(nodeId ?? "")) throw new SkeinError("UNAVAILABLE", { reason: `node ${nodeId} is not reachable` });
+      return { cpuNanos: used, at: world.now };
+    },
+    submit: async (command) => world.mustRun(command),
+    log: (message, fields) => logged.push(`${message} ${JSON.stringify(fields)}`),
+  });
+  return {
+    measure: async (cores) => {
+      world.now += intervalMs;
+      used += cores * intervalMs * 1e6;
+      await scaling.runOnce(new AbortController().signal);
+      script.run("work");
+    },
+    replicas: () => world.state.serviceByName("web")?.spec.Mode.Replicated?.Replicas,
+    logged,
+    away,
+  };
+}
+
+test("scales a service by its tasks' CPU usage between two measurements", async () => {
+  const { measure, replicas, logged } = world();
+  await measure(2);
+  expect(replicas()).toBe(1); // One measurement is not enough to compute the CPU usage.
+  await measure(2);
+  expect(replicas()).toBe(3);
+  expect(logged).toEqual([
+    'autoscaled service {"service":"web","from":1,"replicas":3,"reason":"average CPU usage per task is 200% of 1 core (target: 80%)"}',
+  ]);
+  await measure(0.8);
+  expect(replicas()).toBe(3);
+  for (let minutes = 0; minutes < 5 * 6 + 1; minutes += 1) await measure(0.01);
+  expect(replicas()).toBe(1);
+});
+
+test("leaves a service unchanged and logs the cause when its tasks cannot be measured", async () => {
+  const { measure, replicas, logged, away } = world();
+  for (const node of ["m1", "w1"]) away.add(node);
+  await measure(2);
+  await measure(2);
+  expect(replicas()).toBe(1);
+  expect(logged[0]).toMatch(
+    /^failed to autoscale service \{"service":"web","error":"node \w+ is not reachable now"\}$/,
+  );
+});

@@ -1,0 +1,124 @@
+import type { Duplex } from "node:stream";
+import type { Clock, Instant } from "../../../base/clock.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { asId, type NodeId, type ServiceId, type TaskId } from "../../../base/id.ts";
+import { repeat } from "../../../base/io/wait.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { parseAutoscale } from "../../../model/labels/autoscale.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import { getMode, type Service } from "../../../model/service/service.ts";
+import type { Task } from "../../../model/task/task.ts";
+import { createEngine } from "../../api/engine/engine.ts";
+import { asString, getField } from "../../api/json.ts";
+import { Autoscaler } from "../../plan/reconcile/autoscale.ts";
+
+/** The CPU time of a container, as its engine reports it. */
+export interface Usage {
+  /** CPU time since the container started, in nanoseconds. */
+  readonly cpuNanos: number;
+  readonly at: Instant;
+}
+
+export interface ScalingPort {
+  readonly view: () => View;
+  readonly clock: Pick<Clock, "now">;
+  /** Rejects if the container or its node does not respond. */
+  readonly usageOf: (task: Task, signal: AbortSignal) => Promise<Usage>;
+  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
+  readonly log: (message: string, fields: Record<string, unknown>) => void;
+}
+
+const periodMs = 10_000;
+/** The maximum number of tasks sampled per service. The remaining tasks are assumed to have the same load. */
+const sampleSizeMax = 50;
+
+/**
+ * Measures the load of autoscaled services and adjusts their replica counts. Measurements are kept only in memory, so a
+ * new leader starts with none.
+ */
+export class AutoscaleLoop {
+  readonly #port: ScalingPort;
+  readonly #scalers = new Map<ServiceId, Autoscaler>();
+  #usages = new Map<TaskId, Usage>();
+
+  constructor(port: ScalingPort) {
+    this.#port = port;
+  }
+
+  /** Runs until the signal aborts. */
+  run(signal: AbortSignal): Promise<void> {
+    return repeat(() => this.runOnce(signal), periodMs, signal);
+  }
+
+  /** Measures and scales all services once. A service that cannot be measured is not changed. */
+  async runOnce(signal: AbortSignal): Promise<void> {
+    const services = [...this.#port.view().services()].filter(isAutoscaled);
+    const before = this.#usages;
+    this.#usages = new Map();
+    for (const id of this.#scalers.keys()) if (!services.some((service) => service.id === id)) this.#scalers.delete(id);
+    for (const service of services) {
+      await this.#scale(service, before, signal).catch((error: unknown) => {
+        if (signal.aborted) return;
+        this.#port.log("failed to autoscale service", { service: service.spec.Name, error: getErrorMessage(error) });
+      });
+    }
+  }
+
+  async #scale({ id }: Service, before: ReadonlyMap<TaskId, Usage>, signal: AbortSignal): Promise<void> {
+    const running = [...this.#port.view().tasksOfService(id)].filter(isRunning);
+    const sampled = running.slice(0, sampleSizeMax);
+    const found = await Promise.allSettled(sampled.map((task) => this.#port.usageOf(task, signal)));
+    const cores: number[] = [];
+    for (const [at, usage] of found.entries()) {
+      const task = sampled[at];
+      if (usage.status === "rejected" || task === undefined) continue;
+      this.#usages.set(task.id, usage.value);
+      const last = before.get(task.id);
+      if (last === undefined || last.at >= usage.value.at) continue;
+      cores.push((usage.value.cpuNanos - last.cpuNanos) / ((usage.value.at - last.at) * 1e6));
+    }
+    const failure = found.find((result) => result.status === "rejected");
+    if (failure !== undefined && found.every((result) => result.status === "rejected")) throw failure.reason;
+    // The service's row may have changed during the measurement.
+    const service = this.#port.view().service(id);
+    if (service === undefined || !isAutoscaled(service)) return;
+    const scaler = this.#scalers.get(id) ?? new Autoscaler();
+    this.#scalers.set(id, scaler);
+    const load = { running: running.length, sampled: sampled.length, cores };
+    const next = scaler.evaluate(service, load, this.#port.clock.now());
+    const mode = getMode(service.spec.Mode);
+    if (next === undefined || mode.kind !== "replicated") return;
+    const { replicas: from } = mode;
+    await this.#port.submit({ kind: "autoscaleService", id, from, ...next }, signal);
+    this.#port.log("autoscaled service", { service: service.spec.Name, from, ...next });
+  }
+}
+
+/** Whether the service is autoscaled. Returns false if its row is invalid. */
+function isAutoscaled({ spec, removedAt }: Service): boolean {
+  try {
+    return removedAt === undefined && parseAutoscale(spec) !== undefined && !isStopped(spec);
+  } catch {
+    return false;
+  }
+}
+
+function isRunning({ desiredState, status }: Task): boolean {
+  return desiredState === "running" && status.state === "running";
+}
+
+/** Returns a function that reads a task's CPU time from the Docker Engine on its node. */
+export function createUsageReader(engineOf: (node: NodeId) => Duplex): ScalingPort["usageOf"] {
+  return async ({ nodeId = asId(""), status }, signal) => {
+    const engine = createEngine(() => engineOf(nodeId));
+    const within = AbortSignal.any([signal, AbortSignal.timeout(periodMs)]);
+    const { value } = await engine.get(`/containers/${status.containerId}/stats?stream=false&one-shot=true`, within);
+    const at = Date.parse(asString(getField(value, "read")));
+    const cpuNanos = getField(getField(getField(value, "cpu_stats"), "cpu_usage"), "total_usage");
+    if (typeof cpuNanos === "number" && cpuNanos > 0 && !Number.isNaN(at)) return { at, cpuNanos };
+    throw new SkeinError("UNAVAILABLE", {
+      reason: `the container is not running: ${asString(getField(value, "message"))}`,
+    });
+  };
+}

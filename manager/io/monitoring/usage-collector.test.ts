@@ -1,0 +1,125 @@
+import { beforeEach, expect, test } from "vitest";
+import { asId } from "../../../base/id.ts";
+import { minuteMs, seriesMax, UsageHistory } from "../../../model/usage/history.ts";
+import { buildUsage } from "../../../model/usage/track.ts";
+import type { Span } from "../../../model/usage/usage.ts";
+import type { UsageSubject } from "../../api/backend.ts";
+import { UsageCollector } from "./usage-collector.ts";
+
+let now: number;
+let nodes: Map<string, FakeNode>;
+let w1: FakeNode;
+beforeEach(() => {
+  now = 1_800_000_004_000;
+  w1 = new FakeNode();
+  nodes = new Map([["w1", w1]]);
+});
+
+class FakeNode {
+  history = new UsageHistory();
+  /** The CPU usage in cores of each task of the service "web". */
+  tasks: Readonly<Record<string, number>> = { t1: 2 };
+  aheadMs = 0;
+  readonly replyBytes: number[] = [];
+  knows = (): boolean => true;
+  ask = async (_: string, since: unknown): Promise<unknown> => {
+    const reply = { now: now + this.aheadMs, series: this.history.pack(Number(since)) };
+    this.replyBytes.push(JSON.stringify(reply).length);
+    return reply;
+  };
+}
+
+function newLeader(): UsageCollector {
+  const { signal } = new AbortController();
+  return new UsageCollector({
+    nodes: () => [asId("w1"), asId("w2")],
+    questionsOf: (id) => nodes.get(id),
+    clock: { now: () => now },
+    signal,
+  });
+}
+
+async function pass(minutes: number, leader?: UsageCollector): Promise<void> {
+  for (let minute = 0; minute < minutes; minute += 1) {
+    now += minuteMs;
+    for (const { history, tasks, aheadMs } of nodes.values()) {
+      history.record(
+        now + aheadMs,
+        Object.entries(tasks).map(([task, cores]) => ({ task, service: "web", usage: buildUsage(() => cores) })),
+      );
+    }
+    await leader?.collect();
+  }
+}
+
+async function cores(leader: UsageCollector, span: Span, subject: UsageSubject = { service: asId("web") }) {
+  return (await leader.chart(subject, span)).steps.map((step) => step?.cpu);
+}
+
+test("stores a day of history in under 4 KB per task, transfers only new samples, and restores it on a new leader", async () => {
+  const leader = newLeader();
+  await pass(2_000, leader);
+  expect(Math.max(...w1.replyBytes)).toBeLessThan(300);
+  for (const one of [leader, newLeader()]) {
+    expect(await cores(one, "day")).toEqual(Array(96).fill(2));
+    expect(await cores(one, "hour")).toEqual(Array(60).fill(2));
+  }
+  expect(w1.replyBytes).toHaveLength(2_001);
+  expect(w1.replyBytes.at(-1)).toBeLessThan(4_000);
+});
+
+test("does not request a history again while the previous reply is in transit", async () => {
+  await pass(5);
+  const { ask } = w1;
+  const transfer = Promise.withResolvers<void>();
+  w1.ask = (topic, since) => ask(topic, since).then((reply) => transfer.promise.then(() => reply));
+  const leader = newLeader();
+  const first = leader.collect();
+  await pass(1);
+  const second = leader.collect();
+  transfer.resolve();
+  await Promise.all([first, second]);
+  expect(w1.replyBytes).toHaveLength(1);
+});
+
+test("sums a service's tasks without double counting during an update", async () => {
+  nodes.set("w2", Object.assign(new FakeNode(), { tasks: { t2: 1 } }));
+  await pass(5);
+  w1.tasks = { t3: 2 };
+  await pass(10);
+  expect((await cores(newLeader(), "day")).slice(-2)).toEqual([undefined, 3]);
+  expect((await cores(newLeader(), "day", { node: asId("w1"), task: asId("t1") })).at(-1)).toBe(2);
+});
+
+test("keeps the history when a node loses it or goes down", async () => {
+  const leader = newLeader();
+  await pass(2, leader);
+  w1.history = new UsageHistory();
+  await pass(1, leader);
+  nodes.clear();
+  await pass(1, leader);
+  expect((await cores(leader, "hour")).slice(-5)).toEqual([undefined, 2, 2, 2, undefined]);
+  expect((await leader.machines()).size).toBe(0);
+});
+
+test("tolerates a node clock that is off by a year or jumps", async () => {
+  const leader = newLeader();
+  for (const days of [365, -365, 0]) {
+    w1.aheadMs = days * 1_440 * minuteMs;
+    await pass(2, leader);
+    expect((await cores(leader, "hour")).slice(-2)).toEqual([2, 2]);
+  }
+});
+
+test("ignores an invalid reply without affecting the metrics of other nodes", async () => {
+  nodes.set("w2", Object.assign(new FakeNode(), { ask: async () => ({ now: -1, series: 7 }) }));
+  await pass(1);
+  expect((await cores(newLeader(), "hour")).at(-1)).toBe(2);
+});
+
+test("evicts the tasks that ended first when there are too many", async () => {
+  await pass(15);
+  w1.tasks = Object.fromEntries(Array.from({ length: seriesMax }, (_, at) => [`new${at}`, 1]));
+  await pass(1);
+  expect((await cores(newLeader(), "hour")).slice(-2)).toEqual([undefined, seriesMax]);
+});

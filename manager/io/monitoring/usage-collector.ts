@@ -1,0 +1,161 @@
+import { setImmediate, setTimeout } from "node:timers/promises";
+import type { Clock, Instant } from "../../../base/clock.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { parseCurrentUsage, parsePastUsage } from "../../../model/parse/usage-message.ts";
+import { getStepAt, minuteMs, spans, UsageHistory } from "../../../model/usage/history.ts";
+import { buildUsage } from "../../../model/usage/track.ts";
+import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../../model/usage/usage.ts";
+import type { UsageBackend, UsageSubject } from "../../api/backend.ts";
+import type { NodeQueryClient } from "../dispatcher/node-queries.ts";
+
+type QueryClient = Pick<NodeQueryClient, "knows" | "ask">;
+
+export interface CollectorPort {
+  readonly nodes: () => readonly NodeId[];
+  /** Returns undefined while the node has no session. Each session has a distinct object. */
+  readonly questionsOf: (node: NodeId) => QueryClient | undefined;
+  readonly clock: Pick<Clock, "now">;
+  readonly signal: AbortSignal;
+}
+
+/** The leader's copy of one node's history. */
+interface HistoryCopy {
+  readonly history: UsageHistory;
+  /** The node's time at its last reply, and its offset from the leader's clock. */
+  readonly now: Instant;
+  readonly aheadMs: number;
+  readonly machine: MachineUsage;
+}
+
+/** Nodes sample at the end of each minute, and are queried after this delay. */
+const lagMs = 3_000;
+const replyMs = 5_000;
+const historyMs = 10 * minuteMs;
+/** Queries are sent in batches, so that thousands of replies do not delay the planning cycles. */
+const group = { nodes: 25, pauseMs: 25 } as const;
+const seriesAtOnce = 100;
+
+/**
+ * Copies each node's usage history into the leader's memory once a minute, so that it stays available if the node
+ * fails. A new leader fetches the whole day with its first query.
+ */
+export class UsageCollector implements UsageBackend {
+  readonly #port: CollectorPort;
+  readonly #copies = new Map<NodeId, HistoryCopy>();
+  /** Each session is queried at most once a minute, regardless of the number of readers. */
+  readonly #lastQuery = new WeakMap<QueryClient, { readonly minute: number; readonly done: Promise<void> }>();
+  /**
+   * Sessions with a history transfer in progress. A day's history can take minutes on a slow link, and must not be
+   * requested twice.
+   */
+  readonly #copying = new WeakSet<QueryClient>();
+
+  constructor(port: CollectorPort) {
+    this.#port = port;
+  }
+
+  /** Runs until the signal aborts. */
+  async run(): Promise<void> {
+    const { clock, signal } = this.#port;
+    while (!signal.aborted) {
+      await wait(minuteMs - ((clock.now() - lagMs) % minuteMs) + 250, signal).catch(() => undefined); // Rejects only when aborted.
+      await this.collect();
+    }
+  }
+
+  /** Fetches new samples from all nodes, and evicts samples older than a day. */
+  async collect(): Promise<void> {
+    await this.#update(this.#port.nodes());
+    for (const [node, { history, now, aheadMs }] of this.#copies) {
+      const nodeTime = this.#port.clock.now() + aheadMs;
+      if (nodeTime - now > spans.day.steps * spans.day.stepMs) this.#copies.delete(node);
+      else history.expire(nodeTime);
+    }
+  }
+
+  async current(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, CurrentUsage>> {
+    const found = new Map<NodeId, CurrentUsage>();
+    await this.#queryEach(nodes, "usage", async (node, client) => {
+      found.set(node, parseCurrentUsage(await this.#query(client, "usage", null)));
+    });
+    return found;
+  }
+
+  async machines(): Promise<ReadonlyMap<NodeId, MachineUsage>> {
+    await this.#update(this.#port.nodes());
+    const reached = [...this.#copies].filter(([node]) => this.#port.questionsOf(node)?.knows("usage-history"));
+    return new Map(reached.map(([node, { machine }]) => [node, machine]));
+  }
+
+  async chart(subject: UsageSubject, span: Span): Promise<UsageChart> {
+    const { stepMs, steps: length } = spans[span];
+    const first = getStepAt(span, this.#port.clock.now() - lagMs) - length;
+    const isSum = "service" in subject;
+    await this.#update(isSum ? this.#port.nodes() : [subject.node]);
+    const steps = Array.from({ length }, (): Usage | null => null);
+    let added = 0;
+    for (const [node, { history, aheadMs }] of this.#copies) {
+      if (!isSum && node !== subject.node) continue;
+      for (const series of history.series()) {
+        if (isSum ? series.service !== subject.service : series.task !== (subject.task ?? "")) continue;
+        for (const [at, sum] of steps.entries()) {
+          const sample = series[span].get(first + at + Math.round(aheadMs / stepMs));
+          if (sample === undefined) continue;
+          // Weight each task by the fraction of the step in which it ran. Otherwise a service update would double the
+          // sum.
+          const share = isSum ? Math.min(1, (sample.minutes * minuteMs) / stepMs) : 1;
+          steps[at] = buildUsage((measure) => (sum?.[measure] ?? 0) + sample.usage[measure] * share);
+        }
+        if (++added % seriesAtOnce === 0) await setImmediate();
+      }
+    }
+    const rounded = steps.map((step) => step && buildUsage((measure) => Number(step[measure].toPrecision(3))));
+    return { from: first * stepMs, stepMs, steps: rounded };
+  }
+
+  #update(nodes: readonly NodeId[]): Promise<void> {
+    return this.#queryEach(nodes, "usage-history", (node, client) => {
+      const minute = getStepAt("hour", this.#port.clock.now() - lagMs);
+      const known = this.#lastQuery.get(client);
+      if (known !== undefined && (known.minute === minute || this.#copying.has(client))) return known.done;
+      this.#copying.add(client);
+      const copy = this.#copy(node, client).finally(() => this.#copying.delete(client));
+      // Readers time out quickly, but a late reply is still stored.
+      const done = abortable(copy, AbortSignal.timeout(replyMs));
+      this.#lastQuery.set(client, { minute, done });
+      return done;
+    });
+  }
+
+  async #copy(node: NodeId, client: QueryClient): Promise<void> {
+    const { history = new UsageHistory(), now: since = 0 } = this.#copies.get(node) ?? {};
+    const reply = await client.ask("usage-history", since, AbortSignal.timeout(historyMs));
+    const { now, machine, series } = parsePastUsage(reply);
+    history.merge(now, series);
+    this.#copies.set(node, { history, now, machine, aheadMs: now - this.#port.clock.now() });
+  }
+
+  #query(client: QueryClient, topic: string, body: unknown): Promise<unknown> {
+    // The query also fails when its session closes, which includes a loss of leadership.
+    return client.ask(topic, body, AbortSignal.timeout(replyMs));
+  }
+
+  /** Skips nodes that cannot be queried or that return an invalid reply. */
+  async #queryEach(
+    nodes: readonly NodeId[],
+    topic: string,
+    query: (node: NodeId, client: QueryClient) => Promise<void>,
+  ): Promise<void> {
+    const requests: Promise<void>[] = [];
+    for (const node of nodes) {
+      const client = this.#port.questionsOf(node);
+      if (client?.knows(topic) !== true) continue;
+      requests.push(query(node, client).catch(() => undefined));
+      if (requests.length % group.nodes > 0) continue;
+      await Promise.race([Promise.all(requests.slice(-group.nodes)), setTimeout(group.pauseMs)]);
+    }
+    await Promise.all(requests);
+  }
+}

@@ -1,0 +1,66 @@
+import { getErrorMessage } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { Observation } from "../../../model/cluster/observation.ts";
+import { parseInventoryReply } from "../../../model/parse/volume-message.ts";
+import type { NodeClient } from "../../api/backend.ts";
+
+interface CollectorPort {
+  /** Each session has a distinct object. */
+  questionsOf(node: NodeId): NodeClient | undefined;
+  submit(command: Command, signal: AbortSignal): Promise<unknown>;
+}
+
+interface CollectorOptions {
+  readonly log: (message: string, details: Readonly<Record<string, string>>) => void;
+  /** Aborts when leadership is lost. */
+  readonly signal: AbortSignal;
+}
+
+/** The delay after a change, which limits how often one node's volumes cause a Raft entry. */
+const pollDelayMs = 100;
+const retryMs = 2_000;
+
+/** Keeps one long poll for the volume inventory open in each session, and submits the replies. */
+export class VolumeCollector {
+  readonly #port: CollectorPort;
+  readonly #polled = new WeakSet<NodeClient>();
+  readonly #options: CollectorOptions;
+
+  constructor(port: CollectorPort, options: CollectorOptions) {
+    this.#port = port;
+    this.#options = options;
+  }
+
+  /** Called when an observation is committed. The first observation of a session starts its poll. */
+  onObservation({ nodeId }: Observation): void {
+    const client = this.#port.questionsOf(nodeId);
+    if (client?.knows("volumes") !== true || this.#polled.has(client)) return;
+    this.#polled.add(client);
+    void this.#poll(nodeId, client);
+  }
+
+  /** Runs until the session ends. Never rejects. */
+  async #poll(nodeId: NodeId, client: NodeClient): Promise<void> {
+    // Thousands of polls must not all listen on one signal.
+    const signal = AbortSignal.any([this.#options.signal]);
+    const isOpen = (): boolean => !signal.aborted && client.knows("volumes");
+    let known: number | undefined;
+    let logged: string | undefined;
+    while (isOpen()) {
+      let delayMs = pollDelayMs;
+      try {
+        const { version, inventory } = parseInventoryReply(await client.ask("volumes", known, signal));
+        await this.#port.submit({ kind: "reportVolumes", nodeId, inventory }, signal);
+        known = version;
+      } catch (error) {
+        const reason = getErrorMessage(error);
+        if (isOpen() && reason !== logged) this.#options.log("failed to store a node's volumes", { nodeId, reason });
+        logged = reason;
+        delayMs = retryMs;
+      }
+      if (isOpen()) await wait(delayMs, signal).catch(() => undefined); // Rejects when leadership is lost.
+    }
+  }
+}

@@ -1,0 +1,161 @@
+import { createServer, type Server } from "node:https";
+import { isIP } from "node:net";
+import type { TLSSocket } from "node:tls";
+import { SkeinError } from "../../../base/error.ts";
+import { asId, type NodeId } from "../../../base/id.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getHost } from "../../../model/network/host-port.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { parseWorkerIdentity } from "../../ca/identity.ts";
+import type { ServerNames } from "../../ca/io/server-certificate.ts";
+import type { SignerOptions } from "../../ca/io/signer.ts";
+
+/*
+ * A worker or a locked manager cannot sign a server certificate, and must not be given one: it could then collect the tokens of clients.
+ * Such a node relays a client's TLS connection to a manager's port instead. The manager completes the handshake and responds to every
+ * request with the reason why that node cannot serve it. The key stays on the manager, and no request is ever served this way.
+ *
+ * The node sends one line of JSON. The manager replies with one byte if it accepts. The client's bytes follow.
+ */
+
+/** The ALPN name of relayed connections. */
+export const apiRelayProtocol = "skein-api-relay";
+/** The number of relayed connections that a manager keeps open. */
+export const apiRelaysMax = 64;
+const apiRelayTimeoutMs = 30_000;
+
+export const unavailableReasons = {
+  worker: "this node is a worker and cannot authenticate clients: connect to a swarm manager",
+  locked: new SkeinError("LOCKED", {}).message,
+  starting: "this manager has not received the cluster state yet: retry in a moment, or connect to another manager",
+} as const;
+
+export interface ApiRelayRequest extends ServerNames {
+  readonly nodeId: NodeId;
+  readonly reason: keyof typeof unavailableReasons;
+}
+
+interface Responder {
+  readonly purpose: string;
+  readonly createdAt: number;
+  readonly server: Promise<Server>;
+}
+
+const requestBytesMax = 16_384;
+/** Limits the work that one node can cause. */
+const signingIntervalMs = 5_000;
+const responderLifetimeMs = 600_000;
+
+/** The manager's end of relayed API connections. */
+export class ApiRelayHandler {
+  readonly #options: SignerOptions & { readonly view: () => Pick<View, "cluster" | "node"> };
+  readonly #responders = new Map<string, Responder>();
+
+  constructor(options: SignerOptions & { readonly view: () => Pick<View, "cluster" | "node"> }) {
+    this.#options = options;
+  }
+
+  /** Closes the connection if the request is invalid or the CA does not sign. The node then tries the next manager. */
+  handle(socket: TLSSocket): void {
+    const deadline = setTimeout(() => socket.destroy(), apiRelayTimeoutMs);
+    socket.once("close", () => clearTimeout(deadline));
+    this.#accept(socket).catch(() => socket.destroy());
+  }
+
+  async #accept(socket: TLSSocket): Promise<void> {
+    const request = parseRequest(await readLine(socket));
+    const view = this.#options.view();
+    const [cluster, node] = [view.cluster(), view.node(request.nodeId)];
+    if (cluster === undefined || node === undefined) throw new Error("the node is not part of this swarm");
+    // An unauthenticated peer, such as a locked manager after a reboot, gets a certificate only for the names stored in
+    // the cluster state.
+    const isAuthenticated =
+      socket.authorized && parseWorkerIdentity(socket.getPeerCertificate().subject)?.nodeId === node.id;
+    const subject = isAuthenticated ? { names: request.names, addresses: request.addresses } : storedNamesOf(node);
+    const server = await this.#serverFor(`${node.id}/${request.reason}/${isAuthenticated}`, {
+      cluster,
+      subject,
+      message: unavailableReasons[request.reason],
+    });
+    socket.write("\n", () => server.emit("connection", socket));
+  }
+
+  #serverFor(key: string, spec: ResponderSpec): Promise<Server> {
+    const now = this.#options.clock.monotonic();
+    for (const [other, { createdAt }] of this.#responders) {
+      if (now - createdAt > responderLifetimeMs) this.#responders.delete(other);
+    }
+    const purpose = JSON.stringify([spec.subject, getTrustedRoots(spec.cluster)]);
+    const known = this.#responders.get(key);
+    if (known !== undefined && (known.purpose === purpose || now - known.createdAt < signingIntervalMs))
+      return known.server;
+    const server = createResponder(spec, this.#options);
+    this.#responders.set(key, { purpose, createdAt: now, server });
+    // No request matches an empty purpose, so signing is retried after the interval.
+    server.catch(() => this.#responders.set(key, { purpose: "", createdAt: now, server }));
+    return server;
+  }
+}
+
+interface ResponderSpec {
+  readonly cluster: Cluster;
+  readonly subject: ServerNames;
+  readonly message: string;
+}
+
+async function createResponder({ cluster, subject, message }: ResponderSpec, options: SignerOptions): Promise<Server> {
+  const { signServerCertificate } = await import("../../ca/io/server-certificate.ts");
+  const { cert, key } = await signServerCertificate(cluster, subject, options);
+  const body = `${JSON.stringify({ message })}\n`;
+  const headers = {
+    "content-type": "application/json",
+    "content-length": Buffer.byteLength(body),
+    connection: "close",
+  };
+  return createServer({ cert, key, minVersion: "TLSv1.2" }, (request, response) => {
+    // The body is read first: a client that is still sending would get a connection reset instead of the response.
+    request.resume().once("end", () => response.writeHead(503, headers).end(body));
+  });
+}
+
+function readLine(socket: TLSSocket): Promise<string> {
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  let text = "";
+  const receive = (chunk: Buffer): void => {
+    text += chunk.toString("latin1");
+    if (text.length > requestBytesMax) reject(new Error("the request is too large"));
+    if (!text.endsWith("\n")) return;
+    socket.off("data", receive).pause();
+    resolve(text);
+  };
+  socket.on("data", receive).once("close", () => reject(new Error("the connection was closed")));
+  return promise;
+}
+
+function parseRequest(line: string): ApiRelayRequest {
+  const { nodeId, reason, names, addresses } = JSON.parse(line) as Record<string, unknown>; // Each field is checked below.
+  const isReason = (value: unknown): value is ApiRelayRequest["reason"] =>
+    typeof value === "string" && Object.hasOwn(unavailableReasons, value);
+  if (typeof nodeId !== "string" || !isReason(reason) || !Array.isArray(names) || !Array.isArray(addresses)) {
+    throw new Error("the request is malformed");
+  }
+  return { nodeId: asId(nodeId), reason, ...splitNames([...names, ...addresses].map(String)) };
+}
+
+function storedNamesOf(node: Node): ServerNames {
+  const advertised = node.manager === undefined ? [] : [getHost(node.manager.address)];
+  const loopback = ["localhost", "127.0.0.1", "::1"];
+  return splitNames([getHostname(node), node.status.address, node.dataPathAddress, ...advertised, ...loopback]);
+}
+
+/** Separates DNS names from IP addresses, and drops everything else. */
+export function splitNames(hosts: readonly string[]): ServerNames {
+  const sorted = [...new Set(hosts)].sort();
+  return {
+    names: sorted.filter((host) => isIP(host) === 0 && /^[\w.-]{1,253}$/.test(host)),
+    addresses: sorted.filter((host) => isIP(host) !== 0),
+  };
+}

@@ -1,0 +1,135 @@
+import tls, { type TLSSocket } from "node:tls";
+import * as grpc from "@grpc/grpc-js";
+import { SkeinError } from "../../../base/error.ts";
+import { enableWindowScaling } from "../../../base/io/http2-window.ts";
+import { limits } from "../../../base/limit.ts";
+import type { Role } from "../../../model/node/node.ts";
+import { parseWorkerIdentity } from "../../ca/identity.ts";
+import { apiRelayProtocol, apiRelaysMax } from "./api-relay.ts";
+import { type Credentials, type Trust, tlsVersion } from "./trust.ts";
+
+/**
+ * The role in the caller's certificate, or "anonymous" if the caller has no certificate signed by the swarm's root CA.
+ */
+export type CallerKind = Role | "anonymous";
+
+/**
+ * gRPC settings for each kind of caller. Only managers send Raft entries and snapshots, which are large. An anonymous
+ * caller only requests a certificate, so its connection is closed after a short time.
+ */
+export const serverOptions = {
+  manager: {},
+  worker: { "grpc.max_receive_message_length": limits.workerMessageBytesMax },
+  anonymous: {
+    "grpc.max_receive_message_length": limits.anonymousMessageBytesMax,
+    "grpc.max_concurrent_streams": 4,
+    "grpc.max_connection_idle_ms": 10_000,
+    "grpc.max_connection_age_ms": 60_000,
+    "grpc.max_connection_age_grace_ms": 5_000,
+  },
+} as const satisfies Record<CallerKind, grpc.ServerOptions>;
+
+const handshakeMs = 30_000;
+
+/**
+ * Listens on the port where managers serve other nodes. gRPC has a single message size limit per server, so each kind
+ * of caller gets a separate server. Anonymous callers are limited to small messages and few connections.
+ */
+export class ManagerListener {
+  readonly #server: tls.Server;
+  readonly #servers: Readonly<Record<CallerKind, grpc.Server>>;
+  readonly #stopUpdates: () => void;
+  readonly #anonymous = new Set<TLSSocket>();
+  /** Limited separately, so that API clients of a worker cannot prevent nodes from joining. */
+  readonly #relays = new Set<TLSSocket>();
+
+  /** Throws SkeinError UNKNOWN if it cannot listen on the address. */
+  static async open(
+    address: string,
+    trust: Trust,
+    serverFor: (kind: CallerKind) => grpc.Server,
+    onApiRelay: (socket: TLSSocket) => void = (socket) => socket.destroy(),
+  ): Promise<ManagerListener> {
+    enableWindowScaling();
+    const servers = { manager: serverFor("manager"), worker: serverFor("worker"), anonymous: serverFor("anonymous") };
+    const listener = new ManagerListener(trust, servers, onApiRelay);
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const at = address.lastIndexOf(":");
+    const [host, port] = [address.slice(0, at).replace(/^\[|\]$/g, ""), Number(address.slice(at + 1))];
+    listener.#server.once("error", reject);
+    listener.#server.listen({ host, port }, resolve);
+    try {
+      await promise;
+      return listener;
+    } catch (error) {
+      listener.close();
+      const cause = error instanceof Error ? error.message : String(error);
+      throw new SkeinError("UNKNOWN", { reason: `failed to listen on ${address}: ${cause}` }, error);
+    }
+  }
+
+  private constructor(
+    trust: Trust,
+    servers: Readonly<Record<CallerKind, grpc.Server>>,
+    onApiRelay: (socket: TLSSocket) => void,
+  ) {
+    this.#servers = servers;
+    const { manager, worker, anonymous } = servers;
+    const injectors = { manager: injectorOf(manager), worker: injectorOf(worker), anonymous: injectorOf(anonymous) };
+    this.#server = tls.createServer({
+      ...contextOf(trust.credentials),
+      ALPNProtocols: ["h2", apiRelayProtocol],
+      requestCert: true,
+      // A joining node has no certificate yet.
+      rejectUnauthorized: false,
+      handshakeTimeout: handshakeMs,
+    });
+    this.#stopUpdates = trust.onRenewed((credentials) => this.#server.setSecureContext(contextOf(credentials)));
+    this.#server.on("secureConnection", (socket) => {
+      socket.on("error", () => undefined); // The caller disconnected. Its calls fail with their own errors.
+      if (socket.alpnProtocol === apiRelayProtocol) {
+        if (admit(socket, this.#relays, apiRelaysMax)) onApiRelay(socket);
+        return;
+      }
+      const kind = callerKindOf(socket);
+      if (kind !== "anonymous" || admit(socket, this.#anonymous, limits.anonymousConnectionsMax))
+        injectors[kind].injectConnection(socket);
+    });
+  }
+
+  get server(): tls.Server {
+    return this.#server;
+  }
+
+  close(): void {
+    this.#stopUpdates();
+    this.#server.close();
+    for (const server of Object.values(this.#servers)) server.forceShutdown();
+    for (const socket of [...this.#anonymous, ...this.#relays]) socket.destroy();
+  }
+}
+
+/** Adds the socket to `open`, or closes it if the limit is reached. */
+function admit(socket: TLSSocket, open: Set<TLSSocket>, max: number): boolean {
+  if (open.size >= max) {
+    socket.destroy();
+    return false;
+  }
+  open.add(socket);
+  socket.on("close", () => open.delete(socket));
+  return true;
+}
+
+function callerKindOf(socket: TLSSocket): CallerKind {
+  const role = socket.authorized ? parseWorkerIdentity(socket.getPeerCertificate().subject)?.role : undefined;
+  return role === "locked" ? "worker" : (role ?? "anonymous");
+}
+
+/** Returns an injector for connections on which TLS is already established. gRPC reads the peer's certificate from the socket. */
+function injectorOf(server: grpc.Server): grpc.ConnectionInjector {
+  return server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
+}
+
+function contextOf({ certificate, key, root }: Credentials): tls.SecureContextOptions {
+  return { cert: certificate, key, ca: root, minVersion: tlsVersion };
+}

@@ -1,0 +1,139 @@
+import type * as grpc from "@grpc/grpc-js";
+import { SkeinError } from "../../../base/error.ts";
+import { asId } from "../../../base/id.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import { parseAttachmentJson } from "../../../model/parse/node-message.ts";
+import { toServiceError } from "../../../proto/grpc-error.ts";
+import { authority, dispatcher, managers } from "../../../proto/rpc.ts";
+import { attach, detach } from "../../api/standalone/attachment.ts";
+import { requireIdentity, requireWorkerIdentity } from "../../authz/node-rpc.ts";
+import type { Signer } from "../../ca/io/signer.ts";
+import { issueCertificate } from "../certificates/authority.ts";
+import { PreviousKeyHandler } from "../certificates/previous-unlock-key.ts";
+import type { SessionCall } from "../dispatcher/session.ts";
+import type { TunnelCall } from "../dispatcher/tunnels.ts";
+import { serveForward } from "../forwarding/forward.ts";
+import type { Leader } from "../leader/leader.ts";
+import type { Manager } from "../manager.ts";
+import { addManager, removeManager } from "../membership/join-leave.ts";
+import { unary } from "./calls.ts";
+
+type AttachRequest = ReturnType<typeof dispatcher.attach.requestDeserialize>;
+type ReadPointRequest = ReturnType<typeof managers.readPoint.requestDeserialize>;
+type DetachRequest = ReturnType<typeof dispatcher.detach.requestDeserialize>;
+type PublishHandler = grpc.handleClientStreamingCall<
+  ReturnType<typeof dispatcher.publishLog.requestDeserialize>,
+  Parameters<typeof dispatcher.publishLog.responseSerialize>[0]
+>;
+
+/** Adds Skein's gRPC services to a server. The access interceptor has already authorized each caller. */
+export function addServices(server: grpc.Server, manager: () => Manager): void {
+  const previousKeys = new PreviousKeyHandler({
+    keys: () => manager().options.unlockKeys?.() ?? [],
+    isRemoved: (nodeId) =>
+      manager()
+        .store.state.cluster()
+        ?.removedNodes.some(({ id }) => id === nodeId) === true,
+  });
+  server.addService(authority, {
+    getRoot: unary(() => Promise.resolve({ certificate: rootOf(manager()) })),
+    issue: unary((request: Parameters<typeof issueCertificate>[1], call, signal) =>
+      issueCertificate(authorityPort(manager()), request, call, signal),
+    ),
+    formerKey: unary((request: Parameters<PreviousKeyHandler["handle"]>[0], call) =>
+      previousKeys.handle(request, call),
+    ),
+  });
+  server.addService(managers, {
+    join: unary((request: Parameters<typeof addManager>[1], call, signal) =>
+      addManager(memberChangePort(manager()), request, call, signal),
+    ),
+    leave: unary(async (request: Parameters<typeof removeManager>[1], call, signal) => {
+      await removeManager(memberChangePort(manager()), request, call, signal);
+      return {};
+    }),
+    ping: unary(() => Promise.resolve(pong(manager()))),
+    forward: (call: Parameters<typeof serveForward>[0]) => {
+      serveForward(call, (request, signal) => {
+        const current = manager();
+        current.leading();
+        return current.options.handle(request, signal);
+      });
+    },
+    readPoint: unary((request: ReadPointRequest, _call, signal) => manager().readPoint(request, signal)),
+    tunnel: (call: TunnelCall) => startStream(call, () => manager().leading().tunnels.open(call)),
+  });
+  const publishLog: PublishHandler = (call, reply) => {
+    try {
+      manager().leading().relay.publish(requireWorkerIdentity(call).nodeId, call, reply);
+    } catch (error) {
+      reply(toServiceError(error), null);
+    }
+  };
+  server.addService(dispatcher, {
+    session: (call: SessionCall) =>
+      startStream(call, () => {
+        const { nodeId, role } = requireWorkerIdentity(call);
+        manager()
+          .leading()
+          .sessions.open(nodeId, call, { isLocked: role === "locked" });
+      }),
+    tunnel: (call: TunnelCall) =>
+      startStream(call, () => manager().leading().tunnels.accept(requireWorkerIdentity(call).nodeId, call)),
+    publishLog,
+    attach: unary(({ request }: AttachRequest, call, signal) => {
+      const document = parseAttachmentJson(request ?? new Uint8Array());
+      return attach(requireCaughtUpLeader(manager()), requireIdentity(call).nodeId, { document, signal });
+    }),
+    detach: unary(async ({ id }: DetachRequest, call, signal) => {
+      await detach(requireCaughtUpLeader(manager()), requireIdentity(call).nodeId, asId(id ?? ""), signal);
+      return {};
+    }),
+  });
+}
+
+/**
+ * Returns the leader once it has applied all earlier entries. Until then, throws an error that makes the caller retry.
+ */
+function requireCaughtUpLeader(manager: Manager): Leader {
+  const leading = manager.leading();
+  if (leading.loop.isCaughtUp) return leading;
+  throw new SkeinError("UNAVAILABLE", { reason: "a new leader was just elected and is not ready yet" });
+}
+
+/** Calls `start`, and fails the stream if it throws. */
+function startStream(call: SessionCall | TunnelCall, start: () => void): void {
+  try {
+    start();
+  } catch (error) {
+    call.emit("error", toServiceError(error));
+  }
+}
+
+function pong(manager: Manager): { nodeId: string; leaderAddress: string } {
+  return { nodeId: manager.self, leaderAddress: manager.raft.status().leaderAddress ?? "" };
+}
+
+/**
+ * Returns the root CA certificate whose digest is in the join tokens. During a CA rotation, managers trust both root
+ * CAs.
+ */
+function rootOf({ store, options }: Manager): string {
+  return store.state.cluster()?.rootCa.certificate ?? options.trust.credentials.root;
+}
+
+function authorityPort(manager: Manager): Parameters<typeof issueCertificate>[0] {
+  const { clock, random, trust } = manager.options;
+  const signer = async (cluster: Cluster): Promise<Signer> => {
+    const { createSigner } = await import("../../ca/io/signer.ts");
+    return createSigner(cluster, { clock, random, credentials: () => trust.credentials });
+  };
+  const leaderless = () => (manager.hasLeader ? undefined : { view: manager.store.state, clock, signer });
+  return { self: manager.self, leading: () => manager.leading(), leaderless, clock };
+}
+
+function memberChangePort(manager: Manager): Parameters<typeof addManager>[0] {
+  const { trust } = manager.options;
+  const { self, raft } = manager;
+  return { leading: () => manager.leading(), raft: () => raft, self, credentials: () => trust.channel() };
+}

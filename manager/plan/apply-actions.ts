@@ -1,0 +1,221 @@
+import { assert, assertPresent, unreachable } from "../../base/assert.ts";
+import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
+import { SkeinError } from "../../base/error.ts";
+import type { TaskId } from "../../base/id.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
+import { keepCurrentReplicas } from "../../model/labels/autoscale.ts";
+import { getStartedAt } from "../../model/labels/stopped.ts";
+import type { Network } from "../../model/network/network.ts";
+import { withRollbackAuth } from "../../model/service/registry-auth.ts";
+import { reviseForRollback } from "../../model/service/revision.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
+import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
+import type { Draft } from "../store/draft.ts";
+import { resolveSpec } from "../store/references.ts";
+import type { PlanContext } from "./index/plan-context.ts";
+import { TasksBySlot } from "./index/tasks-by-slot.ts";
+import { withAttachments } from "./place/allocate.ts";
+import { connect } from "./place/connect.ts";
+import { SlotVolumeLocator } from "./place/volume-affinity.ts";
+import { type Action, isFurther, type StartAction } from "./reconcile/action.ts";
+import { isFenced } from "./reconcile/down-node.ts";
+import { taskSpecOf } from "./reconcile/outdated.ts";
+import { getPresumedStopTime, isStopping, waitsForAll } from "./reconcile/stopping.ts";
+
+/**
+ * Writes a reconciler's actions to the draft. Returns false if the cycle's budget ran out. The next cycle then
+ * reconciles the service again.
+ */
+export function applyActions(draft: Draft, service: Service, actions: readonly Action[], cycle: PlanContext): boolean {
+  if (actions.length === 0) return true;
+  const rollback = actions.find((action) => action.kind === "rollBack");
+  if (rollback !== undefined) {
+    if (!cycle.budget.spendService(service)) return false;
+    rollBack(draft, service, rollback, cycle.now); // The other actions were based on the spec that is being rolled back.
+    return true;
+  }
+  const places = new TasksBySlot(draft, service, cycle.clusterIndex);
+  const homes = new SlotVolumeLocator(draft, service, places);
+  // One object for all new tasks, so that the entry's encoder serializes the spec once.
+  const hasStarts = actions.some(({ kind }) => kind === "start");
+  const spec = hasStarts ? withDefaults(draft, taskSpecOf(service)) : service.spec.TaskTemplate;
+  const networks = ((hasStarts && spec.Networks) || []).flatMap(({ Target }) => draft.get("network", Target) ?? []);
+  const context = { ...cycle, homes, places, spec, networks };
+  for (const action of actions) {
+    if (!spendBudget(service, action, context)) return false;
+    perform(draft, service, action, context);
+  }
+  return true;
+}
+
+function spendBudget(service: Service, action: Action, { budget, spec, networks }: ActionContext): boolean {
+  if (action.kind === "want" || action.kind === "away") return budget.spend(action.task);
+  if (action.kind !== "start") return budget.spendService(service);
+  return budget.spend(
+    { spec, serviceLabels: service.spec.Labels, ports: service.endpoint.ports, restart: action.restart },
+    networks,
+  );
+}
+
+type ActionContext = PlanContext & {
+  readonly homes: SlotVolumeLocator;
+  readonly places: TasksBySlot;
+  /** The spec and the networks of new tasks. */
+  readonly spec: TaskSpec;
+  readonly networks: readonly Network[];
+};
+
+function perform(draft: Draft, service: Service, action: Action, cycle: ActionContext): void {
+  switch (action.kind) {
+    case "start":
+      start(draft, service, action, cycle);
+      return;
+    case "want":
+      setDesiredState(draft, action.task.id, action.desired, cycle.now);
+      return;
+    case "away":
+      draft.put("task", {
+        ...assertPresent(draft.task(action.task.id), "the task on the down node"),
+        away: action.since,
+      });
+      return;
+    case "updateStatus": {
+      const current = draft.service(service.id) ?? service;
+      draft.put("service", { ...current, updateStatus: action.status });
+      return;
+    }
+    case "rebalance":
+      draft.put("service", { ...(draft.service(service.id) ?? service), rebalance: action.status });
+      return;
+    case "connect":
+      connect(draft, service, action.task);
+      return;
+    case "end":
+      draft.put("service", { ...(draft.service(service.id) ?? service), removedAt: cycle.now });
+      return;
+    case "runs": {
+      const current = draft.service(service.id) ?? service;
+      const { runs, iteration } = action;
+      const begun = iteration === undefined ? {} : { jobIteration: iteration, jobLastExecution: cycle.now };
+      draft.put("service", { ...current, runs, ...begun });
+      return;
+    }
+    case "rollBack":
+      return;
+    default:
+      unreachable(action);
+  }
+}
+
+function start(draft: Draft, service: Service, action: StartAction, cycle: ActionContext): void {
+  const { now, mint, homes, clusterIndex } = cycle;
+  const homeId = action.nodeId === undefined ? homes.of(action.slot) : undefined;
+  const { slot, nodeId = homeId, startAfter, byUpdate, replaces, evacuates, restart } = action;
+  const stopping = findStoppingPredecessor(draft, service, action, cycle);
+  const startAfterTask = action.startAfterTask ?? stopping;
+  const task: Task = {
+    id: mint<"task">(),
+    meta: newMeta(now),
+    serviceId: service.id,
+    serviceName: service.spec.Name,
+    serviceLabels: service.spec.Labels,
+    slot,
+    ...(nodeId === undefined ? {} : { nodeId }),
+    ...(homeId === undefined ? {} : { homeId }),
+    spec: cycle.spec,
+    specVersion: service.specVersion,
+    ...(service.jobIteration === undefined ? {} : { jobIteration: service.jobIteration }),
+    // If an older task in the slot may still be running, the new task is created as `ready`, and `promote` decides when
+    // it starts.
+    desiredState: isFenced(service) || stopping !== undefined ? "ready" : action.desired,
+    status: { state: "new", timestamp: now, message: "created" },
+    attachments: [],
+    ports: service.endpoint.ports,
+    ...(startAfter === undefined ? {} : { startAfter }),
+    ...(startAfterTask === undefined ? {} : { startAfterTask }),
+    ...(byUpdate === undefined ? {} : { byUpdate }),
+    ...(replaces === undefined ? {} : { replaces }),
+    ...(evacuates === undefined ? {} : { evacuates }),
+    ...(restart === undefined ? {} : { restart }),
+  };
+  draft.put("task", withAttachments(draft, service, task, clusterIndex.full));
+}
+
+/** Returns the slot's latest task that is still stopping, if the new task must wait for it. */
+function findStoppingPredecessor(
+  draft: Draft,
+  service: Service,
+  { slot, nodeId, desired }: StartAction,
+  { now, places }: ActionContext,
+): TaskId | undefined {
+  // `promote` checks tasks that are created as `ready` before they start.
+  if (desired === "ready" || isFenced(service) || !waitsForAll(service)) return undefined;
+  const { kind } = getMode(service.spec.Mode);
+  const isByNode = kind === "global" || kind === "global-job";
+  const context = { service, view: draft };
+  const stopping = places.in(isByNode && nodeId !== undefined ? nodeId : slot).filter(isStopping);
+  return stopping.findLast((task) => getPresumedStopTime(task, context) > now)?.id;
+}
+
+/** Adds the cluster's default log driver to a spec that has none. */
+function withDefaults(draft: Draft, spec: TaskSpec): TaskSpec {
+  const LogDriver = draft.cluster()?.spec.TaskDefaults.LogDriver;
+  return spec.LogDriver !== undefined || LogDriver === undefined ? spec : { ...spec, LogDriver };
+}
+
+function setDesiredState(draft: Draft, id: TaskId, desired: DesiredState, now: Instant): void {
+  const task = draft.task(id);
+  if (task === undefined) return;
+  assert(isFurther(task.desiredState, desired), "desired states only move forward");
+  draft.put("task", withDesiredState(task, desired, now));
+}
+
+/** Returns the task with a new desired state. Stopping an unassigned task also marks it as shut down. */
+export function withDesiredState(task: Task, desired: DesiredState, now: Instant): Task {
+  if (desired !== "shutdown" && desired !== "remove") return { ...task, desiredState: desired };
+  const { stoppingSince = now } = task;
+  const neverStarted = task.desiredState === "ready" ? { neverStarted: true } : {};
+  const stopping = { ...task, ...neverStarted, stoppingSince, desiredState: desired };
+  if (isAssigned(task)) return stopping;
+  // The task was never assigned, so no node will report its termination. The manager records it instead.
+  return { ...stopping, status: { ...task.status, state: "shutdown", timestamp: now, message: "shutdown" } };
+}
+
+function rollBack(
+  draft: Draft,
+  service: Service,
+  { message, paused }: Action & { readonly kind: "rollBack" },
+  now: Instant,
+): void {
+  const { previousSpec, previousSpecVersion = service.specVersion } = service;
+  if (previousSpec === undefined) return;
+  const target = keepCurrentReplicas(previousSpec, service);
+  const obstacle = findRollbackObstacle(draft, target, service);
+  if (obstacle !== undefined) {
+    const updateStatus = { ...paused, message: `${paused.message}; failed to roll back: ${obstacle}` };
+    draft.put("service", { ...service, updateStatus });
+    return;
+  }
+  draft.put("service", {
+    ...omit(withRollbackAuth(service, target), ["previousSpec", "previousSpecVersion"]),
+    ...reviseForRollback(service, { spec: target, specVersion: previousSpecVersion }, { now }),
+    ...getStartedAt(service.spec, target, now),
+    updateStatus: { state: "rollback_started", startedAt: now, message },
+  });
+}
+
+/**
+ * Returns why the previous spec cannot be restored: another service may have taken its ports, or a user may have
+ * removed a secret, config or network.
+ */
+function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: Service): string | undefined {
+  try {
+    resolveSpec(draft, spec, service);
+    return undefined;
+  } catch (error) {
+    if (error instanceof SkeinError) return error.message;
+    throw error;
+  }
+}

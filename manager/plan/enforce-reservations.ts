@@ -1,0 +1,93 @@
+import { type Instant, never } from "../../base/clock.ts";
+import type { NodeId, TaskId } from "../../base/id.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import { startsReplacementFirst } from "../../model/labels/update-order.ts";
+import type { NodeDescription } from "../../model/node/node.ts";
+import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
+import { countGeneric } from "../../scheduler/generic-resources.ts";
+import { type Amounts, type Demand, demandOf, excessOf } from "../../scheduler/load.ts";
+import type { Draft } from "../store/draft.ts";
+import { withDesiredState } from "./apply-actions.ts";
+import type { PlanContext } from "./index/plan-context.ts";
+
+/**
+ * Handles a node whose resources have shrunk. The oldest tasks stay, and tasks whose reservations no longer fit are
+ * stopped and rescheduled. A task is only marked `crowded` if its service moves tasks start-first or has a minimum
+ * availability. Returns the time of the next check.
+ */
+export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanContext): Instant {
+  const node = draft.node(nodeId);
+  if (node?.description === undefined || node.status.state === "down" || node.spec.Availability !== "active")
+    return never;
+  const host = cycle.clusterIndex.fleet.get(nodeId);
+  // The load includes stopping tasks. If the whole load fits, the remaining tasks fit too.
+  const isEnough = host !== undefined && new NodeCapacity(node.description).fits(host.load);
+  if (isEnough && !cycle.clusterIndex.overcommitted.has(nodeId)) return never;
+  const live = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));
+  const capacity = new NodeCapacity(node.description);
+  const kept = new Map<TaskId, Demand>();
+  for (const task of isEnough ? live.filter(({ crowded }) => crowded) : live.toSorted(byAge)) {
+    // A running task stays `crowded` until all tasks fit on the node.
+    const isKept = isEnough || (task.crowded === true && isRunning(task)) || tryReserve(task, capacity, kept);
+    const next = isEnough ? clearOvercommitted(task) : isKept ? task : crowded(draft, task, cycle.now);
+    if (next === task) continue;
+    if (!cycle.budget.spend(task)) return cycle.now;
+    draft.put("task", next);
+  }
+  return never;
+}
+
+function clearOvercommitted(task: Task): Task {
+  const { crowded: _, ...rest } = task;
+  return rest;
+}
+
+function tryReserve(task: Task, capacity: NodeCapacity, kept: Map<TaskId, Demand>): boolean {
+  const demand = demandOf(task.spec, []);
+  // A successor on the same node inherits its predecessor's reservation.
+  const before = isSuccessor(task) ? kept.get(task.startAfterTask) : undefined;
+  const more = before === undefined ? demand : excessOf(demand, before);
+  if (!capacity.fits(more)) return false;
+  capacity.take(more);
+  kept.set(task.id, demand);
+  return true;
+}
+
+function crowded(draft: Draft, task: Task, now: Instant): Task {
+  const spec = draft.service(task.serviceId)?.spec;
+  const mayStay =
+    spec !== undefined &&
+    isRunning(task) &&
+    (startsReplacementFirst(spec) || getServiceSettings(spec).minAvailable > 0);
+  return mayStay ? { ...task, crowded: true } : withDesiredState(task, "shutdown", now);
+}
+
+/** A node's unreserved resources. */
+class NodeCapacity {
+  #nanoCpus: number;
+  #memoryBytes: number;
+  readonly #generic: Map<string, number>;
+
+  constructor({ nanoCpus, memoryBytes, genericResources = [] }: NodeDescription) {
+    this.#nanoCpus = nanoCpus;
+    this.#memoryBytes = memoryBytes;
+    this.#generic = new Map(countGeneric(genericResources));
+  }
+
+  fits({ nanoCpus, memoryBytes, generic }: Amounts): boolean {
+    // A task that reserves none of a resource fits even if that resource is overcommitted.
+    if (nanoCpus > 0 && nanoCpus > this.#nanoCpus) return false;
+    if (memoryBytes > 0 && memoryBytes > this.#memoryBytes) return false;
+    return [...generic].every(([kind, count]) => count <= (this.#generic.get(kind) ?? 0));
+  }
+
+  take({ nanoCpus, memoryBytes, generic }: Amounts): void {
+    this.#nanoCpus -= nanoCpus;
+    this.#memoryBytes -= memoryBytes;
+    for (const [kind, count] of generic) this.#generic.set(kind, (this.#generic.get(kind) ?? 0) - count);
+  }
+}
+
+function byAge(left: Task, right: Task): number {
+  return left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1);
+}

@@ -1,0 +1,24 @@
+import { findSchemaViolation } from "../../../model/node/schema-check.ts";
+import { getNodeQuarantineReason } from "../../../scheduler/placeholder-node.ts";
+import type { Draft } from "../../store/draft.ts";
+import { type FaultyRow, UnplannableError } from "./unplannable.ts";
+
+/**
+ * Finds the rows that made planning fail. Node rows that violate their schema are checked first, because one bad node
+ * row makes many healthy services fail.
+ */
+export function findFaultyRows(error: unknown, draft: Draft): UnplannableError {
+  const nodes = [...draft.nodes()].filter((node) => getNodeQuarantineReason(node) === undefined);
+  const violations = nodes.flatMap((node): readonly FaultyRow[] => {
+    const violation = findSchemaViolation(node);
+    return violation === undefined ? [] : [{ table: "node", id: node.id, cause: violation, isLasting: true }];
+  });
+  if (violations.length > 0) {
+    const isOld = violations.some(({ id }) => {
+      const before = draft.before("node", id);
+      return before !== undefined && findSchemaViolation(before) !== undefined;
+    });
+    return new UnplannableError(violations, { cause: error, isOld });
+  }
+  return error instanceof UnplannableError ? error : new UnplannableError([], { cause: error });
+}

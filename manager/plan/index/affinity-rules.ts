@@ -1,0 +1,49 @@
+import type { ServiceId } from "../../../base/id.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Affinity, AffinityTerm } from "../../../model/labels/affinity.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { AffinityRules, TaskCounter } from "../../../scheduler/affinity.ts";
+
+/** The lookups that affinity rules need for services and their tasks. */
+export interface AffinityLookup {
+  readonly view: View;
+  serviceLoad(id: ServiceId): TaskCounter;
+  /** Returns the services that may have an anti-affinity rule against this name. */
+  against(name: string): Iterable<ServiceId>;
+}
+
+/** Returns a service's affinity rules and other services' rules against it, or undefined if there are none. */
+export function resolveAffinityRules(service: Service, lookup: AffinityLookup): AffinityRules | undefined {
+  const { view } = lookup;
+  const { affinity } = getServiceSettings(service.spec);
+  const candidates = [...lookup.against(service.spec.Name)].flatMap((id) => view.service(id) ?? []);
+  const repelling = candidates.filter((other) => other.id !== service.id && hasAntiAffinity(view, other, service));
+  if (affinity === undefined && repelling.length === 0) return undefined;
+  const { needs, prefers, byReserved } = affinity ?? noAffinity;
+  const neighbour = (term: AffinityTerm): TaskCounter => {
+    const found = resolveService(view, term);
+    return found === undefined ? nowhere : lookup.serviceLoad(found.id);
+  };
+  const [together, apart] = [true, false].map((side) => needs.filter(({ isTogether }) => isTogether === side));
+  const foreign = (apart ?? []).filter((term) => resolveService(view, term)?.id !== service.id);
+  return {
+    together: (together ?? []).map(neighbour),
+    apart: [...foreign.map(neighbour), ...repelling.map(({ id }) => lookup.serviceLoad(id))],
+    isApartFromItself: foreign.length < (apart ?? []).length,
+    prefers: prefers.map((term) => ({ neighbour: neighbour(term), isTogether: term.isTogether })),
+    byReserved,
+  };
+}
+
+const noAffinity: Affinity = { needs: [], prefers: [], byReserved: false };
+const nowhere: TaskCounter = { placedOn: () => 0 };
+
+function hasAntiAffinity(view: View, other: Service, service: Service): boolean {
+  const needs = getServiceSettings(other.spec).affinity?.needs ?? [];
+  return needs.some((term) => !term.isTogether && resolveService(view, term)?.id === service.id);
+}
+
+function resolveService(view: View, { names }: AffinityTerm): Service | undefined {
+  return names.flatMap((name) => view.serviceByName(name) ?? [])[0];
+}

@@ -1,0 +1,15 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { Id } from "../../../base/id.ts";
+import type { PlanErrors } from "../fault/plan-errors.ts";
+import type { Budget } from "./budget.ts";
+import type { ClusterIndex } from "./cluster-index.ts";
+
+/** The context that all parts of the planner share during one planning cycle. */
+export interface PlanContext {
+  readonly now: Instant;
+  mint<Kind extends string>(): Id<Kind>;
+  readonly budget: Budget;
+  /** Updated on every write to the draft. */
+  readonly clusterIndex: ClusterIndex;
+  readonly errors: PlanErrors;
+}

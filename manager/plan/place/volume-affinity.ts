@@ -1,0 +1,187 @@
+import { omit } from "../../../base/collections.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
+import type { Host } from "../../../scheduler/host.ts";
+import type { Draft } from "../../store/draft.ts";
+import { abandonHint, followsVolumes, templateNodeOf, volumeNamesOf } from "../../volume/copies.ts";
+import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
+import type { PlanContext } from "../index/plan-context.ts";
+import type { SlotKey } from "../index/slot-index.ts";
+import { TasksBySlot } from "../index/tasks-by-slot.ts";
+import { withBlocked } from "./blocked.ts";
+
+/*
+ * A slot's home is the node on which the slot last ran. It is derived from the slot's tasks, and is saved in the
+ * service row before the last of those tasks is deleted. The home selects between several copies of a volume, and
+ * substitutes for volume rows on nodes that do not report volumes.
+ */
+
+/** Lazily locates the volume data of a service's slots. */
+export class SlotVolumeLocator {
+  readonly #view: View;
+  readonly #service: Service;
+  readonly #places: Pick<TasksBySlot, "in">;
+  readonly #locators = new Map<number, VolumeLocator>();
+
+  constructor(view: View, service: Service, places: Pick<TasksBySlot, "in">) {
+    this.#view = view;
+    this.#service = service;
+    this.#places = places;
+  }
+
+  /** Returns the node on which the slot's new task must run. If there is none, the scheduler calls `locate` later. */
+  of(slot: number): NodeId | undefined {
+    const { spec, specVersion } = this.#service;
+    if (!getServiceSettings(spec).keepsVolumes) return undefined;
+    const location = this.locate({ slot, spec: spec.TaskTemplate, specVersion });
+    return location.kind === "node" ? location.nodeId : undefined;
+  }
+
+  locate({ slot, spec, specVersion }: Pick<Task, "slot" | "spec" | "specVersion">): VolumeLocation {
+    const locator = this.#locators.get(specVersion) ?? new VolumeLocator(this.#view, this.#service, spec);
+    this.#locators.set(specVersion, locator);
+    const tasks = this.#places.in(slot);
+    const location = locator.locate(slot, homeAmong(tasks) ?? this.#service.homes?.[slot]);
+    if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
+    // An empty volume left by a failed start must not attract the next attempt.
+    const tried = new Set(tasks.map(({ nodeId }) => nodeId));
+    return { ...location, preferred: location.preferred.filter((nodeId) => !tried.has(nodeId)) };
+  }
+}
+
+/** Pins an unplaced task to the node that its volumes require. Returns the same row if nothing changes. */
+export function withLocation(task: Task, location: VolumeLocation): Task {
+  if (location.kind === "node") {
+    const { nodeId } = location;
+    return task.nodeId === nodeId ? task : { ...task, nodeId, homeId: nodeId };
+  }
+  if (location.kind === "anywhere") return task.homeId === undefined ? task : omit(task, ["nodeId", "homeId"]);
+  // Keep `homeId`, because this task may be the only record of the slot's home.
+  const unpinned = task.nodeId === undefined ? task : omit(task, ["nodeId"]);
+  if (task.status.state === "new") return unpinned; // Keep the error that explains why the task has no address.
+  return withBlocked(unpinned, { kind: "noNode", filters: [], error: location.reason });
+}
+
+/**
+ * Relocates pending tasks that are pinned to a node which no longer has their data. Returns the number of changed
+ * tasks, or undefined if the cycle's budget ran out.
+ */
+export function relocateWaiting(
+  draft: Draft,
+  service: Service,
+  tasks: readonly Task[],
+  { budget, clusterIndex }: PlanContext,
+): number | undefined {
+  if (service.removedAt !== undefined || !getServiceSettings(service.spec).keepsVolumes) return 0;
+  const homes = new SlotVolumeLocator(draft, service, new TasksBySlot(draft, service, clusterIndex));
+  let changed = 0;
+  for (const task of tasks) {
+    if (task.homeId === undefined || task.nodeId === undefined || isAssigned(task) || !isLive(task)) continue;
+    const next = withLocation(task, homes.locate(task));
+    if (next === task) continue;
+    if (!budget.spend(task)) return undefined;
+    draft.put("task", next);
+    changed += 1;
+  }
+  return changed;
+}
+
+/**
+ * Returns the service's updated `homes` if the `gone` tasks are the only record of their slots' homes, or undefined if
+ * there is nothing to save. `tasks` must contain complete slots.
+ */
+export function getHomesToSave(
+  gone: readonly Task[],
+  { view, service, tasks }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
+): Service["homes"] {
+  if (gone.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return undefined;
+  const known = new Set(tasks.filter((task) => !gone.includes(task) && homeOf(task)).map(({ slot }) => slot));
+  const lost = [...Map.groupBy(gone, ({ slot }) => slot)].filter(([slot]) => !known.has(slot));
+  const found = lost.flatMap(([slot, members]) => {
+    const home = homeAmong(members);
+    return home === undefined || view.node(home) === undefined ? [] : [[String(slot), home] as const];
+  });
+  if (found.every(([slot, home]) => service.homes?.[slot] === home)) return undefined;
+  return { ...service.homes, ...Object.fromEntries(found) };
+}
+
+/**
+ * Whether the task is waiting for its volume's node, regardless of that node's state. The task is lost only if the node
+ * leaves the swarm.
+ */
+export function isWaitingForVolumeNode(task: Task, service: Service, view: View): boolean {
+  if (task.homeId === undefined || isAssigned(task)) return false;
+  return isPinnedByVolumes(task, service) && view.node(task.homeId) !== undefined;
+}
+
+/** Whether the task's successor has to run on the same node. */
+export function isPinnedByVolumes({ spec }: Task, service: Service): boolean {
+  return getServiceSettings(service.spec).keepsVolumes && hasNodeVolumes(spec);
+}
+
+/** Builds the user-facing reason why a task is waiting for its volume's node. */
+export function explainVolumeWait(task: Task, { node }: Host, reason: string): string {
+  const { status, spec } = node;
+  const cause = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
+  const names = volumeNamesOf(task, templateNodeOf(node.id, node));
+  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${abandonHint(names, getHostname(node) || node.id)}`;
+}
+
+/**
+ * Returns why the service's tasks are waiting for a decision about their volumes. Empty if any other task is also
+ * waiting for a node.
+ */
+export function volumeWaitReasons(service: Service, view: View): readonly string[] {
+  if (!followsVolumes(service)) return [];
+  const bySlot = Map.groupBy(view.tasksOfService(service.id), ({ slot }): SlotKey => slot);
+  const homes = new SlotVolumeLocator(view, service, { in: (slot) => bySlot.get(slot) ?? [] });
+  const waiting = [...bySlot.values()].flat().filter((task) => isLive(task) && task.nodeId === undefined);
+  const reasons = waiting
+    .map((task) => homes.locate(task))
+    .flatMap((location) => (location.kind === "wait" ? [location.reason] : []));
+  return reasons.length === waiting.length ? [...new Set(reasons)] : [];
+}
+
+/** Returns the slots that are waiting for each volume node. Empty if any other task of the service is also pending. */
+export function getSlotsAwaitingVolumeNode(service: Service, view: View): ReadonlyMap<NodeId, readonly number[]> {
+  const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));
+  const slots = new Map<NodeId, readonly number[]>();
+  for (const task of waiting) {
+    if (task.homeId === undefined || !isWaitingForVolumeNode(task, service, view)) return new Map();
+    slots.set(
+      task.homeId,
+      [...(slots.get(task.homeId) ?? []), task.slot].sort((left, right) => left - right),
+    );
+  }
+  return slots;
+}
+
+/** Formats a message such as `slot 2 has volume data on w1`. */
+export function describeVolumeNode(slots: readonly number[], node: Node | undefined): string {
+  const subject = slots.length === 1 ? `slot ${slots[0]} has` : `slots ${slots.join(", ")} have`;
+  return `${subject} volume data on ${node?.description?.hostname ?? node?.id}`;
+}
+
+const availabilities = { active: undefined, pause: ", which is paused", drain: ", which is drained" } as const;
+
+function homeAmong(tasks: readonly Task[]): NodeId | undefined {
+  const newest = tasks
+    .filter((task) => homeOf(task) !== undefined)
+    .reduce<Task | undefined>((last, task) => (last === undefined || isNewer(task, last) ? task : last), undefined);
+  return newest === undefined ? undefined : homeOf(newest);
+}
+
+/** Returns the node on which the task ran or, if it never ran, the node that it was pinned to. */
+function homeOf(task: Task): NodeId | undefined {
+  return task.status.runningAt === undefined ? task.homeId : task.nodeId;
+}
+
+function isNewer(left: Task, right: Task): boolean {
+  return left.meta.createdAt === right.meta.createdAt ? left.id > right.id : left.meta.createdAt > right.meta.createdAt;
+}

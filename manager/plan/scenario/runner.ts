@@ -1,0 +1,334 @@
+import { assertPresent } from "../../../base/assert.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { asId, type NodeId } from "../../../base/id.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { NodeDescription, NodeSpec } from "../../../model/node/node.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import {
+  compareStates,
+  isAssigned,
+  isDesiredAlive,
+  isTerminal,
+  type Task,
+  type TaskState,
+} from "../../../model/task/task.ts";
+import { explainService } from "../explain.ts";
+import { simulateOutage } from "../outage.ts";
+import { previewMoves } from "../reconcile/rebalance.ts";
+import { type CycleResult, joinCommand, nodeStatus, TestLeader, type TestLeaderOptions, versionOf } from "./leader.ts";
+import { Printer } from "./print.ts";
+import { networkSpec, serviceSpec } from "./spec.ts";
+import { storeStatus, volumeReport } from "./volumes.ts";
+
+/** Interprets the scenario language. Each line runs one planning cycle and prints the changes in its entry. */
+export class ScenarioRunner {
+  readonly world: TestLeader;
+  readonly print = new Printer(() => this.world.state);
+
+  constructor(options: TestLeaderOptions = {}) {
+    this.world = new TestLeader(options);
+  }
+
+  run(line: string): string {
+    const [verb = "", ...args] = line.split(" ");
+    const command = this.#commands[verb];
+    if (command === undefined) return `unknown command ${verb}`;
+    const lines = command(...args);
+    return lines.length === 0 ? "no change" : lines.join("\n");
+  }
+
+  readonly #commands: Readonly<Record<string, (...args: string[]) => readonly string[]>> = {
+    nodes: (...names) => names.flatMap((name) => this.#join(name)),
+    create: (name = "", ...args) =>
+      this.#command({ kind: "createService", spec: serviceSpec(name, this.#withIds(args)) }),
+    update: (name = "", ...args) => this.#update(name, (before) => serviceSpec(name, this.#withIds(args), before)),
+    scale: (name = "", count = "1") => this.#update(name, (before) => serviceSpec(name, [`replicas=${count}`], before)),
+    autoscale: (name = "", from = "1", to = "1") =>
+      this.#command({
+        kind: "autoscaleService",
+        id: this.#service(name).id,
+        from: Number(from),
+        replicas: Number(to),
+        reason: "busy",
+      }),
+    stale: (name = "", ...args) => this.#update(name, (before) => serviceSpec(name, args, before), { behind: 1 }),
+    twice: (name = "", ...args) => this.#twice(name, args),
+    rebalance: (name = "") => this.#command({ kind: "rebalanceService", id: this.#service(name).id }),
+    moves: (name = "") => this.print.moves(previewMoves(this.world.state, this.#service(name), this.world.now)),
+    rollbackto: (name = "", to = "1") =>
+      this.#command({ kind: "rollBackService", id: this.#service(name).id, revision: Number(to) }),
+    revisions: (name = "") => this.print.revisions(this.#service(name)),
+    rollback: (name = "") => this.#update(name, (before) => before, { rollback: true }),
+    stop: (name = "") => this.#command({ kind: "stopService", id: this.#service(name).id, stopped: true }),
+    start: (name = "") => this.#command({ kind: "stopService", id: this.#service(name).id, stopped: false }),
+    restart: (name = "") => this.#command({ kind: "restartService", id: this.#service(name).id }),
+    rm: (name = "") => this.#command({ kind: "removeService", id: this.#service(name).id }),
+    attach: (node = "", network = "", ...Aliases) =>
+      this.#command({
+        kind: "attach",
+        nodeId: asId(node),
+        networks: [{ Target: this.#network(network).id, Aliases }],
+        ports: [],
+      }),
+    network: (name = "", ...args) => this.#command({ kind: "createNetwork", spec: networkSpec(name, args) }),
+    netrm: (name = "") => this.#command({ kind: "removeNetwork", id: this.#network(name).id }),
+    secret: (name = "") => this.#command({ kind: "createSecret", spec: { Name: name, Labels: {}, Data: "eA==" } }),
+    secretrm: (name = "") => this.#command({ kind: "removeSecret", id: this.#secret(name) }),
+    availability: (name = "", to = "active") => this.#node(name, { Availability: availabilityFrom(to) }),
+    label: (name = "", ...args) => this.#node(name, { Labels: Object.fromEntries(args.map((arg) => arg.split("="))) }),
+    leave: (name = "") => this.#command({ kind: "setManager", nodeId: asId(name) }),
+    role: (name = "", to = "worker") => this.#node(name, { Role: to === "manager" ? "manager" : "worker" }),
+    kill: (...names) =>
+      this.#show(this.world.observe(...names.map((name) => nodeStatus(asId(name), "down", "heartbeat failure")))),
+    unknown: (...names) => this.#show(this.world.observe(...names.map((name) => nodeStatus(asId(name), "unknown")))),
+    revive: (...names) => this.#show(this.world.observe(...names.map((name) => nodeStatus(asId(name), "ready")))),
+    back: (name = "") => this.#back(asId(name)),
+    describe: (name = "", ...args) => this.#describe(name, args),
+    noderm: (name = "", force = "") => this.#command({ kind: "removeNode", id: asId(name), force: force === "force" }),
+    store: (name = "", storeId = name, hostname = name) =>
+      this.#show(this.world.observe(storeStatus(this.world, name, { storeId, hostname }))),
+    holds: (name = "", ...args) => this.#command(volumeReport(this.world, name, args)),
+    use: (name = "", node = "", empty = "") =>
+      this.#command({ kind: "useVolume", name, nodeId: asId(node), allowEmpty: empty === "empty" }),
+    forget: (name = "", node = "") => this.#command({ kind: "forgetVolume", name, nodeId: asId(node) }),
+    volumes: () => this.print.volumes(),
+    history: (limit = "5") => this.#history(Number(limit)),
+    work: (...nodes) => this.#work(nodes),
+    report: (...pairs) => this.#report(pairs),
+    unkillable: (alias = "") => this.#report([`${alias}=running`], "the engine cannot end this container"),
+    leader: () => this.#show(this.world.changeLeader()),
+    wait: (ms = "0") => this.#wait(Number(ms)),
+    away: (ms = "0") => this.#away(Number(ms)),
+    tasks: (service = "") => this.print.tasks(service),
+    runs: (name = "") => this.print.runs(name),
+    services: () => this.print.services(),
+    networks: () => this.print.networks(),
+    explain: (name = "") => this.#explain(name),
+    outage: (node = "") => this.#outage(asId(node)),
+    assigned: (node = "") => this.print.assigned(asId(node)),
+  };
+
+  #join(name: string): readonly string[] {
+    const nodeId = asId<"node">(name);
+    const manager = { raftId: Number(name.slice(1)), address: name };
+    const joined = name.startsWith("m")
+      ? this.#show(this.world.turn([joinCommand(name, "manager"), { kind: "setManager", nodeId, manager }]))
+      : this.#command(joinCommand(name, "worker"));
+    return [...joined, ...this.#show(this.world.observe(nodeStatus(asId(name), "ready")))];
+  }
+
+  #update(
+    name: string,
+    change: (before: ServiceSpec) => ServiceSpec,
+    { behind = 0, rollback = false }: { behind?: number; rollback?: boolean } = {},
+  ): readonly string[] {
+    const { id, spec } = this.#service(name);
+    const version = versionOf(this.world.state, "service", id) - behind;
+    return this.#command({
+      kind: "updateService",
+      id,
+      version,
+      spec: change(spec),
+      registryAuthFrom: "spec",
+      rollback,
+    });
+  }
+
+  /** Submits two updates with the same version in one cycle. Only one may succeed. */
+  #twice(name: string, args: readonly string[]): readonly string[] {
+    const { id, spec } = this.#service(name);
+    const version = versionOf(this.world.state, "service", id);
+    const next = serviceSpec(name, args, spec);
+    const command = {
+      kind: "updateService",
+      id,
+      version,
+      spec: next,
+      registryAuthFrom: "spec",
+      rollback: false,
+    } as const;
+    return this.#show(this.world.turn([command, command]));
+  }
+
+  #node(name: string, part: Partial<NodeSpec>): readonly string[] {
+    const id = asId<"node">(name);
+    const { spec } = assertPresent(this.world.state.node(id), `node ${name}`);
+    const version = versionOf(this.world.state, "node", id);
+    return this.#command({ kind: "updateNode", id, version, spec: { ...spec, ...part } });
+  }
+
+  /**
+   * Reports a new node description, for example cpus=2, named=gpu:a,b, counted=disk:3, full=/var/lib/docker or
+   * at=192.168.1.9.
+   */
+  #describe(name: string, args: readonly string[]): readonly string[] {
+    const id = asId<"node">(name);
+    const before = assertPresent(
+      assertPresent(this.world.state.node(id), `node ${name}`).description,
+      "the node's description",
+    );
+    const description = args.reduce((now, arg) => applyDescriptionOption(now, arg), before);
+    const at = args.find((arg) => arg.startsWith("at="))?.slice("at=".length);
+    const status = { ...nodeStatus(id, "ready"), description, ...(at === undefined ? {} : { dataPathAddress: at }) };
+    return this.#show(this.world.observe(status));
+  }
+
+  #history(limit: number): readonly string[] {
+    const cluster = assertPresent(this.world.state.cluster(), "cluster");
+    const spec = { ...cluster.spec, Orchestration: { TaskHistoryRetentionLimit: limit } };
+    return this.#command({ kind: "updateCluster", version: cluster.meta.version, spec });
+  }
+
+  #explain(name: string): readonly string[] {
+    return explainService(this.world.state, this.#service(name)).map(
+      ({ nodeId, tasks, reasons }) => `${nodeId} has ${tasks}: ${reasons.length === 0 ? "fits" : reasons.join("; ")}`,
+    );
+  }
+
+  #outage(nodeId: NodeId): readonly string[] {
+    return simulateOutage(this.world.state, nodeId, this.world.now).map(({ serviceId, tasks, moves, reasons }) => {
+      const name = this.world.state.service(serviceId)?.spec.Name;
+      const destinations = [...moves].map(([id, moved]) => `${moved} to ${id}`);
+      return `${name} loses ${tasks}: ${[...destinations, ...reasons].join("; ")}`;
+    });
+  }
+
+  #command(command: Command): readonly string[] {
+    return this.#show(this.world.turn([command]));
+  }
+
+  /**
+   * Simulates the workers: every ready node reports its `away` tasks, and moves all other tasks to their desired state.
+   * Repeats until nothing changes.
+   */
+  #work(names: readonly string[]): readonly string[] {
+    const lines: string[] = [];
+    for (let round = 0; round < 20; round += 1) {
+      const reports = this.#due(names);
+      if (reports.length === 0) break;
+      lines.push(...this.#show(this.world.observe(...reports)));
+    }
+    return lines;
+  }
+
+  /** Reports a task as failed. */
+  fail(task: Task): void {
+    this.end(task, "failed");
+  }
+
+  /** Reports a task as terminated. */
+  end(task: Task, state: "complete" | "failed"): void {
+    this.world.observe(this.#reportOf(assertPresent(task.nodeId, "the task's node"), task, state));
+  }
+
+  #due(names: readonly string[]) {
+    const nodes = [...this.world.state.nodes()].filter(
+      (node) => node.status.state === "ready" && (names.length === 0 || names.includes(node.id)),
+    );
+    return nodes.flatMap((node) =>
+      this.world.state.tasksOfNode(node.id).flatMap((task) => {
+        const to = targetOf(task);
+        return to === undefined || !isAssigned(task) ? [] : [this.#reportOf(node.id, task, to)];
+      }),
+    );
+  }
+
+  #report(pairs: readonly string[], taskError?: string): readonly string[] {
+    const observations = pairs.map((pair) => {
+      const [alias = "", state = "", exitCode] = pair.split(/[=:]/);
+      const task = assertPresent(this.print.task(alias), `task ${alias}`);
+      const error = exitCode === undefined ? taskError : `task: non-zero exit (${exitCode})`;
+      const more = error === undefined ? {} : { error };
+      return this.#reportOf(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The cast trusts the state name in the scenario file.
+    });
+    return this.#show(this.world.observe(...observations));
+  }
+
+  /** Reconnects a node like a real worker, which starts its session by reporting the status of all its tasks. */
+  #back(nodeId: NodeId): readonly string[] {
+    const revived = this.#show(this.world.observe(nodeStatus(nodeId, "ready")));
+    const accepted = this.world.state
+      .tasksOfNode(nodeId)
+      .filter((task) => compareStates(task.status.state, "accepted") >= 0);
+    const reports = accepted.map((task) => this.#reportOf(nodeId, task, task.status.state));
+    return [...revived, ...this.#show(this.world.observe(...reports))];
+  }
+
+  #reportOf(nodeId: NodeId, task: Task, state: TaskState, more: { readonly error?: string } = {}) {
+    const report = { taskId: task.id, state, timestamp: this.world.now, message: state, ...more };
+    return { kind: "reports", nodeId, reports: [report] } as const;
+  }
+
+  #wait(ms: number): readonly string[] {
+    const start = this.world.now;
+    const until = start + ms;
+    const lines: string[] = [];
+    while (this.world.wakeAt <= until) {
+      this.world.now = Math.max(this.world.now, this.world.wakeAt);
+      const shown = this.#show(this.world.turn([]));
+      lines.push(...shown.map((line) => `+${this.world.now - start} ${line}`));
+    }
+    this.world.now = until;
+    return lines;
+  }
+
+  /** Advances the time without a leader. */
+  #away(ms: number): readonly string[] {
+    this.world.now += ms;
+    return [];
+  }
+
+  #show({ changes, results }: CycleResult): readonly string[] {
+    const errors = results.flatMap((result) =>
+      result instanceof SkeinError ? [`${result.http} ${result.clientText}`] : [],
+    );
+    return [...errors, ...this.print.changes(changes)];
+  }
+
+  /** Adds secret IDs, which specs require but scenario files omit. */
+  #withIds(args: readonly string[]): readonly string[] {
+    return args.map((arg) => {
+      const name = arg.startsWith("secret=") ? arg.slice("secret=".length) : undefined;
+      const secret = [...this.world.state.secrets()].find((row) => row.spec.Name === name);
+      return secret === undefined ? arg : `secret=${secret.id}:${secret.spec.Name}`;
+    });
+  }
+
+  #service(name: string) {
+    return assertPresent(this.world.state.serviceByName(name), `service ${name}`);
+  }
+  #network(name: string) {
+    return assertPresent(this.world.state.networkByName(name), `network ${name}`);
+  }
+  #secret(name: string) {
+    return assertPresent(
+      [...this.world.state.secrets()].find((row) => row.spec.Name === name),
+      `secret ${name}`,
+    ).id;
+  }
+}
+
+function applyDescriptionOption(before: NodeDescription, arg: string): NodeDescription {
+  const [key = "", value = ""] = arg.split("=");
+  const [kind = "", amount = ""] = value.split(":");
+  const { genericResources = [] } = before;
+  const named = amount.split(",").map((Value) => ({ NamedResourceSpec: { Kind: kind, Value } }));
+  if (key === "cpus") return { ...before, nanoCpus: Number(value) * 1e9 };
+  if (key === "full") return { ...before, exhaustedDisks: value === "" ? [] : [value] };
+  if (key === "named") return { ...before, genericResources: [...genericResources, ...named] };
+  if (key !== "counted") return before;
+  const counted = { DiscreteResourceSpec: { Kind: kind, Value: Number(amount) } };
+  return { ...before, genericResources: [...genericResources, counted] };
+}
+
+function availabilityFrom(arg: string): NodeSpec["Availability"] {
+  return arg === "drain" || arg === "pause" ? arg : "active";
+}
+
+/** Returns the next state of a healthy container. */
+function targetOf(task: Task): TaskState | undefined {
+  if (isTerminal(task)) return undefined;
+  if (task.away !== undefined) return task.status.state;
+  const target = isDesiredAlive(task) ? (task.desiredState === "ready" ? "ready" : "running") : "shutdown";
+  return task.status.state === target ? undefined : target;
+}

@@ -1,0 +1,114 @@
+import { expect, test } from "vitest";
+import { asId } from "../base/id.ts";
+import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
+import { getRemainingCapacity } from "./capacity.ts";
+import { findRejectingFilter, getRejectionReasons } from "./filter.ts";
+import { getFreeResources, isPortTaken } from "./free-resources.ts";
+import { Host } from "./host.ts";
+import { demandOf, excessOf } from "./load.ts";
+import { activeFilters, buildRequirements } from "./place.ts";
+import { ServiceLoad } from "./service-load.ts";
+import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
+
+const port: PortConfig = { Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" };
+const spec = sampleSpec({
+  Resources: {
+    Reservations: {
+      NanoCPUs: 3e9,
+      MemoryBytes: 6e9,
+      GenericResources: [{ DiscreteResourceSpec: { Kind: "gpu", Value: 2 } }],
+    },
+  },
+  Placement: { MaxReplicas: 1 },
+});
+const old = sampleTask("old", { state: "running", node: "w1", spec, ports: [port] });
+const gpus = { genericResources: [{ DiscreteResourceSpec: { Kind: "gpu", Value: 3 } }] };
+
+function hostWith(...tasks: readonly (typeof old)[]): Host {
+  const host = new Host(sampleNode("w1", {}, gpus));
+  for (const task of tasks) host.load.add(task);
+  return host;
+}
+
+test("makes a predecessor's resources available to its successor, only on the same node", () => {
+  const demand = demandOf(old.spec, old.ports);
+  const told = (host: Host, node?: string) => {
+    const released = node === undefined ? undefined : { node: asId<"node">(node), demand, names: [] };
+    const free = getFreeResources(host, released);
+    return [free.nanoCpus, free.memoryBytes, free.generic("gpu"), isPortTaken("tcp/8080", host, released)];
+  };
+  expect(told(hostWith(old))).toEqual([1e9, 2e9, 1, true]);
+  expect(told(hostWith(old), "w2")).toEqual([1e9, 2e9, 1, true]);
+  expect(told(hostWith(old), "w1")).toEqual([4e9, 8e9, 3, false]);
+  const another = sampleTask("another", { state: "running", node: "w1", ports: [port] });
+  expect(isPortTaken("tcp/8080", hostWith(old, another), { node: asId("w1"), demand, names: [] })).toBe(true);
+});
+
+test("admits a successor to a full node only if its predecessor runs there", () => {
+  const serviceLoad = new ServiceLoad([old]);
+  const group = { spec, specVersion: 2, ports: [port] };
+  const vetoes = (predecessor?: typeof old) => {
+    const requirements = buildRequirements(predecessor === undefined ? group : { ...group, predecessor }, serviceLoad);
+    return [
+      findRejectingFilter(activeFilters(requirements), requirements, hostWith(old)) === undefined,
+      getRejectionReasons(requirements, hostWith(old)),
+    ];
+  };
+  expect(vetoes(old)).toEqual([true, []]);
+  const reasons = [
+    "needs 3 CPUs, 1 free",
+    "needs 5722.046 MiB of memory, 1907.348 free",
+    "needs 2 gpu, 1 free",
+    "host port tcp/8080 is in use",
+    "already runs 1 tasks (maximum per node: 1)",
+  ];
+  expect(vetoes()).toEqual([false, reasons]);
+  expect(vetoes(sampleTask("elsewhere", { state: "running", node: "w2", spec }))).toEqual([false, reasons]);
+});
+
+test("computes how much one demand exceeds another", () => {
+  const amounts = (nanoCpus: number, memoryBytes: number, gpu: number) => ({
+    nanoCpus,
+    memoryBytes,
+    generic: new Map(gpu === 0 ? [] : [["gpu", gpu]]),
+  });
+  expect(excessOf(amounts(3, 1, 2), amounts(1, 2, 0))).toEqual(amounts(2, 0, 2));
+  expect(excessOf(amounts(1, 1, 1), amounts(1, 1, 1))).toEqual(amounts(0, 0, 0));
+});
+
+test("assigns a named resource once per node, and passes it from a task to its successor", () => {
+  const named = (...names: readonly string[]) =>
+    names.map((Value) => ({ NamedResourceSpec: { Kind: "gpu", Value } }) as const);
+  const asking = (...names: readonly string[]) =>
+    sampleSpec({ Resources: { Reservations: { GenericResources: named(...names) } } });
+  const holder = sampleTask("holder", {
+    state: "running",
+    node: "w1",
+    spec: asking("u1"),
+    genericResources: named("u1"),
+  });
+  const host = new Host(sampleNode("w1", {}, { genericResources: named("u1", "u2", "u3") }));
+  host.load.add(holder);
+  const against = (wanted: TaskSpec, predecessor?: typeof holder) => {
+    const group = { spec: wanted, specVersion: 2, ports: [] };
+    const requirements = buildRequirements(
+      predecessor === undefined ? group : { ...group, predecessor },
+      new ServiceLoad([holder]),
+    );
+    const reasons = getRejectionReasons(requirements, host);
+    expect(findRejectingFilter(activeFilters(requirements), requirements, host) === undefined).toBe(
+      reasons.length === 0,
+    );
+    if (predecessor === undefined) expect(getRemainingCapacity(requirements, host)).toBe(Number(reasons.length === 0));
+    return reasons;
+  };
+  expect(against(asking("u2"))).toEqual([]);
+  expect(against(asking("u1", "u2"))).toEqual(["gpu=u1 is in use by another task"]);
+  expect(against(asking("u1", "u2"), holder)).toEqual([]);
+  expect(against(asking("u4"))).toEqual(["the node does not have gpu=u4"]);
+});
+
+test("counts only the address of a task that was stopped before it started", () => {
+  const { load } = hostWith({ ...old, desiredState: "shutdown", neverStarted: true });
+  expect([load.held, load.wanted, load.nanoCpus, load.ports.size]).toEqual([1, 0, 0, 0]);
+});

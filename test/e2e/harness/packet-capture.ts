@@ -1,0 +1,30 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { getLabPaths } from "../../../deploy/lab/plan.ts";
+import { eventually, lab } from "./cluster.ts";
+
+/** Captures a host's packets while `work` runs. Returns tcpdump's output with addresses, ports and ASCII payloads. */
+export async function capturePackets(host: string, work: () => Promise<unknown>): Promise<string> {
+  const args = ["tcpdump", "-Z", "root", "--immediate-mode", "-s", "2000", "-lnAi", host, "udp or port 80"];
+  const dump = spawn("nsenter", [`--net=/run/netns/${getLabPaths(lab.name).underlay}`, ...args]);
+  const ended = once(dump, "close");
+  let printed = "";
+  dump.stdout.on("data", (text) => {
+    printed += text;
+  });
+  // Marker packets before and after the work prove that the capture missed nothing in between.
+  const mark = (text: string): Promise<unknown> =>
+    eventually(`tcpdump to see ${text}`, async () => {
+      await lab.exec("client", ["bash", "--norc", "-c", `echo ${text} >/dev/udp/${lab.host(host).address}/9`]);
+      return printed.includes(text);
+    });
+  try {
+    await mark("first-mark");
+    await work();
+    await mark("last-mark");
+  } finally {
+    dump.kill();
+    await ended;
+  }
+  return printed;
+}

@@ -1,0 +1,28 @@
+import { expect } from "vitest";
+import { type Container, docker, dockerTry, engine } from "./cluster.ts";
+
+/* Helpers for running commands as a user would type them. */
+
+type ContainerRef = Pick<Container, "host" | "id">;
+
+/** Runs docker with the space-separated arguments in `line`, followed by `more`, which may contain spaces. */
+export function dockerLine(host: string, line: string, ...more: readonly string[]): Promise<string> {
+  return docker(host, ...line.split(" "), ...more);
+}
+
+/** Runs a docker command that must fail, and returns its error output. */
+export async function expectFailure(host: string, line: string): Promise<string> {
+  const { code, stderr } = await dockerTry(host, ...line.split(" "));
+  expect(code, line).not.toBe(0);
+  return stderr;
+}
+
+/** Runs a script in a container and returns its output. Throws if it fails. */
+export function shell({ host, id }: ContainerRef, script: string): Promise<string> {
+  return engine(host, "exec", id, "timeout", "5", "sh", "-c", script);
+}
+
+/** Waits until the script prints the expected output. Changes reach other nodes shortly after the API responds. */
+export async function waitForOutput(place: ContainerRef, script: string, printed: string): Promise<void> {
+  await expect.poll(() => shell(place, script), { timeout: 30_000, interval: 200, message: script }).toBe(printed);
+}

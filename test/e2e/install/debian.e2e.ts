@@ -1,0 +1,160 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, relative } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { buildDemoImages } from "../../../deploy/images/build.ts";
+import { installPackages } from "../../../deploy/setup/packages.ts";
+import { run } from "../../../deploy/tools/command.ts";
+import { eventually, labName, linesOf, root } from "../harness/cluster.ts";
+import { DebianMachine } from "../harness/debian-machine.ts";
+import { debianPackage } from "../harness/debian-package.ts";
+
+/*
+ * Tests the package with apt, dpkg and systemctl on a systemd host. Each test continues from the previous test's state.
+ */
+
+const machine = new DebianMachine(labName);
+let file: string;
+let fresh: string;
+
+beforeAll(async () => {
+  await installPackages(["systemd", "lintian"]);
+  file = `/mnt/${await debianPackage()}`;
+  const images = await buildDemoImages(() => undefined);
+  await machine.start(`dpkg --install ${file}`);
+  for (const { path } of images) await machine.sh(`docker load --quiet --input /mnt/${relative(root, path)}`);
+  fresh = await engineState();
+});
+afterAll(() => machine.stop());
+
+test("passes lintian", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "skein-lintian-"));
+  try {
+    // lintian leaves a file in the temporary directory.
+    const found = await run(["lintian", `${root}/${await debianPackage()}`], { env: { TMPDIR: directory } });
+    expect(found.stdout).toBe("");
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+});
+
+test("starts the node on first boot when the package is part of the host image", async () => {
+  expect(await unitStates()).toEqual(["enabled", "enabled", "active", "active"]);
+  await machine.sh("skein swarm init && skein network create inner");
+  const service = "--name web --network inner --publish 8080:80 --stop-grace-period 1s";
+  await machine.sh(`skein service create ${service} busybox httpd -f`);
+});
+
+test("makes commands wait while the only manager restarts", async () => {
+  expect(await machine.sh("systemctl restart skeind && skein service ls --format '{{.Name}}'")).toBe("web");
+  expect(await machine.sh("systemctl restart skeind && skein info")).toContain("debian");
+});
+
+test("names an invalid setting in client errors and in systemctl status", async () => {
+  await machine.sh("echo SKEIND_LOG_LEVEL=loud >/etc/default/skeind && systemctl restart skeind");
+  const { code, stderr } = await machine.try("skein node ls");
+  const reason = 'SKEIND_LOG_LEVEL: "loud" must be one of';
+  expect([code, stderr]).toEqual([1, expect.stringContaining(reason)]);
+  expect(await machine.sh("systemctl status --no-pager skeind")).toContain(reason);
+  await machine.sh("rm /etc/default/skeind && systemctl restart skeind && skein node ls");
+});
+
+test("restarts no containers on upgrade, and preserves the administrator's unit settings", async () => {
+  const before = await machine.sh("docker ps --quiet --no-trunc");
+  const pid = await machine.sh("systemctl show --property MainPID skeind");
+  await install();
+  expect(await machine.sh("systemctl show --property MainPID skeind")).not.toBe(pid);
+  await machine.sh("systemctl disable skeind");
+  await install();
+  expect(await unitStates()).toEqual(["disabled", "disabled", "active", "active"]);
+  await machine.sh("systemctl mask skeind.service skeind.socket");
+  await install();
+  expect(await machine.sh("dpkg --status skein")).toContain("Status: install ok installed");
+  expect((await unitStates()).slice(0, 2)).toEqual(["masked", "masked"]);
+  await machine.sh("systemctl unmask skeind.service skeind.socket && systemctl enable skeind");
+  expect(await machine.sh("docker ps --quiet --no-trunc")).toBe(before);
+});
+
+test("lets Docker Engine restart without delay while skeind is stopped", async () => {
+  const before = await driverSearches();
+  await machine.sh("systemctl stop skeind.socket skeind.service && systemctl restart docker");
+  expect(await driverSearches()).toEqual(before);
+  expect((await machine.try("docker run --rm --network inner busybox true")).stderr).toContain("skeind is stopped");
+  await machine.sh("systemctl start skeind.socket skeind.service");
+  await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
+});
+
+test("refuses to remove the package from a manager that is needed for quorum", async () => {
+  // The second manager has its own network namespace and no engine.
+  await machine.sh("ip netns add second && ip link set cable netns second");
+  await machine.sh("ip -n second address add 10.98.0.12/24 dev cable && ip -n second link set cable up");
+  const paths = "--state-dir /var/second --socket /run/second.sock --engine-socket /none --plugin-dir /run/second";
+  await machine.sh(`systemd-run --unit second ip netns exec second skeind ${paths}`);
+  const token = await machine.sh("skein swarm join-token --quiet manager");
+  const second = "skein --host unix:///run/second.sock";
+  await eventually("the second", async () => (await machine.try(`${second} info`)).code === 0);
+  await machine.sh(`${second} swarm join --token ${token} 10.98.0.11:2377`);
+  const { code, stdout } = await machine.try("apt-get remove --yes skein");
+  expect([code, stdout]).toEqual([100, expect.stringContaining("one of 2 managers (2 reachable)")]);
+  expect(await unitStates()).toEqual(["enabled", "enabled", "active", "active"]);
+  const id = await machine.sh(`${second} info --format '{{.Swarm.NodeID}}'`);
+  await machine.sh(`skein node demote ${id} && systemctl stop second && skein node rm --force ${id}`);
+  await machine.sh("ip -n second link set cable netns 1 && ip link set cable up && ip netns delete second");
+  await machine.sh("rm -r /run/second /var/second");
+});
+
+test("restores the engine when the package is removed, and keeps the node identity on reinstall", async () => {
+  const node = await machine.sh("skein info --format '{{.Swarm.NodeID}}'");
+  expect(await engineState()).not.toBe(fresh);
+  await machine.sh("apt-get remove --yes skein");
+  expect(await engineState()).toBe(fresh);
+  await machine.sh("systemctl restart docker && docker run --rm busybox true");
+  await install();
+  expect(await machine.sh("skein info --format '{{.Swarm.NodeID}}'")).toBe(node);
+  await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
+});
+
+test("does not delay a later engine start when the package is removed while the engine is down", async () => {
+  const before = await driverSearches();
+  await machine.sh("systemctl stop docker.socket docker.service && systemctl mask --runtime docker.service");
+  await machine.sh("apt-get remove --yes skein && systemctl unmask --runtime docker.service");
+  await machine.sh("systemctl start docker.socket docker.service");
+  expect(await driverSearches()).toEqual(before);
+  expect(await machine.sh("docker network ls --format '{{.Name}}'")).toContain("inner");
+  await install();
+  await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
+});
+
+test("leaves nothing behind on purge, regardless of settings and mounts", async () => {
+  await machine.sh("echo SKEIND_LOG_LEVEL=loud >/etc/default/skeind && systemctl restart skeind");
+  await machine.sh("apt-get remove --yes skein");
+  expect(await engineState()).toBe(fresh);
+  const left = "/var/lib/skein/network/netns/left";
+  await machine.sh(`mkdir --parents $(dirname ${left}) && touch ${left} && unshare --net=${left} true`);
+  await machine.sh("apt-get purge --yes skein");
+  const remains = await machine.sh("find /etc /run /usr /var -xdev -name '*skein*' -not -path '*/skein-lab*'");
+  expect(linesOf(remains)).toEqual([]);
+  expect(await engineState()).toBe(fresh);
+});
+
+async function install(): Promise<void> {
+  await machine.sh(`apt-get install --yes --reinstall ${file}`);
+}
+
+/** Returns the engine's log lines about waiting for a plugin, which takes up to 15 seconds per call. */
+async function driverSearches(): Promise<string[]> {
+  return linesOf((await machine.try("journalctl --unit docker --output cat --grep 'retrying in'")).stdout.trim());
+}
+
+/** Whether the service and its socket are enabled, and whether they are active. */
+async function unitStates(): Promise<string[]> {
+  const units = "skeind.service skeind.socket";
+  return linesOf((await machine.try(`systemctl is-enabled ${units}; systemctl is-active ${units}`)).stdout.trim());
+}
+
+/** Returns the containers and networks in the engine and the kernel. */
+function engineState(): Promise<string> {
+  const engine = "docker ps --all --quiet; docker network ls --format '{{.Name}} {{.Driver}}'";
+  const kernel = "ls /sys/class/net; ip rule; ip route; nft list tables; iptables --list-rules";
+  return machine.sh(`${engine}; ${kernel}`);
+}

@@ -1,0 +1,78 @@
+import { readFileSync } from "node:fs";
+import { afterAll, describe, expect, test } from "vitest";
+import { attempt } from "../../../deploy/tools/command.ts";
+import {
+  docker,
+  eventually,
+  lab,
+  linesOf,
+  nodeNames,
+  root,
+  runningContainers,
+  waitForContainers,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
+
+/** Returns the commands in a document's ```sh blocks, in order. */
+function commandsIn(path: string): string[] {
+  const text = readFileSync(`${root}/${path}`, "utf8");
+  return [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].flatMap((match) => linesOf((match[1] ?? "").trim()));
+}
+
+/** Runs a command line in the project directory, as a user would. */
+function runAsUser(line: string): Promise<{ code: number; stdout: string; stderr: string }> {
+  return attempt(["sh", "-c", line], { directory: root });
+}
+
+afterAll(async () => {
+  await docker("m1", "stack", "rm", "counter");
+  await eventually("the stack to be gone", async () => (await runningContainers()).length === 0);
+});
+
+describe("the quick start", () => {
+  test("npm start creates a cluster with the demo stack, and a second npm start changes nothing", async () => {
+    await waitUntilHealthy();
+    const before = (await runningContainers()).map(({ id }) => id).sort();
+    expect(before).toHaveLength(9);
+    const again = await runAsUser("npm start --silent");
+    expect(again.code).toBe(0);
+    for (const host of nodeNames) expect(again.stdout).toContain(`http://${lab.host(host).address}:8080`);
+    expect(again.stdout).toContain(`export DOCKER_HOST=unix://${lab.host("m1").skeinSocket}`);
+    expect((await runningContainers()).map(({ id }) => id).sort()).toEqual(before);
+    // Temporary files are in the lab's directory, so that files left by killed engines are removed with the lab.
+    const temporary = await lab.exec("m1", ["mktemp", "--dry-run"]);
+    expect(temporary.stdout).toContain(lab.host("m1").stateDirectory);
+  });
+
+  test("runs every command in the README with the documented output", async () => {
+    const [list, page, kill, tasks, start, ...more] = commandsIn("README.md");
+    expect(more).toEqual([]);
+    const nodes = await runAsUser(list ?? "");
+    expect(nodes.stdout.match(/Ready/g)).toHaveLength(5);
+    expect(nodes.stdout.match(/Leader/g)).toHaveLength(1);
+    const first = await runAsUser(page ?? "");
+    expect(first.stdout).toContain(`client: ${lab.host("client").address}`);
+    const counts = [first, await runAsUser(page ?? "")].map(({ stdout }) =>
+      Number(/^count: (\d+)$/m.exec(stdout)?.[1]),
+    );
+    expect(counts[1]).toBeGreaterThan(counts[0] ?? Number.NaN);
+    expect((await runAsUser(kill ?? "")).code).toBe(0);
+    await eventually("web tasks elsewhere", async () => {
+      const { code, stdout } = await runAsUser(tasks ?? "");
+      const running = linesOf(stdout.trim()).filter((line) => / Running +Running /.test(line));
+      return code === 0 && running.length === 3 && running.every((line) => !line.includes(" w1 "));
+    });
+    expect((await runAsUser(start ?? "")).code).toBe(0);
+    await waitUntilHealthy();
+    await waitForContainers("counter_agent", 5);
+    await waitForContainers("counter_web", 3);
+  });
+
+  test("restores the same cluster with npm start after all processes are killed", async () => {
+    const before = linesOf(await docker("m1", "node", "ls", "-q")).sort();
+    await Promise.all(nodeNames.map((host) => lab.kill(host)));
+    expect((await runAsUser("npm start --silent")).code).toBe(0);
+    expect(linesOf(await docker("m1", "node", "ls", "-q")).sort()).toEqual(before);
+    await waitForContainers("counter_web", 3);
+  });
+});

@@ -1,0 +1,36 @@
+import { afterAll, expect, test } from "vitest";
+import {
+  docker,
+  engine,
+  eventually,
+  removeAllServices,
+  waitForContainers,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
+
+/* A long name leaves room for only 15 records in 512 bytes, so 16 tasks are enough to truncate the response. */
+
+const alias = [63, 63, 63, 52].map((length) => "a".repeat(length)).join(".");
+
+afterAll(async () => {
+  await removeAllServices();
+  await docker("m1", "network", "rm", "dns-size");
+});
+
+test("returns the addresses that fit to a UDP-only client, and all addresses over several queries", async () => {
+  await waitUntilHealthy();
+  await docker("m1", "network", "create", "-d", "overlay", "dns-size");
+  const options = `--network name=dns-size,alias=${alias} --endpoint-mode dnsrr --replicas 16 --stop-signal KILL`;
+  await docker("m1", ..."service create -d --name many".split(" "), ...options.split(" "), "busybox", "sleep", "600");
+  const [{ host, id } = { host: "", id: "" }] = await waitForContainers("many", 16);
+  const seen = new Set<string>();
+  let most = 0;
+  await eventually("all 16 addresses", async () => {
+    const output = await engine(host, "exec", id, "sh", "-c", `nslookup -type=a ${alias}. || true`);
+    const addresses = output.match(/(?<=^Address: )10\.[\d.]+$/gm) ?? [];
+    for (const address of addresses) seen.add(address);
+    most = Math.max(most, addresses.length);
+    return seen.size === 16 && addresses.length > 0;
+  });
+  expect(most).toBe(15);
+});

@@ -1,0 +1,255 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { router } from "../../../deploy/lab/plan.ts";
+import { run } from "../../../deploy/tools/command.ts";
+import { parseDump, type WireguardConfig } from "../../../overlay-net/wireguard/config.ts";
+import {
+  docker,
+  engine,
+  eventually,
+  fetchFromClient,
+  lab,
+  nodeNames,
+  removeAllServices,
+  skein,
+  skeinTry,
+  waitForContainers,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
+import { capturePackets } from "../harness/packet-capture.ts";
+
+/*
+ * Runs one task per node on an encrypted and an unencrypted network. The unencrypted network proves that each packet
+ * capture would detect plaintext.
+ */
+
+const secret = "attack-at-dawn";
+const pageLines = 2_000;
+const stack = `
+services:
+  web:
+    image: busybox
+    command: [sh, -c, "yes ${secret} | head -n ${pageLines} >/index.html; exec httpd -f -h /"]
+    stop_signal: SIGKILL
+    networks: [closed, open]
+    ports: ["8074:80"]
+    deploy: { mode: global, restart_policy: { delay: 1s } }
+networks:
+  closed: { driver_opts: { encrypted: "" }, ipam: { config: [subnet: 10.74.0.0/24] } }
+  open: { ipam: { config: [subnet: 10.75.0.0/24] } }
+`;
+
+type Network = "closed" | "open";
+type Task = Readonly<Record<"id" | "pid" | Network, string>>;
+const tasks = new Map<string, Task>();
+const taskOn = (host: string): Task => assertPresent(tasks.get(host), `the task on ${host}`);
+
+async function sh(host: string, script: string): Promise<string> {
+  return (await run(lab.wrapCommand(host, ["sh", "-ec", script]))).stdout.trim();
+}
+
+const inTask = (host: string, command: string): Promise<string> =>
+  sh(host, `nsenter -n -t ${taskOn(host).pid} ${command}`);
+const directoryOf = (host: string): string => `${lab.host(host).stateDirectory}/skein/network`;
+const inTunnel = (host: string, command: string): Promise<string> =>
+  sh(host, `nsenter --net=${directoryOf(host)}/wireguard/tunnel ${command}`);
+const deviceOf = async (host: string): Promise<WireguardConfig> =>
+  parseDump(await inTunnel(host, "wg show skein-wg dump"));
+const isPage = (text: string | undefined): boolean => text?.trim().split("\n").length === pageLines;
+
+async function reaches(from: string, to: string, network: Network = "closed"): Promise<true> {
+  const fetch = `timeout 3 busybox wget -qO- ${taskOn(to)[network]} || true`;
+  return await eventually(`${from} to reach ${to}`, async () => isPage(await inTask(from, fetch)) || undefined);
+}
+
+async function allReachEachOther(): Promise<void> {
+  const address = (network: Network): string => `{{.NetworkSettings.Networks.safe_${network}.IPAddress}}`;
+  for (const { host, id } of await waitForContainers("safe_web", 5)) {
+    const found = await engine(host, "inspect", "-f", `{{.State.Pid}} ${address("closed")} ${address("open")}`, id);
+    const [pid = "", closed = "", open = ""] = found.split(" ");
+    tasks.set(host, { id, pid, closed, open });
+  }
+  for (const from of nodeNames) for (const to of nodeNames) if (from < to) await reaches(from, to);
+}
+
+/** Captures w1's traffic while its published port serves a page from a task on another node. */
+function pageOverMesh(): Promise<string> {
+  const url = `http://${lab.host("w1").address}:8074`;
+  const received = async (): Promise<number> => Number(await sh("w1", "cat /sys/class/net/mesh0/statistics/rx_bytes"));
+  return capturePackets("w1", () =>
+    eventually("a page from another node", async () => {
+      const before = await received();
+      return isPage(await fetchFromClient(url)) && (await received()) - before > pageLines * secret.length;
+    }),
+  );
+}
+
+beforeAll(async () => {
+  await waitUntilHealthy();
+  await run(lab.wrapCommand("m1", ["docker", "stack", "deploy", "--resolve-image=never", "-c", "-", "safe"]), {
+    input: `version: "3.8"${stack}`,
+  });
+  await allReachEachOther();
+});
+
+afterAll(async () => {
+  for (const host of ["w1", "w2"]) await lab.start(host).then(() => lab.heal(host));
+  await waitUntilHealthy();
+  await skein("m1", "swarm", "update", "--encrypt=false");
+  await docker("m1", "stack", "rm", "safe");
+  await removeAllServices();
+  const remains = "ls -d /run/skein/wireguard-* /run/wireguard/*.sock 2>/dev/null || true";
+  for (const host of nodeNames)
+    await eventually(`${host} to end WireGuard`, async () => (await sh(host, remains)) === "");
+});
+
+test("shows plaintext in a packet capture only for the unencrypted network", async () => {
+  expect(await capturePackets("w1", () => reaches("w1", "w2", "open"))).toContain(secret);
+  const cable = await capturePackets("w1", () => reaches("w1", "w2"));
+  expect(cable).toContain(`${lab.host("w2").address}.4790 > ${lab.host("w1").address}.4790`);
+  expect(cable).not.toContain(secret);
+});
+
+test("uses a separate preshared key for each pair of nodes, and stores no key on disk", async () => {
+  const devices = await Promise.all(nodeNames.map(deviceOf));
+  const preshared = new Set(devices.flatMap(({ peers }) => peers.map(({ presharedKey }) => presharedKey)));
+  expect(preshared.size).toBe(10);
+  const swarmSecret = await sh("w1", "cat /run/skein/wireguard-*/secret");
+  const keys = [swarmSecret, ...preshared, ...devices.map(({ privateKey }) => privateKey)].flatMap((key) => [
+    "-e",
+    key,
+  ]);
+  const files = lab.nodes.flatMap(({ stateDirectory, skeinLog }) => [`${stateDirectory}/skein`, skeinLog]);
+  expect((await lab.exec("client", ["grep", "-rlF", ...keys, ...files])).stdout).toBe("");
+});
+
+test("rotates all keys without packet loss", async () => {
+  const keys = async (): Promise<string[]> =>
+    (await Promise.all(nodeNames.map(deviceOf))).flatMap(({ privateKey, peers }) => [
+      privateKey,
+      ...peers.flatMap(({ publicKey, presharedKey }) => [publicKey, presharedKey]),
+    ]);
+  const before = new Set(await keys());
+  const answered = async (): Promise<number[]> =>
+    [...(await sh("w1", "cat /run/pings")).matchAll(/seq=(\d+)/g)].map(([, number]) => Number(number));
+  const more = async (): Promise<unknown> => {
+    const count = (await answered()).length;
+    return await eventually("more pings", async () => (await answered()).length > count + 10);
+  };
+  await sh("w1", ": >/run/pings");
+  // WireGuard queues 128 packets. They must cover the time for the new key to reach the peer, plus a handshake retry
+  // after 5 seconds.
+  const ping = await inTask("w1", `busybox ping -i 0.1 ${taskOn("m2").closed} >>/run/pings 2>&1 & echo $!`);
+  await more();
+  await skein("m1", "swarm", "update", "--rotate-encryption-keys");
+  await eventually("new keys everywhere", async () => (await keys()).every((key) => !before.has(key)));
+  await more();
+  await sh("w1", `kill ${ping}`);
+  const numbers = await answered();
+  expect(numbers.length).toBe(Math.max(...numbers) + 1);
+  await allReachEachOther();
+});
+
+test("keeps traffic flowing without skeind, and blocks plaintext without firewall rules and WireGuard", async () => {
+  const { privateKey } = await deviceOf("w1");
+  await lab.killAgent("w1");
+  await reaches("w1", "w2");
+  await sh("w1", "nft delete table ip skein");
+  expect([await acceptsPlaintext("open"), await acceptsPlaintext("closed")]).toEqual([true, false]);
+  for (const fault of ["set skein-wg down", "delete skein-wg"]) {
+    await inTunnel("w1", `ip link ${fault}`);
+    const send = (network: Network) =>
+      inTask("w1", `bash --norc -c "echo over-${network} >/dev/udp/${taskOn("w2")[network]}/9"`);
+    const cable = await capturePackets("w1", () => send("closed").then(() => send("open")));
+    expect(cable).toContain("over-open");
+    expect(cable).not.toContain("over-closed");
+  }
+  await lab.start("w1");
+  await waitUntilHealthy();
+  await allReachEachOther();
+  expect((await deviceOf("w1")).privateKey).toBe(privateKey);
+});
+
+/** Whether the task on w1 receives a ping that the client sends over unencrypted VXLAN with the network's VNI. */
+async function acceptsPlaintext(network: Network): Promise<boolean> {
+  const format = '{{index .Options "com.docker.network.driver.overlay.vxlanid_list"}}';
+  const vni = await docker("m1", "network", "inspect", "-f", format, `safe_${network}`);
+  const address = taskOn("w1")[network];
+  const mac = ["02:42", ...address.split(".").map((byte) => Number(byte).toString(16))].join(":");
+  const received = (): Promise<string> => inTask("w1", "nstat -asz IcmpInEchos");
+  const before = await received();
+  await sh(
+    "client",
+    `ip link add stranger up type vxlan id ${vni} dstport 4789 remote ${lab.host("w1").address}
+    ip address add ${address.replace(/\d+$/, "250")}/24 dev stranger
+    ip neighbour add ${address} lladdr ${mac} dev stranger
+    busybox ping -c 1 -W 1 ${address} || true
+    ip link delete stranger`,
+  );
+  return (await received()) !== before;
+}
+
+test("recovers traffic after a deleted device, a network partition and a power cut", async () => {
+  await inTunnel("m3", "ip link delete skein-wg");
+  await Promise.all([lab.cut("w1"), lab.kill("w2")]);
+  await reaches("m3", "m1");
+  await eventually("two nodes to be down", async () => (await docker("m1", "node", "ls")).match(/Down/g)?.length === 2);
+  await Promise.all([lab.heal("w1"), lab.start("w2")]);
+  await waitUntilHealthy();
+  await allReachEachOther();
+});
+
+test("moves the task off a node that cannot encrypt and reports why, until the node recovers", async () => {
+  const holder = `require("dgram").createSocket("udp4").bind(4795)`;
+  const pid = await sh("w2", `${process.execPath} -e '${holder}' >/dev/null 2>&1 & echo $!`);
+  try {
+    await eventually("the port to be taken", async () => (await sh("w2", "ss -Hlun sport 4795")) !== "");
+    await skein("m1", "swarm", "update", "--encryption-port", "4795");
+    await waitForContainers("safe_web", 4);
+    const reason = "UDP port 4795 is in use by another process";
+    expect((await skeinTry("m1", "service", "explain", "safe_web")).stdout).toContain(`cannot encrypt: ${reason}`);
+    expect((await skeinTry("m1", "swarm", "update", "--encrypt")).stderr).toContain(`node w2 cannot: ${reason}`);
+    await reaches("m1", "w1");
+  } finally {
+    await sh("w2", `kill ${pid}`);
+    await skein("m1", "swarm", "update", "--encryption-port", "4790");
+  }
+  await allReachEachOther();
+});
+
+test("toggles routing mesh encryption with swarm update --encrypt without restarting containers", async () => {
+  expect(await pageOverMesh()).toContain(secret);
+  await encryptMesh(true);
+  await docker("m1", "swarm", "update", "--task-history-limit", "5"); // The stock docker CLI preserves the setting.
+  const cable = await pageOverMesh();
+  expect(cable).not.toContain(secret);
+  expect(cable).not.toContain("vni 4095");
+  expect(await requestWithoutMeshRoutes()).not.toContain(".80: Flags");
+  await encryptMesh(false);
+  expect(await pageOverMesh()).toContain(secret);
+  expect(await requestWithoutMeshRoutes()).toContain(".80: Flags");
+  for (const { host, id } of await waitForContainers("safe_web", 5)) expect(id).toBe(taskOn(host).id);
+});
+
+/**
+ * Captures w1's traffic when requests for tasks match only the default route. A routing rule forces this, and skeind
+ * does not remove that rule.
+ */
+async function requestWithoutMeshRoutes(): Promise<string> {
+  const rule = `from ${lab.host("w1").address} to 10.200.0.0/16 lookup 99 priority 1`;
+  await sh("w1", `ip route add default via ${router.address} table 99; ip rule add ${rule}`);
+  const request = `timeout 1 busybox wget -qO- ${lab.host("w1").address}:8074 &`;
+  try {
+    return await capturePackets("w1", () => sh("w1", `${request.repeat(10)} wait`));
+  } finally {
+    await sh("w1", `ip rule del ${rule}; ip route flush table 99`);
+  }
+}
+
+async function encryptMesh(isOn: boolean): Promise<void> {
+  await skein("m1", "swarm", "update", `--encrypt=${isOn}`);
+  for (const { name, address } of lab.nodes) {
+    const local = `local ${isOn ? "240." : address}`;
+    await eventually(`the mesh of ${name}`, async () => (await sh(name, "ip -d link show type vxlan")).includes(local));
+  }
+}

@@ -1,0 +1,54 @@
+import { X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { Lab } from "../../../deploy/lab/lab.ts";
+import { eventually, labName, sleeper } from "../harness/cluster.ts";
+import { restartWithClock, startSmallLab } from "../harness/small-lab.ts";
+
+/*
+ * Runs real daemons with clocks shifted by libfaketime. It uses a separate lab, because its certificates end up dated
+ * in the future.
+ */
+
+const lab = new Lab(`${labName}clock`);
+const dayMs = 86_400_000;
+
+async function docker(host: string, ...args: readonly string[]): Promise<string> {
+  const { stdout, stderr } = await lab.exec(host, ["docker", ...args]);
+  return (stdout + stderr).trim();
+}
+
+const restart = (host: string, daysAhead: number) => restartWithClock(lab, host, (daysAhead * dayMs) / 1_000);
+const stateOf = (host: string) => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}: {{.Swarm.Error}}");
+
+/** Verifies that the worker has a session. */
+async function workerStarts(name: string): Promise<void> {
+  await eventually("a leader", async () => (await docker("m1", "node", "ls")).includes("Leader"));
+  await docker("m1", "service", "create", "-d", "--name", name, "--constraint", "node.role==worker", ...sleeper);
+  await eventually(`a container of ${name}`, async () => (await docker("w1", "ps")).includes(`${name}.1.`));
+}
+
+beforeAll(() => startSmallLab(lab, 1));
+afterAll(() => lab.down());
+
+test.each([-1_500, 1_500])(
+  "reports a worker clock that is off by %i days, and recovers once it is corrected",
+  async (days) => {
+    await restart("w1", days);
+    await eventually("the cause", async () => (await stateOf("w1")).includes("correct the wrong clock"));
+    expect(await stateOf("w1")).toMatch(/^error: .*the clock on this host is/);
+    await restart("w1", 0);
+    await workerStarts(`after${days}`);
+  },
+);
+
+test("renews certificates automatically on nodes that were offline past their expiry", async () => {
+  await lab.killAgent("w1");
+  for (const host of ["m1", "w1"]) await restart(host, 200);
+  await workerStarts("later");
+  for (const { name, stateDirectory } of lab.nodes) {
+    const { certificate } = JSON.parse(readFileSync(`${stateDirectory}/skein/identity.json`, "utf8"));
+    expect(new X509Certificate(certificate).validToDate.getTime()).toBeGreaterThan(Date.now() + 280 * dayMs);
+    expect(await stateOf(name)).toBe("active:");
+  }
+});

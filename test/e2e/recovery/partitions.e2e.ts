@@ -1,0 +1,97 @@
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import {
+  docker,
+  dockerTry,
+  eventually,
+  lab,
+  leader,
+  linesOf,
+  managerNames,
+  nodeNames,
+  removeAllServices,
+  runningContainers,
+  sleeper,
+  waitForContainers,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
+
+beforeAll(async () => {
+  await waitUntilHealthy();
+  await docker("m1", "service", "create", "--quiet", "--name", "witness", "--replicas", "5", ...sleeper);
+});
+afterAll(async () => {
+  await Promise.all(nodeNames.map((host) => lab.heal(host)));
+  await waitUntilHealthy();
+  await removeAllServices();
+});
+
+/** Returns the hosts where a witness task is both desired and reported as running. */
+async function witnesses(managerHost: string): Promise<string[]> {
+  const args = ["--filter", "desired-state=running", "--format", "{{.Node}} {{.CurrentState}}"];
+  const rows = linesOf(await docker(managerHost, "service", "ps", "witness", ...args));
+  return rows.filter((row) => / Running/.test(row)).map((row) => row.split(" ")[0] ?? "");
+}
+
+/**
+ * Waits until the service has converged: five witness tasks are desired, and containers run on exactly their hosts,
+ * with no replaced containers left.
+ */
+async function waitUntilConverged(): Promise<void> {
+  await waitUntilHealthy();
+  await eventually("five witnesses and no more", async () => {
+    const wanted = await witnesses("m1");
+    const real = (await runningContainers("witness")).map(({ host }) => host);
+    return wanted.length === 5 && JSON.stringify(wanted.sort()) === JSON.stringify(real.sort());
+  });
+}
+
+describe("partitioned and frozen hosts", () => {
+  test("keeps the cluster and the leader's containers running when the leader is partitioned, and recovers when it returns", async () => {
+    await waitForContainers("witness", 5);
+    const old = await leader();
+    const managerHost = managerNames.find((host) => host !== old) ?? "";
+    await lab.cut(old);
+    await eventually("a write through a remaining manager", async () => {
+      const args = ["--detach", "--name", "behind-the-cut", "--replicas", "0", "busybox"];
+      const made = await dockerTry(managerHost, "service", "create", ...args);
+      return made.code === 0 || made.stderr.includes("already exists");
+    });
+    const alone = await dockerTry(
+      old,
+      "service",
+      "create",
+      "--detach",
+      "--name",
+      "alone",
+      "--replicas",
+      "0",
+      "busybox",
+    );
+    expect(alone.code).not.toBe(0);
+    expect((await runningContainers("witness")).filter(({ host }) => host === old)).toHaveLength(1);
+    await eventually("five witnesses away from it", async () => {
+      const running = await witnesses(managerHost);
+      return running.length === 5 && !running.includes(old);
+    });
+    await lab.heal(old);
+    await waitUntilConverged();
+    const names = linesOf(await docker(old, "service", "ls", "--format", "{{.Name}}"));
+    expect(names).toContain("behind-the-cut");
+    expect(names).not.toContain("alone");
+    await docker("m1", "service", "rm", "behind-the-cut");
+  });
+
+  test("reschedules the tasks of a frozen worker, with no duplicates after it resumes", async () => {
+    await docker("m1", "service", "update", "--quiet", "--force", "witness");
+    await waitUntilConverged();
+    expect(await witnesses("m1")).toContain("w1");
+    await lab.freeze("w1");
+    await eventually("five witnesses away from w1", async () => {
+      const running = await witnesses("m1");
+      return running.length === 5 && !running.includes("w1");
+    });
+    expect(await docker("m1", "node", "ls", "--filter", "name=w1", "--format", "{{.Status}}")).toBe("Down");
+    await lab.thaw("w1");
+    await waitUntilConverged();
+  });
+});

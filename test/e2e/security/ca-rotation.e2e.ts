@@ -1,0 +1,69 @@
+import { afterAll, beforeAll, expect, test } from "vitest";
+import {
+  composeFile,
+  docker,
+  eventually,
+  fetchFromClient,
+  lab,
+  linesOf,
+  nodeNames,
+  removeAllServices,
+  runningContainers,
+  skein,
+  startLoad,
+  waitForContainers,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
+
+/* Tests a CA rotation under load while one node is powered off. */
+
+let offlineNode = "w2";
+let onlineNodes: readonly string[] = [];
+const pageOf = (host: string): string => `http://${lab.host(host).address}:8080/`;
+
+beforeAll(async () => {
+  await waitUntilHealthy();
+  await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
+  const [redis] = await waitForContainers("counter_redis", 1);
+  offlineNode = redis?.host === "w2" ? "w1" : "w2"; // The page needs redis, which is pinned to the node with its data.
+  onlineNodes = nodeNames.filter((host) => host !== offlineNode);
+  await docker("m1", "node", "update", "--availability", "drain", offlineNode);
+  await waitForContainers("counter_agent", onlineNodes.length);
+  await waitForContainers("counter_web", 3);
+  await eventually("pages", () => fetchFromClient(pageOf("m1")));
+});
+
+afterAll(async () => {
+  await lab.start(offlineNode); // A failed test may have left the host powered off.
+  await docker("m1", "node", "update", "--availability", "active", offlineNode);
+  await docker("m1", "stack", "rm", "counter");
+  await removeAllServices();
+  await waitUntilHealthy();
+});
+
+async function nodes(): Promise<readonly string[]> {
+  return linesOf(await docker("m2", "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.TLSStatus}}")).sort();
+}
+
+test("rotates the root CA without losing a request, a container or a node", async () => {
+  const root = await docker("m1", "swarm", "ca");
+  const before = await runningContainers();
+  await lab.kill(offlineNode);
+  await eventually("the node to be down", async () => (await nodes()).includes(`${offlineNode} Down Ready`));
+  const load = startLoad(onlineNodes.map(pageOf));
+  await load.waitForResponses(20);
+  const printed = await docker("m2", "swarm", "ca", "--rotate");
+  await load.waitForResponses(20);
+  const report = await load.stop();
+  expect(report.failures).toEqual([]);
+  expect(report.uncounted).toBe(0);
+  expect(await runningContainers()).toEqual(before);
+  const next = await docker("m1", "swarm", "ca");
+  expect(next).not.toBe(root);
+  expect(printed).toContain(next);
+  await lab.start(offlineNode);
+  await eventually("all to be ready", async () => (await nodes()).every((line) => line.endsWith(" Ready Ready")));
+  expect(await nodes()).toHaveLength(nodeNames.length);
+  await docker("m1", "node", "update", "--availability", "active", offlineNode);
+  await waitForContainers("counter_agent", nodeNames.length);
+});

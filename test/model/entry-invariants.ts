@@ -1,0 +1,297 @@
+import { times } from "../../base/limit.ts";
+import { countTasks } from "../../manager/api/convert/service.ts";
+import { isFurther } from "../../manager/plan/reconcile/action.ts";
+import { isFenced } from "../../manager/plan/reconcile/down-node.ts";
+import { isOutdated } from "../../manager/plan/reconcile/outdated.ts";
+import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
+import type { AppliedChange, State } from "../../manager/store/state.ts";
+import { getMinAvailable } from "../../model/labels/min-available.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { getUpdateOrder, startsReplacementFirst } from "../../model/labels/update-order.ts";
+import { isImmediateDrain } from "../../model/node/node.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import {
+  compareStates,
+  isAvailable,
+  isDesiredAlive,
+  isLive,
+  isSuccessor,
+  isTerminal,
+  type Task,
+} from "../../model/task/task.ts";
+import { parseConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
+import { matchesPlatform } from "../../scheduler/filter.ts";
+import { countGeneric, nameOf } from "../../scheduler/generic-resources.ts";
+import { demandOf, hostPortsOf, Load } from "../../scheduler/load.ts";
+import { assertDistinct, assertInvariant } from "./invariant.ts";
+
+/** Checks the invariants that must hold after every entry. */
+export function checkEntry(world: TestLeader, changes: readonly AppliedChange[]): void {
+  for (const { change, before } of changes) {
+    if (change.table !== "task" || change.row === undefined) continue;
+    const old = before as Task | undefined; // The cast is safe because this is a task change.
+    if (old !== undefined) checkStateAdvances(old, change.row);
+    if (old === undefined || old.desiredState === "ready") checkStartTime(world, change.row);
+    if (old !== undefined && isDesiredAlive(old) && !isDesiredAlive(change.row))
+      checkSuccessorPrepared(world, change.row);
+    if (isPlaced(change.row) && (old === undefined || !isPlaced(old))) checkPlacement(world.state, change.row);
+  }
+  checkUniqueAllocations(world.state);
+  for (const service of world.state.services())
+    if (service.removedAt === undefined) checkTaskCounts(world.state, service);
+  for (const task of world.state.tasks()) checkNodeAllowed(world.state, task);
+}
+
+function checkStateAdvances(old: Task, task: Task): void {
+  const [from, to] = [old.status.state, task.status.state];
+  assertInvariant(compareStates(to, from) >= 0, `${task.id} went back from ${from} to ${to}`);
+  assertInvariant(
+    !isFurther(task.desiredState, old.desiredState),
+    `the desired state of ${task.id} went back to ${task.desiredState}`,
+  );
+  assertInvariant(old.nodeId === undefined || old.nodeId === task.nodeId, `${task.id} changed its node`);
+}
+
+/** Checks that a replacement starts only after its delay and after its predecessor has stopped. */
+function checkStartTime({ state, now }: TestLeader, task: Task): void {
+  if (task.desiredState !== "running" && task.desiredState !== "complete") return;
+  assertInvariant((task.startAfter ?? 0) <= now, `${task.id} did not wait for its delay`);
+  const before = task.startAfterTask === undefined ? undefined : state.task(task.startAfterTask);
+  if (before === undefined || isTerminal(before) || before.nodeId === undefined) return;
+  const service = state.service(task.serviceId);
+  // The predecessor never ran.
+  if (before.neverStarted === true && service !== undefined && isFenced(service)) return;
+  const node = state.node(before.nodeId);
+  const isLost = node === undefined || node.status.state === "down";
+  const isUnkillable = !isDesiredAlive(before) && before.status.error !== undefined;
+  const isForgotten = !isDesiredAlive(before) && (before.stoppingSince ?? now) + times.orphanMs < now;
+  assertInvariant(isLost || isUnkillable || isForgotten, `${task.id} did not wait for ${before.id}`);
+}
+
+/** Checks that an update stops a running task only when its successor is as prepared as it can be. */
+function checkSuccessorPrepared({ state }: TestLeader, old: Task): void {
+  const service = state.service(old.serviceId);
+  const node = old.nodeId === undefined ? undefined : state.node(old.nodeId);
+  if (service === undefined || service.removedAt !== undefined || isStopped(service.spec)) return;
+  if (old.status.state !== "running" || node?.status.state !== "ready" || node.spec.Availability !== "active") return;
+  if (!satisfiesConstraints(parseConstraints(old.spec.Placement?.Constraints ?? []), node) || old.crowded === true)
+    return;
+  const successors = [...state.tasksOfService(service.id)].filter(
+    (task) => isSuccessor(task) && task.byUpdate === true && task.startAfterTask === old.id && isLive(task),
+  );
+  for (const { id, status } of successors) {
+    const hasNoAddress = status.state === "new" && status.error !== undefined;
+    assertInvariant(
+      hasNoAddress || compareStates(status.state, "ready") >= 0,
+      `${old.id} was stopped before ${id} was prepared`,
+    );
+  }
+}
+
+function isPlaced(task: Task): boolean {
+  return task.nodeId !== undefined && compareStates(task.status.state, "assigned") >= 0 && !isTerminal(task);
+}
+
+function checkPlacement(state: State, task: Task): void {
+  const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
+  assertInvariant(node !== undefined, `${task.id} was placed on an unknown node`);
+  if (node === undefined) return;
+  const { Placement = {} } = task.spec;
+  assertInvariant(
+    node.status.state === "ready" && node.spec.Availability === "active",
+    `${task.id} was placed on an unavailable node`,
+  );
+  assertInvariant(
+    satisfiesConstraints(parseConstraints(Placement.Constraints ?? []), node),
+    `${task.id} violates its constraints`,
+  );
+  assertInvariant(matchesPlatform(task.spec, node), `${task.id} was placed on an unsupported platform`);
+  const load = new Load();
+  for (const other of state.tasksOfNode(node.id)) if (isPlaced(other)) load.add(other);
+  for (const other of state.tasksOfNode(node.id)) {
+    const predecessor = findColocatedPredecessor(state, other);
+    if (predecessor !== undefined) load.pair(predecessor, other, 1);
+  }
+  const demand = demandOf(task.spec, []);
+  const { nanoCpus = 0, genericResources = [] } = node.description ?? {};
+  assertInvariant(demand.nanoCpus === 0 || load.nanoCpus <= nanoCpus, `${node.id} has no CPU left for ${task.id}`);
+  const offered = countGeneric(genericResources);
+  for (const kind of demand.generic.keys()) {
+    assertInvariant(
+      (load.generic.get(kind) ?? 0) <= (offered.get(kind) ?? 0),
+      `${node.id} has no ${kind} left for ${task.id}`,
+    );
+  }
+  // Ignore tasks with a different spec. They may have a different limit, and may have been placed later in the same
+  // cycle.
+  const isSibling = (other: Task) => other.serviceId === task.serviceId && other.specVersion === task.specVersion;
+  const siblings = state.tasksOfNode(node.id).filter((other) => isSibling(other) && isLive(other));
+  const max = Placement.MaxReplicas ?? 0;
+  assertInvariant(max === 0 || siblings.length <= max, `${node.id} has more than ${max} tasks of ${task.serviceName}`);
+}
+
+/** Returns the predecessor that a task waits for, if it is on the same node. The two share ports and resources. */
+function findColocatedPredecessor(state: State, task: Task): Task | undefined {
+  const predecessor = isPlaced(task) && isSuccessor(task) ? state.task(task.startAfterTask) : undefined;
+  return predecessor !== undefined && predecessor.nodeId === task.nodeId && isPlaced(predecessor)
+    ? predecessor
+    : undefined;
+}
+
+function checkUniqueAllocations(state: State): void {
+  const living = [...state.tasks()].filter((task) => !isTerminal(task));
+  const services = [...state.services()];
+  assertDistinct(
+    [
+      ...living.flatMap((task) => task.attachments.map(({ networkId, address }) => `${networkId} ${address}`)),
+      ...services.flatMap(({ endpoint }) => endpoint.virtualIps.map((ip) => `${ip.networkId} ${ip.address}`)),
+    ],
+    "address",
+  );
+  assertDistinct(
+    living.flatMap((task) => task.gatewayAddress ?? []),
+    "mesh address",
+  );
+  const placed = living.filter((task) => isPlaced(task) && task.neverStarted !== true);
+  assertDistinct(
+    placed.flatMap((task) => {
+      const shared = hostPortsOf(findColocatedPredecessor(state, task)?.ports ?? []);
+      return hostPortsOf(task.ports).flatMap((port) => (shared.includes(port) ? [] : [`${task.nodeId} ${port}`]));
+    }),
+    "host port",
+  );
+  assertDistinct(
+    placed.flatMap((task) => {
+      const shared = namesOf(findColocatedPredecessor(state, task));
+      return namesOf(task).flatMap((name) => (shared.includes(name) ? [] : [`${task.nodeId} ${name}`]));
+    }),
+    "resource",
+  );
+  const published = services
+    .filter((service) => service.removedAt === undefined)
+    .flatMap(({ endpoint }) => endpoint.ports);
+  assertDistinct(
+    published.filter((port) => port.PublishMode === "ingress").map((port) => `${port.Protocol}/${port.PublishedPort}`),
+    "published port",
+  );
+}
+
+function namesOf(task: Task | undefined): readonly string[] {
+  return (task?.genericResources ?? []).flatMap((item) => nameOf(item) ?? []);
+}
+
+function checkTaskCounts(state: State, service: Service): void {
+  const tasks = [...state.tasksOfService(service.id)];
+  assertInvariant(
+    !isStopped(service.spec) || !tasks.some(isLive),
+    `${service.spec.Name} is stopped and has live tasks`,
+  );
+  const mode = getMode(service.spec.Mode);
+  if (mode.kind === "replicated-job" || mode.kind === "global-job") {
+    checkJobLimits(service, tasks);
+    return;
+  }
+  const slots = Map.groupBy(tasks.filter(isLive), (task) => slotName(service, task));
+  if (mode.kind === "replicated") {
+    assertInvariant(slots.size <= mode.replicas, `${service.spec.Name} has ${slots.size} of ${mode.replicas} slots`);
+  }
+  // Surplus tasks are not stopped while too few tasks are running.
+  const needed = getMinAvailable(service.spec);
+  const isAtMinimum = needed > 0 && tasks.filter(isAvailable).length <= needed;
+  for (const [slot, all] of slots) {
+    const live = all.filter((task) => task.away === undefined);
+    const more = isAtMinimum ? 2 : moreIn(live);
+    const current = live.filter((task) => !isOutdated(task, service, state)).length;
+    const running = live.filter(({ desiredState }) => desiredState !== "ready").length;
+    const moved = live.filter((task) => isMoving(state, task, live)).length;
+    assertInvariant(live.length <= 2 + moved + more, `${service.spec.Name} slot ${slot} has ${live.length} live tasks`);
+    const isHandedOver = current > 0 && updateOrder(service) !== "start-first" && !isAtMinimum;
+    const most = (isHandedOver ? 1 : 2) + moved + more;
+    assertInvariant(
+      running <= most,
+      `${service.spec.Name} slot ${slot} has ${running} tasks with the desired state running`,
+    );
+    assertInvariant(
+      current <= 1 + moved + more,
+      `${service.spec.Name} slot ${slot} has ${current} live tasks with the same spec`,
+    );
+  }
+}
+
+/**
+ * Whether a task replaces one of these tasks, directly or transitively. A replaced task whose row was deleted also
+ * counts, because the chain is then unknown.
+ */
+function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
+  if (task.replaces === undefined) return false;
+  const previous = state.task(task.replaces);
+  return previous === undefined || live.includes(previous) || isMoving(state, previous, live);
+}
+
+/**
+ * Returns how many extra tasks a slot may have. When failed nodes return, their tasks coexist with the replacements
+ * until one is running.
+ */
+function moreIn(live: readonly Task[]): number {
+  return live.some((task) => task.status.state === "running") ? 0 : 2;
+}
+
+function checkJobLimits(service: Service, tasks: readonly Task[]): void {
+  const mode = getMode(service.spec.Mode);
+  const name = service.spec.Name;
+  const current = tasks.filter((task) => task.jobIteration === service.jobIteration);
+  const atWork = current.filter(isLive);
+  const { CompletedTasks } = countTasks(service, tasks);
+  for (const [slot, live] of Map.groupBy(atWork, (task) => slotName(service, task))) {
+    const here = live.filter((task) => task.away === undefined);
+    assertInvariant(here.length <= 1 + moreIn(here), `${name} slot ${slot} has ${here.length} live tasks`);
+  }
+  if (mode.kind === "replicated-job") {
+    const places = new Set(atWork.map((task) => slotName(service, task))).size;
+    assertInvariant(places <= mode.concurrent, `${name} has ${places} active slots, but allows ${mode.concurrent}`);
+    assertInvariant(
+      CompletedTasks <= mode.completions,
+      `${name} has ${CompletedTasks} of ${mode.completions} completions`,
+    );
+  }
+  const places = new Set(current.map((task) => slotName(service, task))).size;
+  assertInvariant(CompletedTasks <= places, `${name} has ${CompletedTasks} completions in ${places} slots`);
+}
+
+function updateOrder({ spec, updateStatus }: Service): string {
+  const isBack = updateStatus?.state === "rollback_started" || updateStatus?.state === "rollback_paused";
+  return getUpdateOrder(spec, isBack ? spec.RollbackConfig : spec.UpdateConfig);
+}
+
+/** The name of a task's slot: its number, or the node for global services. */
+export function slotName(service: Service, task: Task): string {
+  const { kind } = getMode(service.spec.Mode);
+  return kind === "global" || kind === "global-job" ? `${task.nodeId}` : `${task.slot}`;
+}
+
+/** Checks that no live task is on a node where it is not allowed. */
+function checkNodeAllowed(state: State, task: Task): void {
+  if (!isLive(task) || task.nodeId === undefined) return;
+  const node = state.node(task.nodeId);
+  assertInvariant(node !== undefined, `${task.id} is live on a removed node`);
+  const service = state.service(task.serviceId);
+  const isDown = node?.status.state === "down";
+  const isKnown = task.away !== undefined || compareStates(task.status.state, "assigned") < 0;
+  assertInvariant(
+    !isDown || isKnown || task.desiredState === "ready",
+    `${task.id} is not marked away even though its node is down`,
+  );
+  // A task that is waiting for its volume's node is not placed there yet.
+  const isWaiting = task.homeId !== undefined && compareStates(task.status.state, "assigned") < 0;
+  const isDrained = node?.spec.Availability === "drain";
+  const mayLinger = service !== undefined && node !== undefined && lingers(service, task) && !isImmediateDrain(node);
+  assertInvariant(
+    isDown || isWaiting || !isDrained || mayLinger,
+    `${task.id} is live on the drained node ${task.nodeId}`,
+  );
+}
+
+/** Whether a task may keep running on a drained node until its successor, or enough other tasks, are running. */
+function lingers({ spec }: Service, task: Task): boolean {
+  return (startsReplacementFirst(spec) || getMinAvailable(spec) > 0) && task.status.state === "running";
+}

@@ -1,0 +1,166 @@
+import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import { times } from "../../base/limit.ts";
+import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
+import type { AppliedChange, State } from "../../manager/store/state.ts";
+import { type AffinityTerm, parseAffinity } from "../../model/labels/affinity.ts";
+import { getNextRun, parseSchedule, type Schedule } from "../../model/labels/schedule.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { keepsVolumes } from "../../model/labels/volume-affinity.ts";
+import type { JobRuns } from "../../model/service/job-run.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import { compareStates, isLive, type Task } from "../../model/task/task.ts";
+import { assertInvariant } from "./invariant.ts";
+
+/**
+ * Checks the invariants of Skein's extensions after every entry. It keeps history that the rows do not: where slots
+ * ran, and which job runs happened.
+ */
+export class ExtensionInvariants {
+  /** The node of the newest task that ran, by service and slot, while a volume pins the slot to that node. */
+  readonly #homes = new Map<ServiceId, Map<number, Home>>();
+  /** The due time and iteration of every run, by service. */
+  readonly #runs = new Map<ServiceId, Map<number, number>>();
+
+  check({ state, now }: TestLeader, changes: readonly AppliedChange[]): void {
+    for (const { change } of changes) if (change.table === "node" && change.row === undefined) this.#leave(change.id);
+    for (const { change, before } of changes) {
+      if (change.table === "service") {
+        const old = before as Service | undefined; // The cast is safe because this is a service change.
+        if (change.row === undefined || !keepsVolumes(change.row.spec)) this.#homes.delete(change.id as ServiceId);
+        if (change.row !== undefined) this.#checkRuns(old, change.row, now);
+      }
+      if (change.table === "task" && change.row !== undefined) {
+        const old = before as Task | undefined; // The cast is safe because this is a task change.
+        if (isPlaced(change.row) && (old === undefined || !isPlaced(old))) this.#checkPlace(state, change.row);
+      }
+    }
+    for (const { change } of changes) if (change.table === "task" && change.row) this.#noteHome(state, change.row);
+    for (const service of state.services()) if (service.runs !== undefined) checkNothingDue(service, now);
+  }
+
+  #checkPlace(state: State, task: Task): void {
+    const service = state.service(task.serviceId);
+    if (service === undefined || service.removedAt !== undefined || task.nodeId === undefined) return;
+    checkAffinity(state, service, task, task.nodeId);
+    const home = isNumbered(service) ? this.#homes.get(service.id)?.get(task.slot) : undefined;
+    const exists = home === undefined || home.nodeId === task.nodeId;
+    assertInvariant(exists, `${task.id} was placed on ${task.nodeId}, but its volume is on ${home?.nodeId}`);
+  }
+
+  #noteHome(state: State, { id, meta, serviceId, slot, nodeId, status }: Task): void {
+    const service = state.service(serviceId);
+    if (service === undefined || nodeId === undefined || status.runningAt === undefined) return;
+    if (!isNumbered(service) || !keepsVolumes(service.spec) || state.node(nodeId) === undefined) return;
+    const homes = this.#homes.get(serviceId) ?? new Map<number, Home>();
+    const known = homes.get(slot);
+    const isNewer =
+      known === undefined || known.at < meta.createdAt || (known.at === meta.createdAt && known.task <= id);
+    if (isNewer) this.#homes.set(serviceId, homes.set(slot, { nodeId, at: meta.createdAt, task: id }));
+  }
+
+  #leave(node: string): void {
+    for (const homes of this.#homes.values()) {
+      for (const [slot, home] of homes) if (home.nodeId === node) homes.delete(slot);
+    }
+  }
+
+  /** Checks that each due time is handled exactly once, either by a run or by a record of why it was skipped. */
+  #checkRuns(old: Service | undefined, service: Service, now: number): void {
+    if (service.runs === undefined) return;
+    const begun = this.#runs.get(service.id) ?? new Map<number, number>();
+    for (const { due, iteration } of service.runs.history) {
+      if (iteration === undefined) continue;
+      assertInvariant([undefined, iteration].includes(begun.get(due)), `${service.spec.Name} ran twice for ${due}`);
+      begun.set(due, iteration);
+    }
+    this.#runs.set(service.id, begun);
+    const schedule = parseSchedule(service.spec.Labels);
+    if (schedule === undefined || old?.runs === undefined) return;
+    if (JSON.stringify(old.spec) !== JSON.stringify(service.spec)) return; // A new spec may have different due times.
+    checkDueTimeHandled(service, { before: old.runs, after: service.runs, schedule, now });
+  }
+}
+
+interface Home {
+  readonly nodeId: NodeId;
+  readonly at: number;
+  readonly task: TaskId;
+}
+
+function isPlaced(task: Task): boolean {
+  return compareStates(task.status.state, "assigned") >= 0 && task.gatewayAddress !== undefined;
+}
+
+function isNumbered({ spec }: Service): boolean {
+  const { kind } = getMode(spec.Mode);
+  return kind === "replicated" || kind === "replicated-job";
+}
+
+/** Checks that a task's placement satisfies its own affinity rules and those of the other services on the node. */
+function checkAffinity(state: State, service: Service, task: Task, node: NodeId): void {
+  const otherTasks = [...state.tasksOfNode(node)].filter(
+    (other) => other.id !== task.id && isLive(other) && isPlaced(other),
+  );
+  const exists = (id: ServiceId | undefined): boolean => otherTasks.some(({ serviceId }) => serviceId === id);
+  // The task that it replaces will not run at the same time.
+  const staying = otherTasks.filter(({ id }) => id !== task.startAfterTask);
+  const isFree = (id: ServiceId): boolean => !staying.some(({ serviceId }) => serviceId === id);
+  for (const term of needsOf(service)) {
+    const found = resolveService(state, term);
+    const isMet = term.isTogether ? exists(found?.id) : found === undefined || isFree(found.id);
+    assertInvariant(isMet, `${task.id} of ${service.spec.Name} violates its affinity rule on ${node}`);
+  }
+  for (const other of staying) {
+    const neighbour = state.service(other.serviceId);
+    if (neighbour === undefined || neighbour.removedAt !== undefined) continue;
+    const isRepelled = needsOf(neighbour).some(
+      (term) => !term.isTogether && resolveService(state, term)?.id === service.id,
+    );
+    assertInvariant(!isRepelled, `${task.id} violates the anti-affinity rule of ${neighbour.spec.Name}`);
+  }
+}
+
+function needsOf({ spec }: Service): readonly AffinityTerm[] {
+  return parseAffinity(spec.Labels)?.needs ?? [];
+}
+
+function resolveService(state: State, { names }: AffinityTerm): Service | undefined {
+  return names.flatMap((name) => state.serviceByName(name) ?? [])[0];
+}
+
+function checkNothingDue({ spec, runs, removedAt }: Service, now: number): void {
+  const schedule = parseSchedule(spec.Labels);
+  if (removedAt !== undefined || schedule === undefined || schedule.suspend || isStopped(spec)) return;
+  assertInvariant((runs?.due ?? now + 1) > now, `${spec.Name} has been due since ${runs?.due} but has not run`);
+}
+
+/** Checks how a passed due time, or a run that left the queue, was handled. */
+function checkDueTimeHandled(
+  { spec: { Name: name } }: Service,
+  runs: { readonly before: JobRuns; readonly after: JobRuns; readonly schedule: Schedule; readonly now: number },
+): void {
+  const { before, after, schedule, now } = runs;
+  const { due: first, queued } = before;
+  const has = (due: number) => after.history.some((run) => run.due === due) || after.queued === due;
+  const hasRun = (due: number) => after.history.some((run) => run.due === due && run.iteration !== undefined);
+  if (queued !== undefined && after.queued !== queued)
+    assertInvariant(hasRun(queued), `${name} lost the queued run for ${queued}`);
+  if (first === undefined || first === after.due) return;
+  assertInvariant(has(first), `${name} has no record for the due time ${first}`);
+  assertInvariant(
+    after.due === getNextRun(schedule, now),
+    `${name} is due at ${after.due}, not at the next time after ${now}`,
+  );
+  const last = lastOf(schedule, first, now);
+  const isLate = now - last > (schedule.misfire === "skip" ? times.misfireMs : times.misfireMaxMs);
+  const isMissed = after.history.some((run) => run.due === last && run.outcome === "missed");
+  assertInvariant(isLate || (has(last) && !isMissed), `${name} missed the run of ${last} at ${now}`);
+}
+
+/** Returns the latest due time between `first` and now. */
+function lastOf(schedule: Schedule, first: number, now: number): number {
+  let last = first;
+  for (let next = getNextRun(schedule, last); next !== undefined && next <= now; next = getNextRun(schedule, last))
+    last = next;
+  return last;
+}

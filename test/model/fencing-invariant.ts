@@ -1,0 +1,23 @@
+import { isFenced } from "../../manager/plan/reconcile/down-node.ts";
+import type { State } from "../../manager/store/state.ts";
+import { slotName } from "./entry-invariants.ts";
+import { assertDistinct } from "./invariant.ts";
+import type { Worker } from "./worker.ts";
+
+/**
+ * Checks that a fenced service never has two active containers in the same slot, on any node, whether reported or not.
+ * Removed nodes are ignored, because removing a node declares that nothing runs on it.
+ */
+export function checkWriters(state: State, workers: Iterable<Worker>): void {
+  const places: string[] = [];
+  for (const worker of workers) {
+    if (state.node(worker.id) === undefined) continue;
+    for (const id of worker.activeTasks()) {
+      const task = state.task(id);
+      const service = task === undefined ? undefined : state.service(task.serviceId);
+      if (task === undefined || service === undefined || !isFenced(service)) continue;
+      places.push(`${service.spec.Name} slot ${slotName(service, task)}`);
+    }
+  }
+  assertDistinct(places, "fenced slot");
+}

@@ -1,0 +1,33 @@
+import type { AppliedChange, State } from "../../manager/store/state.ts";
+import { getMinAvailable } from "../../model/labels/min-available.ts";
+import { isStopped } from "../../model/labels/stopped.ts";
+import { isImmediateDrain } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
+import { isAvailable, isTerminal, type Task } from "../../model/task/task.ts";
+import { assertInvariant } from "./invariant.ts";
+
+/**
+ * Checks that an entry which voluntarily stops a task leaves at least the service's minimum number of tasks running.
+ */
+export function checkAvailable(state: State, changes: readonly AppliedChange[]): void {
+  for (const { change, before } of changes) {
+    if (change.table !== "task" || change.row === undefined || before === undefined) continue;
+    const [old, task] = [before as Task, change.row]; // The cast is safe because this is a task change.
+    const service = state.service(task.serviceId);
+    if (service === undefined || !isAvailable(old) || !isStoppedOnPurpose(state, service, task)) continue;
+    const running = state.tasksOfService(service.id).filter(isAvailable).length;
+    const needed = getMinAvailable(service.spec);
+    assertInvariant(
+      running >= needed,
+      `${task.id} of ${service.spec.Name} was stopped with only ${running} of ${needed} required tasks running`,
+    );
+  }
+}
+
+/** Returns false if the user removed the slot or the service, or if the task exited or its node failed. */
+function isStoppedOnPurpose(state: State, service: Service, task: Task): boolean {
+  const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
+  if (node === undefined || node.status.state === "down" || isImmediateDrain(node)) return false;
+  if (service.removedAt !== undefined || isStopped(service.spec)) return false;
+  return task.desiredState === "shutdown" && !isTerminal(task);
+}

@@ -1,0 +1,269 @@
+import { asId, type NodeId } from "../../base/id.ts";
+import { Assigner } from "../../manager/assign/assigner.ts";
+import { flattenAssignments, itemsFor } from "../../manager/plan/scenario/items.ts";
+import { nodeStatus, type TestLeader, type TestLeaderOptions } from "../../manager/plan/scenario/leader.ts";
+import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
+import type { AppliedChange } from "../../manager/store/state.ts";
+import type { Observation } from "../../model/cluster/observation.ts";
+import { Random } from "../../raft/test/random.ts";
+import { checkConverged } from "./convergence-invariants.ts";
+import { checkEntry } from "./entry-invariants.ts";
+import { ExtensionInvariants } from "./extension-invariants.ts";
+import { checkWriters } from "./fencing-invariant.ts";
+import { checkCounts } from "./index-invariants.ts";
+import { assertInvariant } from "./invariant.ts";
+import { checkAvailable } from "./min-available-invariant.ts";
+import { textOf, Worker } from "./worker.ts";
+
+/**
+ * Simulates a cluster from its first node until it converges, with real planning cycles and workers without engines.
+ */
+export class ClusterSimulation {
+  readonly #script: ScenarioRunner;
+  readonly #world: TestLeader;
+  readonly #assigner: Assigner;
+  readonly #workers = new Map<NodeId, Worker>();
+  readonly #extensions = new ExtensionInvariants();
+  #entries = 0;
+
+  constructor(options: TestLeaderOptions) {
+    this.#script = new ScenarioRunner(options);
+    this.#world = this.#script.world;
+    this.#assigner = new Assigner(() => this.#world.state);
+    this.#world.onApplied = (changes) => this.#checkEntry(changes);
+    this.#workers.set(asId("m1"), new Worker(asId("m1")));
+  }
+
+  /** Applies one operation if it is valid in the current state. */
+  take(line: string): void {
+    const [verb = "", name = "", option = ""] = line.split(" ");
+    const random = new Random(Number(option || name) || 0);
+    this.#world.now += 1;
+    const own = this.#own[verb];
+    if (own !== undefined) own(name, random);
+    else if (this.#isApplicable(verb, name, line)) this.#script.run(line);
+  }
+
+  /**
+   * Suspends all schedules and lets the reachable nodes run until nothing changes. Then checks the invariants of a
+   * converged cluster.
+   */
+  converge(): void {
+    const scheduled = [...this.#world.state.services()].filter(
+      ({ runs, removedAt }) => runs && removedAt === undefined,
+    );
+    for (const { spec } of scheduled) this.#script.run(`update ${spec.Name} label=skein.schedule.suspend=true`);
+    for (const node of [...this.#world.state.nodes()]) if (node.status.state === "unknown") this.#revive(node.id);
+    for (let round = 0; this.#work() + this.#wait(61_000) > 0; round += 1)
+      assertInvariant(round < 100, "the cluster never converges");
+    assertInvariant(this.#world.turn([]).changes.length === 0, "a cycle without inputs changed the state");
+    this.#checkFullPlan();
+    this.#world.changeLeader();
+    assertInvariant(this.#world.changeLeader().changes.length === 0, "a new leader changed the state");
+    checkConverged(this.#world.state);
+    checkCounts(this.#world);
+    for (const worker of this.#workers.values()) this.#compare(worker);
+  }
+
+  readonly #own: Readonly<Record<string, (name: string, random: Random) => void>> = {
+    join: (name) => this.#join(name),
+    kill: (name) => this.#kill(name),
+    crash: (name) => {
+      this.#kill(name);
+      this.#workers.get(asId(name))?.crash();
+    },
+    revive: (name) => this.#revive(asId(name)),
+    unknown: () => this.#loseSessions(),
+    sync: (name) => this.#on(name, (worker) => this.#sync(worker)),
+    move: (name, random) => this.#workers.get(asId(name))?.move(random),
+    deliver: (name, random) => this.#on(name, (worker) => this.#observe([this.#reports(worker, random)])),
+    busy: (_, random) => this.#busy(random),
+    fault: (_, random) => {
+      for (const worker of this.#workers.values()) if (random.chance(0.4)) worker.fault(random);
+      this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, random)));
+    },
+    work: () => void this.#work(),
+    wait: (ms) => void this.#wait(Number(ms)),
+    heal: () => this.#heal(),
+    away: (ms) => this.#changeLeader(Number(ms)),
+  };
+
+  #join(name: string): void {
+    const id = asId<"node">(name);
+    if (this.#world.state.node(id) !== undefined) return;
+    this.#workers.set(id, new Worker(id));
+    this.#script.run(`nodes ${name}`);
+  }
+
+  #kill(name: string): void {
+    const exists = this.#world.state.node(asId(name)) !== undefined;
+    if (exists) this.#world.observe(nodeStatus(asId(name), "down", "heartbeat failure"));
+  }
+
+  #revive(id: NodeId): void {
+    const worker = this.#workers.get(id);
+    if (worker === undefined || this.#world.state.node(id) === undefined) return;
+    worker.reconnect();
+    this.#world.observe(nodeStatus(id, "ready"));
+  }
+
+  /** Elects a new leader after a leaderless period. */
+  #changeLeader(afterMs: number): void {
+    this.#world.now += afterMs;
+    this.#world.changeLeader();
+  }
+
+  /** Elects a new leader to which no node has connected yet. */
+  #loseSessions(): void {
+    this.#world.changeLeader();
+    const up = [...this.#world.state.nodes()].filter((node) => node.status.state === "ready");
+    this.#world.observe(...up.map(({ id }) => nodeStatus(id, "unknown")));
+  }
+
+  /**
+   * Runs a few rounds in which all reachable workers advance their containers and report, and most receive new
+   * assignments.
+   */
+  #busy(random: Random): void {
+    for (let rounds = 1 + random.below(4); rounds > 0; rounds -= 1) {
+      for (const worker of this.#reachableWorkers()) {
+        if (random.chance(0.8)) this.#sync(worker);
+        worker.move(random);
+      }
+      this.#observe(this.#reachableWorkers().map((worker) => this.#reports(worker, random)));
+    }
+  }
+
+  /** Lets all workers catch up. Returns the number of rounds in which any worker reported. */
+  #work(): number {
+    for (let round = 0; round < 40; round += 1) {
+      const workers = this.#reachableWorkers();
+      for (const worker of workers) {
+        this.#sync(worker);
+        worker.finish();
+      }
+      const reports = workers.map((worker) => this.#reports(worker, undefined));
+      if (this.#observe(reports) === 0) return round;
+    }
+    return 40;
+  }
+
+  /** Advances the time. Returns the number of resulting entries. */
+  #wait(ms: number): number {
+    const world = this.#world;
+    const until = world.now + ms;
+    let entries = 0;
+    for (let turns = 0; world.wakeAt <= until; turns += 1) {
+      assertInvariant(turns < 300, "the planner requests cycles endlessly while time passes");
+      world.now = Math.max(world.now, world.wakeAt);
+      if (world.turn([]).changes.length > 0) entries += 1;
+    }
+    world.now = until;
+    return entries;
+  }
+
+  #heal(): void {
+    for (const { id } of [...this.#world.state.nodes()]) {
+      this.#revive(id);
+      this.#script.run(`availability ${id} active`);
+    }
+  }
+
+  #on(name: string, act: (worker: Worker) => void): void {
+    const worker = this.#reachableWorkers().find(({ id }) => id === name);
+    if (worker !== undefined) act(worker);
+  }
+
+  #reachableWorkers(): readonly Worker[] {
+    return [...this.#workers.values()].filter(({ id }) => this.#world.state.node(id)?.status.state === "ready");
+  }
+
+  #sync(worker: Worker): void {
+    const desired = this.#assigner.getAssignments(worker.id);
+    if (desired === undefined) return;
+    worker.take(desired);
+    assertInvariant(worker.text === textOf(flattenAssignments(desired)), `${worker.id} has the wrong assignments`);
+  }
+
+  #reports(worker: Worker, random: Random | undefined): Observation & { kind: "reports" } {
+    return { kind: "reports", nodeId: worker.id, reports: worker.deliver(random) };
+  }
+
+  #observe(all: readonly (Observation & { kind: "reports" })[]): number {
+    const some = all.filter(({ reports }) => reports.length > 0);
+    this.#world.now += 1; // A report never arrives in the same millisecond as its cause.
+    if (some.length > 0) this.#world.observe(...some);
+    return some.length;
+  }
+
+  /** Checks that a worker's incrementally updated assignments match those computed from scratch. */
+  #compare(worker: Worker): void {
+    if (this.#world.state.node(worker.id)?.status.state !== "ready") return;
+    this.#sync(worker);
+    assertInvariant(
+      worker.text === textOf(itemsFor(this.#world.state, worker.id)),
+      `the assignments of ${worker.id} differ from a full recomputation`,
+    );
+  }
+
+  #checkEntry(changes: readonly AppliedChange[]): void {
+    this.#assigner.onCommit(changes);
+    checkEntry(this.#world, changes);
+    checkAvailable(this.#world.state, changes);
+    this.#extensions.check(this.#world, changes);
+    checkWriters(this.#world.state, this.#workers.values());
+    this.#entries += 1;
+    if (this.#entries % 7 !== 0) return;
+    checkCounts(this.#world);
+    if (this.#world.wakeAt > this.#world.now) this.#checkFullPlanExceptRebalance();
+  }
+
+  /** Checks that a full plan with an empty cache changes no rows. */
+  #checkFullPlan(more = this.#world.replan()): void {
+    assertInvariant(
+      more.length === 0,
+      `a full plan found further changes: ${more.map(({ table, id }) => `${table} ${id}`).join(", ")}`,
+    );
+  }
+
+  /**
+   * The same check while operations are in progress. It allows for automatic rebalancing, which may start up to a
+   * minute after other services free capacity.
+   */
+  #checkFullPlanExceptRebalance(): void {
+    const more = this.#world.replan();
+    const isMoved = more.some(({ table, row }) => table === "service" && row?.rebalance?.state === "running");
+    if (!isMoved) this.#checkFullPlan(more);
+  }
+
+  /** Skips operations on nonexistent objects, which the scenario files cover. */
+  #isApplicable(verb: string, name: string, line: string): boolean {
+    const { state } = this.#world;
+    const networks = ["front", "back"].filter((network) => line.includes(network));
+    const areThere = networks.every((network) => state.networkByName(network) !== undefined);
+    switch (verb) {
+      case "leader":
+      case "history":
+        return true;
+      case "network":
+        return !areThere;
+      case "netrm":
+        return areThere;
+      case "create":
+        return state.serviceByName(name) === undefined && areThere;
+      case "scale":
+        return state.serviceByName(name)?.spec.Mode.Replicated !== undefined;
+      case "update":
+      case "rollback":
+      case "rollbackto":
+      case "stop":
+      case "start":
+      case "restart":
+      case "rebalance":
+      case "rm":
+        return state.serviceByName(name) !== undefined && areThere;
+      default:
+        return state.node(asId(name)) !== undefined;
+    }
+  }
+}

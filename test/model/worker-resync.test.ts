@@ -1,0 +1,205 @@
+import { expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import type { DesiredAssignments } from "../../manager/assign/assigner.ts";
+import { SharedPart } from "../../manager/assign/shared-part.ts";
+import { type AssignmentPart, AssignmentStream } from "../../manager/io/dispatcher/assignment-stream.ts";
+import { flattenAssignments } from "../../manager/plan/scenario/items.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../../model/task/assignment.ts";
+import { Random } from "../../raft/test/random.ts";
+import { AssignmentReader } from "../../worker/assignment-set.ts";
+import { parseAssignmentPart } from "../../worker/io/session/assignment-part.ts";
+import { buildInventory } from "../../worker/io/session/bucket-digests.ts";
+import { textOf } from "./worker.ts";
+
+/*
+ * Tests one worker under changing leaders. There are few items and states, so changes made while the worker is
+ * disconnected often cancel out. `SEED=n` replays one run.
+ */
+
+const seed = process.env["SEED"];
+const seeds = seed === undefined ? Array.from({ length: 1_500 }, (_, at) => at) : [Number(seed)];
+
+test("converges a worker to exactly its assignments despite dropped, lost or duplicated messages", () => {
+  for (const item of seeds) {
+    const random = new Random(item);
+    const story = new SyncSimulation(random);
+    for (let steps = 0; steps < 60; steps += 1) {
+      story.step();
+      if (random.chance(0.2)) expect(story.settled(), `SEED=${item}, step ${steps}`).toBe(story.desired());
+    }
+  }
+});
+
+interface Connection {
+  readonly stream: AssignmentStream;
+  readonly reader: AssignmentReader;
+  /** The messages in flight to the worker. */
+  readonly messages: AssignmentPart[];
+}
+
+class SyncSimulation {
+  readonly #random: Random;
+  /** The rows of each part. All managers have the same rows, but each builds its own parts from them. */
+  readonly #rows = new Map(partNames.map((name) => [name, new Map<string, AssignmentItem>()]));
+  #parts = new Map<string, SharedPart>();
+  readonly #own = new Map<string, AssignmentItem>();
+  #networks: readonly string[] = [];
+  /** Reverts the last change. */
+  #undo: () => void = () => undefined;
+  #held: Assignments = new Map();
+  #connection: Connection;
+  /** The previous leader, whose messages still arrive until the new leader's first message. */
+  #previous: Connection | undefined;
+
+  constructor(random: Random) {
+    this.#random = random;
+    this.#changeLeader();
+    this.#connection = this.#greet();
+  }
+
+  step(): void {
+    const happenings = [
+      ...Array.from({ length: 6 }, () => () => this.#change()),
+      ...Array.from({ length: 3 }, () => () => this.#updateAssignments()),
+      ...Array.from({ length: 4 }, () => () => void this.#deliver()),
+      ...Array.from({ length: 3 }, () => () => this.#changeLeader()),
+      () => this.#cut(),
+      () => this.#restart(),
+      () => this.#move(),
+    ];
+    this.#random.pick(happenings)?.();
+  }
+
+  /** Delivers all in-flight messages, and returns the worker's assignments. */
+  settled(): string {
+    this.#updateAssignments();
+    while (this.#deliver());
+    return textOf(this.#held);
+  }
+
+  desired(): string {
+    return textOf(flattenAssignments(this.#wanted()));
+  }
+
+  #change(): void {
+    const random = this.#random;
+    if (random.chance(0.3)) {
+      this.#undo();
+      return;
+    }
+    const items = random.pick([peersIn, portsIn, () => endpointsIn("n1"), () => endpointsIn("n2"), ownIn])?.() ?? [];
+    const item = random.pick(items);
+    if (item === undefined) return;
+    const [key, name] = [getItemKey(item), partNameOf(item)];
+    const rows = name === undefined ? this.#own : this.#rows.get(name);
+    const before = rows?.get(key);
+    const set = (now: AssignmentItem | undefined): void => {
+      if (now === undefined) rows?.delete(key);
+      else rows?.set(key, now);
+      const part = name === undefined ? undefined : this.#parts.get(name);
+      if (now === undefined) part?.drop(key);
+      else part?.put(now);
+    };
+    set(random.chance(0.4) ? undefined : item);
+    this.#undo = () => set(before);
+  }
+
+  /** Changes the networks on which the worker has tasks. */
+  #move(): void {
+    this.#networks = ["n1", "n2"].filter(() => this.#random.chance(0.5));
+  }
+
+  /** Switches to another leader, which built its parts from the same rows in a different order. */
+  #changeLeader(): void {
+    this.#parts = new Map(partNames.map((name) => [name, new SharedPart()]));
+    for (const [name, rows] of this.#rows)
+      for (const item of [...rows.values()].reverse()) this.#parts.get(name)?.put(item);
+    if (this.#connection === undefined) return;
+    this.#previous = this.#connection;
+    this.#connection = this.#greet();
+  }
+
+  #greet({ isRestart = false } = {}): Connection {
+    // A restart discards the items of an incomplete set.
+    const held = (isRestart ? undefined : this.#connection?.reader.withPartialSet(this.#held)) ?? this.#held;
+    const stream = new AssignmentStream(buildInventory(held), { isIncremental: this.#random.chance(0.8) });
+    return { stream, reader: new AssignmentReader(held), messages: [] };
+  }
+
+  #cut(): void {
+    this.#previous = undefined;
+    this.#connection = this.#greet();
+  }
+
+  #restart(): void {
+    this.#held = new Map(
+      JSON.parse(JSON.stringify([...this.#held].filter(([, { kind }]) => kind !== "secret"))) as [
+        string,
+        AssignmentItem,
+      ][],
+    ); // The cast is safe because the items survive the JSON round trip unchanged.
+    this.#previous = undefined;
+    this.#connection = this.#greet({ isRestart: true });
+  }
+
+  #updateAssignments(): void {
+    const { stream, messages } = this.#connection;
+    // Split each message in two, as a large message would be.
+    for (const { put, drop, ...shared } of stream.next(this.#wanted())) {
+      messages.push({ ...shared, put: [], drop: [], last: false }, { ...shared, put, drop, shared: [], kept: [] });
+    }
+  }
+
+  /**
+   * Delivers one message, or returns false if none is in flight. After a new leader's first message, the previous
+   * leader's messages are dropped.
+   */
+  #deliver(): boolean {
+    const previous = this.#random.chance(0.7) ? this.#previous : undefined;
+    const talk = (previous?.messages.length ?? 0) > 0 && previous !== undefined ? previous : this.#connection;
+    if (talk === this.#connection && talk.messages.length > 0) this.#previous = undefined;
+    const message = talk.messages.shift();
+    if (message !== undefined) this.#held = talk.reader.read(this.#held, parseAssignmentPart(message)) ?? this.#held;
+    return message !== undefined;
+  }
+
+  #wanted(): DesiredAssignments {
+    const names = ["peer", "port", ...this.#networks];
+    return { own: new Map(this.#own), shared: names.flatMap((name) => this.#parts.get(name) ?? []) };
+  }
+}
+
+const partNames = ["peer", "port", "n1", "n2"];
+
+function partNameOf(item: AssignmentItem): string | undefined {
+  if (item.kind === "port") return item.mode === "ingress" ? "port" : undefined;
+  if (item.kind === "endpoint") return item.networkId;
+  return item.kind === "peer" ? "peer" : undefined;
+}
+
+function peersIn(): readonly AssignmentItem[] {
+  return ["1a", "2a", "1b"].flatMap((id) =>
+    [1, 2].map((slice) => ({ kind: "peer", nodeId: asId(id), slice, dataPathAddress: "" }) as const),
+  );
+}
+
+function endpointsIn(network: string): readonly AssignmentItem[] {
+  const place = { networkId: asId<"network">(network), nodeId: asId<"node">("1a"), dataPathAddress: "" };
+  return ["t1", "u1", "t2"].flatMap((id) =>
+    ["10.0.0.1", "10.0.0.2"].map((address) => ({ kind: "endpoint", taskId: asId(id), address, ...place }) as const),
+  );
+}
+
+function portsIn(mode: "ingress" | "host" = "ingress"): readonly AssignmentItem[] {
+  return [80, 90].flatMap((publishedPort) =>
+    ["s1", "s2"].map((id) => {
+      const service = { serviceId: asId<"service">(id), backends: [] };
+      return { kind: "port", protocol: "tcp", publishedPort, mode, ...service } as const;
+    }),
+  );
+}
+
+function ownIn(): readonly AssignmentItem[] {
+  const secrets = ["x", "y"].map((data) => ({ kind: "secret", id: "1a", name: "s", data }) as const);
+  return [...secrets, ...portsIn("host")];
+}

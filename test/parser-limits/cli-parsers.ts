@@ -1,0 +1,190 @@
+import { chooseEndpoint } from "../../cli/api/endpoint.ts";
+import { parseDotenv } from "../../cli/compose/load/dotenv.ts";
+import { loadCompose } from "../../cli/compose/load/loader.ts";
+import { createParseBudget } from "../../cli/compose/load/parse-budget.ts";
+import { CliError } from "../../cli/error.ts";
+import {
+  bytesFlag,
+  cpusFlag,
+  durationFlag,
+  floatFlag,
+  parseFlags,
+  stringFlag,
+  stringListFlag,
+  uintFlag,
+} from "../../cli/flag.ts";
+import { createFrameReader, parseLogLine } from "../../cli/service/log-frames.ts";
+import {
+  parseCredentialSpec,
+  parseFile,
+  parseGenericResource,
+  parseHost,
+  parseNetwork,
+  parsePreference,
+  parseUlimit,
+} from "../../cli/service/spec/attachment.ts";
+import { dedupeEnvironment, parseEnvFile } from "../../cli/service/spec/environment.ts";
+import { parseMount } from "../../cli/service/spec/mount.ts";
+import { parsePublish } from "../../cli/service/spec/publish.ts";
+import { render } from "../../cli/template/render.ts";
+import { escapeControls, escapeLine, escapeLogText, indentContinuationLines } from "../../cli/text/escape.ts";
+import { getRegistry, isImageReference, withoutDigest, withTag } from "../../cli/text/image.ts";
+import { findClosestWord, splitCsvFields, splitShellWords } from "../../cli/text/strings.ts";
+import { alignColumns } from "../../cli/text/table.ts";
+import type { StressCase } from "./stress-case.ts";
+
+/**
+ * Linux rejects an argument of 131,072 characters. Inputs are also tried at ten times this length, which is about four
+ * times that limit.
+ */
+const argumentLength = 50_000;
+const setting = { directory: "/", variables: { A: "a", LONG: "long ".repeat(10_000) }, readText: () => undefined };
+
+type Rows = Readonly<Record<string, (text: string) => unknown>>;
+
+const flags: Rows = Object.fromEntries(
+  Object.entries({
+    bytes: bytesFlag,
+    cpus: cpusFlag,
+    duration: durationFlag,
+    ratio: floatFlag,
+    text: stringFlag,
+    whole: uintFlag,
+  }).map(([name, flag]): [string, StressCase["parse"]] => [
+    `a ${name} flag`,
+    (given) => flag("", "f").read(given, undefined),
+  ]),
+);
+
+const argumentsOf: Rows = {
+  ...flags,
+  "a flag": (given) => parseFlags({ some: stringListFlag("") }, [`--${given}`, `-${given}`]),
+  "a command's name": (given) => findClosestWord(given, ["service", "stack"]),
+  "an endpoint": (given) => [chooseEndpoint(given, {}), chooseEndpoint(`tcp://${given}`, {})],
+  "a command line": splitShellWords,
+  "comma-separated fields": splitCsvFields,
+  "an image": (given) => [isImageReference(given), getRegistry(given), withTag(given), withoutDigest(given)],
+  "--publish": parsePublish,
+  "--mount": (given) => parseMount(given, (path) => path),
+  "--network": parseNetwork,
+  "--secret": parseFile,
+  "--ulimit": parseUlimit,
+  "--generic-resource": parseGenericResource,
+  "--credential-spec": parseCredentialSpec,
+  "--placement-pref": parsePreference,
+  "--host": parseHost,
+  "--format": (given) => render(given, { Name: "web", List: [1, 2, 3] }),
+};
+
+const files: Rows = {
+  ".env": (given) =>
+    parseDotenv([{ name: ".env", text: given }], { ...setting, warnings: [], budget: createParseBudget() }),
+  "a value in .env": (given) =>
+    parseDotenv([{ name: ".env", text: `A=${given}\nB="${given}\nC='${given}` }], {
+      ...setting,
+      warnings: [],
+      budget: createParseBudget(),
+    }),
+  "an env_file": (given) => dedupeEnvironment(parseEnvFile(given, { A: "a" }, "env")),
+};
+
+/** Parsers for daemon responses. */
+const responseParsers: Rows = {
+  "log frames": (given) => createFrameReader()(Buffer.from(given)),
+  "a log message": (given) => [parseLogLine(given, false), parseLogLine(given, true)],
+  "terminal output": (given) => [
+    escapeControls(given),
+    escapeLine(given),
+    escapeLogText(given),
+    indentContinuationLines(given),
+  ],
+  "a table": (given) => alignColumns(given.split("\n")),
+};
+
+function rowsOf(parsers: Rows, length: number): readonly StressCase[] {
+  return Object.entries(parsers).map(([name, parse]) => ({ name, length, parse, refusal: CliError }));
+}
+
+function compose(given: string, readText: (path: string) => string | undefined = () => undefined): unknown {
+  return loadCompose({ ...setting, readText, files: [{ name: "compose.yml", text: given }], stack: "s" });
+}
+
+/** Short inputs that cause a lot of work. Each function generates the line with the given 1-based number. */
+const lines: Readonly<Record<string, (line: number) => string>> = {
+  "nested anchors": (line) => `x-${line}: &a${line} [${`*a${line - 1}, `.repeat(9)}]`,
+  "chained merge keys": (line) => `x-${line}: &a${line} { <<: *a${line - 1}, k${line}: 1 }`,
+  "doubly chained merge keys": (line) => `x-${line}: &a${line} { <<: [*a${line - 1}, *a${line - 1}] }`,
+  "one anchor used everywhere": (line) => `x-${line}: { <<: *a0, k${line}: *a0 }`,
+  "unknown keys": (line) => `wrong${line}: 1`,
+  "duplicate keys": () => "wrong: 1",
+};
+
+const services: typeof lines = {
+  "chained depends_on": (line) => `s${line}: { image: a, depends_on: [s${line - 1}] }`,
+  "chained extends": (line) => `s${line}: { extends: s${line - 1}, environment: { E${line}: 1 } }`,
+  "services that extend one file": (line) => `s${line}: { extends: { file: /0, service: s0 } }`,
+  "published ranges": (line) => `s${line}: { image: a, ports: ["1-65535:1-65535"] }`,
+  "unset variables": (line) => `s${line}: { image: "$NO${line}" }`,
+  "long variables": (line) => `s${line}: { image: "${"$LONG".repeat(9)}" }`,
+};
+
+/**
+ * Creates a case that passes the input length to `make` as a line count. It ignores the common patterns, which do not
+ * apply.
+ */
+function built(name: string, make: (count: number) => unknown): StressCase {
+  const parse = (given: string): unknown => (given.startsWith("built") ? make(given.length) : undefined);
+  return { name, length: 1_500, patterns: [["built", " ", ""]], parse, expectedError: CliError };
+}
+
+function repeated(count: number, line: (at: number) => string, indent = ""): string {
+  return Array.from({ length: count }, (_, at) => `${indent}${line(at + 1)}\n`).join("");
+}
+
+const few: readonly StressCase[] = [
+  ...Object.entries(lines).map(([name, line]) =>
+    built(name, (count) => compose(`x-0: &a0 { a: 1, b: 2 }\n${repeated(count, line)}`)),
+  ),
+  ...Object.entries(services).map(([name, line]) =>
+    built(name, (count) =>
+      compose(`services:\n  s0: { image: a }\n${repeated(count, line, "  ")}`, () => "services: { s0: { image: a } }"),
+    ),
+  ),
+  built("files that each include two more", (count) =>
+    compose("include: [/1]", (path) => {
+      const next = Number(path.slice(1)) + 1;
+      return path.endsWith(".env") ? undefined : next > count ? "services: {}" : `include: [/${next}, /./${next}]`;
+    }),
+  ),
+  built("nested variables", (count) =>
+    parseDotenv([{ name: ".env", text: `V0=long\n${repeated(count, (at) => `V${at}=$V${at - 1}$V${at - 1}`)}` }], {
+      ...setting,
+      warnings: [],
+      budget: createParseBudget(),
+    }),
+  ),
+  built("nested defaults", (count) => compose(`name: "${"${A:+".repeat(count)}${"}".repeat(count)}"`)),
+  built("templates that double a string", (count) =>
+    render(`{{$a := "long"}}${'{{$a := printf "%s%s" $a $a}}'.repeat(count)}{{$a}}`, {}),
+  ),
+  built("nested ranges", (count) =>
+    render(`${"{{range $.List}}".repeat(30)}x${"{{end}}".repeat(30)}`, { List: Array.from({ length: count }) }),
+  ),
+  built("repeated flags", (count) =>
+    parseFlags(
+      { some: stringListFlag("") },
+      Array.from({ length: count * 50 }, () => "--some=1"),
+    ),
+  ),
+];
+
+/** The CLI's parsers for untrusted or oversized input. */
+export const hardCases: readonly StressCase[] = [
+  ...rowsOf(argumentsOf, argumentLength),
+  ...rowsOf(files, 100_000),
+  ...rowsOf(responseParsers, 100_000),
+  // Ten times this length is a tenth of the size limit. The YAML parser needs seconds for a million of certain
+  // characters.
+  { name: "a compose file", length: 10_000, parse: (given) => compose(given), expectedError: CliError },
+  ...few,
+];
