@@ -15,14 +15,16 @@ export async function probeContainers(
   const probes = sample(findCallers(store, desired()), containersMax).flatMap(({ task, sandbox, services }) =>
     sample(services, 1).map(async ({ name, virtualIp }) => {
       const results = await Promise.all([
-        runProbe({ kind: "serviceName", subject: `in ${task}, the name ${name}` }, async () => {
+        runProbe({ kind: "serviceName", subject: `the name ${name} (queried from task ${task})` }, async () => {
           if ((await countAddresses(name, engineResolver, sandbox)) === 0) throw new Error("no address");
         }),
         // Tries several connections, because one may be sent to a task that is shutting down.
-        runProbe({ kind: "virtualIp", subject: `from ${task}, the virtual IP ${virtualIp} of ${name}` }, () =>
-          Promise.any([1, 2, 3].map(() => checkReachable(virtualIp, sandbox))).catch(({ errors }: AggregateError) =>
-            Promise.reject(errors[0]),
-          ),
+        runProbe(
+          { kind: "virtualIp", subject: `the virtual IP ${virtualIp} of ${name} (probed from task ${task})` },
+          () =>
+            Promise.any([1, 2, 3].map(() => checkReachable(virtualIp, sandbox))).catch(({ errors }: AggregateError) =>
+              Promise.reject(errors[0]),
+            ),
         ),
       ]);
       const stillExists = findCallers(store, desired()).some(

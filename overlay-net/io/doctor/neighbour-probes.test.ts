@@ -13,7 +13,7 @@ test("fails for the kernel's default limit, and passes for the limit that the pa
     { family: "inet6", thresh3: 65_536, table_fulls: 7 },
   ];
   expect(checkNeighbourTables(JSON.stringify(tables)).map(({ failure }) => failure)).toEqual([
-    "is 1024 for all containers together, and the table has overflowed 7 times since boot",
+    "is 1024 (shared by all containers), and the table has overflowed 7 times since boot",
     undefined,
   ]);
 });

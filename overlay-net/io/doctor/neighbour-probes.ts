@@ -34,6 +34,6 @@ export function checkNeighbourTables(json: string): readonly ProbeResult[] {
     if (thresh3 >= limitMin) return [result];
     const effect =
       overflows > 0 ? `the table has overflowed ${overflows} times since boot` : "a full table drops packets";
-    return [{ ...result, failure: `is ${thresh3} for all containers together, and ${effect}` }];
+    return [{ ...result, failure: `is ${thresh3} (shared by all containers), and ${effect}` }];
   });
 }
