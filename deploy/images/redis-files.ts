@@ -28,7 +28,7 @@ export async function prepareRedisFiles(cache: string): Promise<string> {
   return directory;
 }
 
-/** Whether redisFiles works offline. */
+/** Whether prepareRedisFiles works offline. */
 export function isRedisAvailable(cache: string): boolean {
   return existsSync(`${cache}/redis-${process.arch}`) || existsSync("/usr/bin/redis-server");
 }

@@ -91,7 +91,7 @@ export function getCallerIdentity(call: AuthenticatedCall): Identity | undefined
   return subject === undefined ? undefined : parseIdentity(subject);
 }
 
-/** Like identityOfCall, but throws if the caller is not a node. */
+/** Like getCallerIdentity, but throws if the caller is not a node. */
 export function requireIdentity(call: AuthenticatedCall): Identity {
   const identity = getCallerIdentity(call);
   if (identity === undefined)

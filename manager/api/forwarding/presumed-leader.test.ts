@@ -3,7 +3,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 
 let endpoint: FakeEndpoint;
-/** Records whether the quorum check ran before or after the rows were read. `leads` is the check's result. */
+/** Records whether the quorum check ran before or after the rows were read. `isLeader` is the check's result. */
 let quorumChecks: string[];
 let isLeader: boolean;
 

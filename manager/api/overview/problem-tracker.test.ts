@@ -10,7 +10,7 @@ const service = (id, replicas = 1) =>
 const row = (table, of) => ({ table, id: of.id, row: of });
 const pending = { state: "pending", timestamp: sample.at, message: "", error: "no suitable node" };
 
-/** Creates a tracker over 100 running services. `looked` records the services whose tasks were read. */
+/** Creates a tracker over 100 running services. `evaluated` records the services whose tasks were read. */
 function createTracker() {
   const rows = createState();
   const problems = new ProblemTracker();
