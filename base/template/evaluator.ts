@@ -150,13 +150,9 @@ class Evaluator<Data> {
   }
 }
 
-function assignVariables<Value>(
-  { variables: keeps, declares }: Pipe,
-  values: readonly Value[],
-  scope: Scope<Value>,
-): void {
+function assignVariables<Value>({ variables, declares }: Pipe, values: readonly Value[], scope: Scope<Value>): void {
   for (const [index, value] of values.entries()) {
-    const name = keeps[index];
+    const name = variables[index];
     if (name === undefined) return;
     if (declares) scope.variables.set(name, { value });
     else getVariable(name, scope).value = value;

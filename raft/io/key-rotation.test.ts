@@ -65,14 +65,14 @@ test("requires the old key for a restart during rotation, and then completes the
   await bootstrapMember({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();
-  const refusal = await member.start({ ...small, encryptionKey: second }).then(
+  const rejection = await member.start({ ...small, encryptionKey: second }).then(
     () => undefined,
     (error: unknown) => error,
   );
-  expect(refusal).toBeInstanceOf(KeyMissingError);
-  expect(refusal).toMatchObject({ code: "KEY_MISSING", keyName: nameOfKey(first) });
-  expect(String(refusal)).toContain("may be intact");
-  expect(String(refusal)).toContain(join(member.directory, "log-0000000001.seg"));
+  expect(rejection).toBeInstanceOf(KeyMissingError);
+  expect(rejection).toMatchObject({ code: "KEY_MISSING", keyName: nameOfKey(first) });
+  expect(String(rejection)).toContain("may be intact");
+  expect(String(rejection)).toContain(join(member.directory, "log-0000000001.seg"));
   await member.start({ ...small, encryptionKey: second, olderKeys: [first] });
   await eventually(() => member.running.keysInUse().length === 1, "the old key to be unused");
   await restartMember({ encryptionKey: second });

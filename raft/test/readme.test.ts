@@ -56,10 +56,10 @@ test("documents the actual default values in the README", () => {
     return digits === undefined ? cell === "true" : Number(digits.replaceAll(",", "")) * (units[unit ?? ""] ?? 1);
   };
   const simple = table("Options").filter(([, value]) => /^([\d,]+( [KM]iB)?|true|false)$/.test(value ?? ""));
-  const told = Object.fromEntries(simple.map(([cell, value]) => [nameIn(cell), defaultIn(value ?? "")]));
+  const documented = Object.fromEntries(simple.map(([cell, value]) => [nameIn(cell), defaultIn(value ?? "")]));
   const isSimple = (value: unknown): boolean => typeof value === "number" || typeof value === "boolean";
   const actual = Object.entries(settings).filter(([name, value]) => isSimple(value) && name !== "id");
-  expect(told).toEqual(Object.fromEntries(actual));
+  expect(documented).toEqual(Object.fromEntries(actual));
   const none = table("Options").filter(([, value]) => value === "none");
   expect(none.filter(([cell]) => nameIn(cell) in settings)).toEqual([]);
 });

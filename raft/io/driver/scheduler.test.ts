@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { IterationScheduler } from "./scheduler.ts";
 
 interface Fixture {
-  readonly pace: IterationScheduler;
+  readonly scheduler: IterationScheduler;
   /** The recorded events, in order. */
   readonly seen: string[];
   /** Resolves after one event loop iteration. */
@@ -12,12 +12,12 @@ interface Fixture {
 function createScheduler(inFlight: () => number): Fixture {
   const seen: string[] = [];
   const scheduler = new IterationScheduler(() => seen.push("turn"), inFlight);
-  return { pace: scheduler, seen, round: () => new Promise((resolve) => setImmediate(resolve)) };
+  return { scheduler, seen, round: () => new Promise((resolve) => setImmediate(resolve)) };
 }
 
 test("runs in a microtask when at most one proposal is pending", async () => {
   for (const inFlight of [0, 1]) {
-    const { pace: scheduler, seen, round } = createScheduler(() => inFlight);
+    const { scheduler, seen, round } = createScheduler(() => inFlight);
     setImmediate(() => seen.push("round"));
     scheduler.scheduleSoon();
     scheduler.scheduleSoon();
@@ -28,7 +28,7 @@ test("runs in a microtask when at most one proposal is pending", async () => {
 });
 
 test("batches one event loop iteration of input when several proposals are pending", async () => {
-  const { pace: scheduler, seen, round } = createScheduler(() => 2);
+  const { scheduler, seen, round } = createScheduler(() => 2);
   setImmediate(() => {
     seen.push("round");
     scheduler.scheduleSoon();
@@ -56,7 +56,7 @@ test("yields to the event loop when a run immediately requests another run", asy
 });
 
 test("defers immediately repeated requests to the event loop to prevent starvation", async () => {
-  const { pace: scheduler, seen, round } = createScheduler(() => 0);
+  const { scheduler, seen, round } = createScheduler(() => 0);
   setImmediate(() => seen.push("round"));
   scheduler.scheduleNext();
   scheduler.scheduleSoon();
@@ -65,7 +65,7 @@ test("defers immediately repeated requests to the event loop to prevent starvati
 });
 
 test("does not run after stop", async () => {
-  const { pace: scheduler, seen, round } = createScheduler(() => 0);
+  const { scheduler, seen, round } = createScheduler(() => 0);
   scheduler.scheduleSoon();
   scheduler.stop();
   scheduler.scheduleNext();

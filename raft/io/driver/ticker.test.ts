@@ -21,9 +21,9 @@ function advanceTime(ms: number): void {
 }
 
 /** Records the time of each tick. */
-function recordTicks(together: number): { readonly times: readonly number[]; readonly ticker: Ticker } {
+function recordTicks(batchSize: number): { readonly times: readonly number[]; readonly ticker: Ticker } {
   const times: number[] = [];
-  return { times, ticker: new Ticker({ tickMs: 100, tick: () => times.push(now), getBatchSize: () => together }) };
+  return { times, ticker: new Ticker({ tickMs: 100, tick: () => times.push(now), getBatchSize: () => batchSize }) };
 }
 
 test("ticks at a steady rate, individually or in batches", () => {

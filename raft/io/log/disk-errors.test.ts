@@ -125,7 +125,7 @@ test.each([0, 1, 39, 40, 41, 200, 350])(
     isFailing = false;
     await eventually(() => appender.saved.length === 6, "the pending saves to complete");
     await appender.appended(7, 9);
-    expect({ told: events, errors, full: log.full }).toEqual({ told: ["full", "space"], errors: [], full: false });
+    expect({ events, errors, full: log.full }).toEqual({ events: ["full", "space"], errors: [], full: false });
     await log.close();
     const again = await open();
     expect(getIndexes(again)).toEqual(upTo(9));
@@ -150,7 +150,7 @@ test("keeps writing when there is no space for the next segment, until that segm
   isFailing = true;
   // These entries go into the second segment, while the third cannot be created.
   await appender.appended(1, 12);
-  await eventually(() => refused > 0, "a refusal");
+  await eventually(() => refused > 0, "a failed write");
   await appender.appended(13, 14);
   expect(events).toEqual([]);
   for (let index = 15; index <= 40; index += 1) appender.append(index);

@@ -137,36 +137,36 @@ function flipBit(segments: readonly Buffer[], flip: Flip): readonly Buffer[] {
 
 type Outcome =
   | { readonly kind: "refused"; readonly error: unknown }
-  | { readonly kind: "read"; readonly content: string; readonly offset: number; readonly why: string | undefined };
+  | { readonly kind: "read"; readonly content: string; readonly offset: number; readonly reason: string | undefined };
 
 function getOutcome(segments: readonly Buffer[], keys: KeyRing): Outcome {
   try {
     const { replayed, cut } = replayBytes(segments, keys);
-    return { kind: "read", content: serializeContent(replayed), offset: cut?.offset ?? 0, why: cut?.reason };
+    return { kind: "read", content: serializeContent(replayed), offset: cut?.offset ?? 0, reason: cut?.reason };
   } catch (error) {
     return { kind: "refused", error };
   }
 }
 
-/** Classifies the outcome of a bit flip, or describes why that outcome is unacceptable. */
+/** Classifies the outcome of a bit flip, or describes reason that outcome is unacceptable. */
 function classifyOutcome(log: LogBytes, flip: Flip, outcome: Outcome): string {
-  const where = `bit ${flip.bit} of byte ${flip.byte} in file ${flip.segment + 1}`;
+  const location = `bit ${flip.bit} of byte ${flip.byte} in file ${flip.segment + 1}`;
   const whole = log.segments.at(-1) ?? Buffer.alloc(0);
   const offsets = frameOffsets(whole);
   const end = offsets.at(-1) ?? 0;
   if (outcome.kind === "refused") {
     const { error } = outcome;
-    if (!(error instanceof DamagedError)) return `${where}: unexpected error, ${String(error)}`;
-    if (error.file !== segmentName(flip.segment + 1)) return `${where}: blames ${error.file}`;
-    if (error.offset > flip.byte) return `${where}: reported byte ${error.offset}`;
-    return error.message.includes("rejoin it with a new ID") ? "refused" : `${where}: no recovery advice`;
+    if (!(error instanceof DamagedError)) return `${location}: unexpected error, ${String(error)}`;
+    if (error.file !== segmentName(flip.segment + 1)) return `${location}: reported file ${error.file}`;
+    if (error.offset > flip.byte) return `${location}: reported byte ${error.offset}`;
+    return error.message.includes("rejoin it with a new ID") ? "refused" : `${location}: no recovery advice`;
   }
-  if (flip.segment !== log.segments.length - 1) return `${where}: not detected`;
-  if (outcome.why === undefined) return `${where}: no reason reported`;
-  if (flip.byte >= end) return outcome.offset === end ? "blank" : `${where}: cut at ${outcome.offset}`;
+  if (flip.segment !== log.segments.length - 1) return `${location}: not detected`;
+  if (outcome.reason === undefined) return `${location}: no reason reported`;
+  if (flip.byte >= end) return outcome.offset === end ? "blank" : `${location}: cut at ${outcome.offset}`;
   const frame = offsets.findLast((offset) => offset <= flip.byte) ?? 0;
-  if (outcome.offset !== frame) return `${where}: cut at ${outcome.offset}`;
-  return frame >= log.provenTo ? "unproven" : `${where}: durable data was truncated`;
+  if (outcome.offset !== frame) return `${location}: cut at ${outcome.offset}`;
+  return frame >= log.provenTo ? "unproven" : `${location}: durable data was truncated`;
 }
 
 test.each(variants)("detects or tolerates every single-bit flip ($name)", (variant) => {

@@ -35,11 +35,11 @@ export async function recoverLog(options: RecoverOptions): Promise<ReplayedLog> 
 }
 
 async function truncateSegment(
-  { offset, reason: why }: Truncation,
+  { offset, reason }: Truncation,
   file: string,
   { directory, files, log }: RecoverOptions,
 ): Promise<void> {
-  if (why !== undefined) log("warn", "truncated a torn write at the end of the log", { file, offset, why });
+  if (reason !== undefined) log("warn", "truncated a torn write at the end of the log", { file, offset, why: reason });
   if (offset === 0) {
     await files.unlink(file);
     await files.syncDirectory(directory);

@@ -3,14 +3,14 @@ import type { Append, Entry, Heartbeat } from "../../core/types.ts";
 import { CommitNoticeBuffer } from "./commit-notices.ts";
 
 const sent: Append[] = [];
-const due = vi.fn();
+const onReleased = vi.fn();
 let notices: CommitNoticeBuffer;
 
 beforeEach(() => {
   vi.useFakeTimers();
   sent.length = 0;
-  due.mockClear();
-  notices = new CommitNoticeBuffer({ send: (notice) => sent.push(notice), onReleased: due });
+  onReleased.mockClear();
+  notices = new CommitNoticeBuffer({ send: (notice) => sent.push(notice), onReleased });
 });
 
 afterEach(() => {
@@ -22,7 +22,7 @@ test("delays an empty append, and sends it if no other append follows", () => {
   expect(sent).toEqual([]);
   vi.runAllTimers();
   expect(sent).toEqual([append(2, 7)]);
-  expect(due).toHaveBeenCalledTimes(1);
+  expect(onReleased).toHaveBeenCalledTimes(1);
 });
 
 test("replaces a delayed notice with a later notice to the same member", () => {
@@ -31,7 +31,7 @@ test("replaces a delayed notice with a later notice to the same member", () => {
   notices.tryDelay(append(2, 8));
   vi.runAllTimers();
   expect(sent).toEqual([append(2, 8), append(3, 7)]);
-  expect(due).toHaveBeenCalledTimes(1);
+  expect(onReleased).toHaveBeenCalledTimes(1);
 });
 
 test("sends entries immediately and drops the delayed notice for that member", () => {
@@ -64,7 +64,7 @@ test("sends a released notice only once", () => {
   expect(sent).toEqual([append(2, 7)]);
   vi.runAllTimers();
   expect(sent).toEqual([append(2, 7)]);
-  expect(due).not.toHaveBeenCalled();
+  expect(onReleased).not.toHaveBeenCalled();
 });
 
 function append(to: number, commit: number, entries: readonly Entry[] = []): Append {

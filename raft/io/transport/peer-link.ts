@@ -113,9 +113,9 @@ export class PeerLink {
     probeForExit(address, { onRefused: onGone, signal: exitProbe.signal }).catch(() => undefined);
   }
 
-  #report({ error, wasStable: worked }: Failure): void {
+  #report({ error, wasStable }: Failure): void {
     const { id, address, log } = this.options;
-    if (worked) this.#lastRejection = "";
+    if (wasStable) this.#lastRejection = "";
     const fields = { peer: id, address, error: error.message };
     if (!isRejection(error) || error.message === this.#lastRejection) {
       log("debug", "lost the connection to a peer", fields);

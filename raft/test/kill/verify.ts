@@ -28,7 +28,7 @@ function verifyHistory(operations: readonly Operation[]): CheckResult {
   const verdict = checkHistory(operations);
   if (verdict.kind === "linearizable") return { verdict: "linearizable", problems: [] };
   const details =
-    verdict.kind === "violation" ? `${verdict.key}: ${verdict.explanation}` : `${verdict.key}: ${verdict.why}`;
+    verdict.kind === "violation" ? `${verdict.key}: ${verdict.explanation}` : `${verdict.key}: ${verdict.reason}`;
   return { verdict: verdict.kind, problems: [`the history is not linearizable, ${details}`] };
 }
 

@@ -6,7 +6,7 @@ import { searchOrder } from "./search.ts";
 export type HistoryVerdict =
   | { readonly kind: "linearizable" }
   | { readonly kind: "violation"; readonly key: string; readonly explanation: string }
-  | { readonly kind: "undecided"; readonly key: string; readonly why: string };
+  | { readonly kind: "undecided"; readonly key: string; readonly reason: string };
 
 /**
  * Checks whether a history is linearizable: some order of the operations must explain every read, and an operation that
@@ -25,12 +25,12 @@ export function checkHistory(
     const check = selectChecker(keyOperations, maxStates);
     const fault = check(keyOperations);
     if (fault?.kind === "fault") return { kind: "violation", key, explanation: explain(key, keyOperations, check) };
-    if (fault?.kind === "unknown") undecided ??= { kind: "undecided", key, why: fault.why };
+    if (fault?.kind === "unknown") undecided ??= { kind: "undecided", key, reason: fault.reason };
   }
   return undecided ?? { kind: "linearizable" };
 }
 
-type Fault = { readonly kind: "fault"; readonly text: string } | { readonly kind: "unknown"; readonly why: string };
+type Fault = { readonly kind: "fault"; readonly text: string } | { readonly kind: "unknown"; readonly reason: string };
 type Checker = (operations: readonly Operation[]) => Fault | undefined;
 
 /** Selects the fastest algorithm for a key, based on the values written to it. */
@@ -45,7 +45,7 @@ function selectChecker(operations: readonly Operation[], maxStates: number): Che
     const result = searchOrder(subset, { maxStates });
     if (result === "violation") return { kind: "fault", text: "an exhaustive search found no valid order" };
     return result === "undecided"
-      ? { kind: "unknown", why: `search aborted after ${maxStates} configurations` }
+      ? { kind: "unknown", reason: `search aborted after ${maxStates} configurations` }
       : undefined;
   };
 }

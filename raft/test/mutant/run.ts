@@ -28,7 +28,7 @@ process.exitCode = isBaselineClean && survivors.length === 0 ? 0 : 1;
 
 function report({ mutant, findings }: MutantResult): void {
   const name = (mutant ?? "(none)").padEnd(54);
-  const lines = [...findings].map(([check, { location: where, message: words }]) => `${check}, ${where}: ${words}`);
+  const lines = [...findings].map(([check, { location, message }]) => `${check}, ${location}: ${message}`);
   const nothing = mutant === undefined ? "nothing, as expected" : "NOTHING";
   for (const [at, line] of (lines.length > 0 ? lines : [nothing]).entries()) {
     print(`${at === 0 ? name : " ".repeat(54)} ${line.slice(0, 130)}\n`);

@@ -14,7 +14,7 @@ const good = write("good.txt", `${setUp}raft-state\n----\n${states}`);
 const differing = write("differing.txt", `${setUp}raft-state\n----\n${states.replace("Term:1", "Term:7")}`);
 
 test("exits with 0 when the output matches", () => {
-  expect(play(good)).toEqual({ status: 0, output: `ok    ${good} (3 commands)\n1 of 1 scenarios agree\n` });
+  expect(play(good)).toEqual({ status: 0, output: `ok    ${good} (3 commands)\n1 of 1 scenarios match\n` });
 });
 
 test("exits with 1 and prints the location and diff when the output differs", () => {
@@ -33,7 +33,7 @@ test("runs all given files and prints a count", () => {
   const { status, output } = play(good, differing, good);
   expect(status).toBe(1);
   expect(output.match(/^ok {4}/gm)).toHaveLength(2);
-  expect(output).toContain("\n2 of 3 scenarios agree\n");
+  expect(output).toContain("\n2 of 3 scenarios match\n");
 });
 
 test("shows only the context around a difference in a long output", () => {

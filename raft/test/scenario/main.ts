@@ -18,7 +18,7 @@ if (files.length === 0) {
   process.exitCode = 1;
 } else {
   const passed = files.filter((file) => report(file)).length;
-  print(`${passed} of ${files.length} scenarios agree`);
+  print(`${passed} of ${files.length} scenarios match`);
   if (passed < files.length) process.exitCode = 1;
 }
 

@@ -3,13 +3,13 @@ import type { Member } from "./member.ts";
 import type { ScriptContext } from "./simulation.ts";
 
 /** Returns the current leader. */
-export function findLeader(scene: ScriptContext): Member {
-  return find(scene, (member) => member.process?.core.soft.role === "leader");
+export function findLeader(context: ScriptContext): Member {
+  return find(context, (member) => member.process?.core.soft.role === "leader");
 }
 
 /** Returns the first follower. */
-export function findFollower(scene: ScriptContext): Member {
-  return find(scene, (member) => member.process?.core.soft.role === "follower");
+export function findFollower(context: ScriptContext): Member {
+  return find(context, (member) => member.process?.core.soft.role === "follower");
 }
 
 /** Partitions a member from all other members, in both directions. */
@@ -21,12 +21,12 @@ export function isolate({ members, network }: ScriptContext, { id }: Member): vo
 }
 
 /** Keeps pausing one process after another for short periods, as on a busy host. */
-export function stallRepeatedly(scene: ScriptContext, at = 0): void {
-  const { members, after } = scene;
+export function stallRepeatedly(context: ScriptContext, at = 0): void {
+  const { members, after } = context;
   after(40, () => {
     // Use a deterministic sequence with a long period instead of random numbers.
     members[(at * 7) % members.length]?.pause(1 + ((at * 61) % 300));
-    stallRepeatedly(scene, at + 1);
+    stallRepeatedly(context, at + 1);
   });
 }
 

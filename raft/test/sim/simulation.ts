@@ -33,7 +33,7 @@ export interface SimOptions {
   /** Overrides the seed's random profile. */
   readonly profile?: FaultProfile;
   /** Called at the start, to schedule events in addition to the profile's random faults. */
-  readonly script?: (scene: ScriptContext) => void;
+  readonly script?: (context: ScriptContext) => void;
   /** Receives every event as a line of text. */
   readonly onEvent?: (line: string) => void;
 }
@@ -82,7 +82,7 @@ class Simulation implements SimContext {
   readonly #network: Network;
   readonly #history = new History();
   readonly #faults: FaultInjector;
-  readonly #script: ((scene: ScriptContext) => void) | undefined;
+  readonly #script: ((context: ScriptContext) => void) | undefined;
   #lastLeader = 0;
 
   constructor(seed: number, options: SimOptions) {
@@ -156,13 +156,13 @@ class Simulation implements SimContext {
 
   /** Creates the members. Initial members share a snapshot, and the others stay empty until a leader contacts them. */
   #createMembers(): void {
-    const { members, initialVoters: founders, initialLearners: foundingLearners } = this.profile;
-    const config = { ...emptyConfigState, voters: founders, learners: foundingLearners };
+    const { members, initialVoters, initialLearners } = this.profile;
+    const config = { ...emptyConfigState, voters: initialVoters, learners: initialLearners };
     const initialSnapshot: StoredSnapshot = { mark: { index: 1, term: 1, config }, image: emptyImage };
     this.checks.commits.addInitialEntry(1, 1);
     this.checks.configs.checkApply(0, 1, config);
     for (let id = 1; id <= members; id += 1) {
-      const isInitialMember = founders.includes(id) || foundingLearners.includes(id);
+      const isInitialMember = initialVoters.includes(id) || initialLearners.includes(id);
       this.#members.set(id, new Member(id, this, isInitialMember ? initialSnapshot : undefined));
     }
   }

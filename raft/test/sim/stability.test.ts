@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { createQuietProfile, type FaultProfile } from "./fault-profile.ts";
 import { findFollower, findLeader, isolate, stallRepeatedly } from "./script.ts";
-import { type ScriptContext, simulate } from "./simulation.ts";
+import { type ScriptContext, type SimOptions, simulate } from "./simulation.ts";
 
 /**
  * With default timings (100 ms ticks, 10-tick election timeout), a cluster elects one leader at startup, and another
@@ -16,7 +16,7 @@ interface Case {
   readonly members: number;
   readonly seeds: number;
   readonly profile: Partial<FaultProfile>;
-  readonly script?: (scene: ScriptContext) => void;
+  readonly script?: (context: ScriptContext) => void;
   /** The expected number of elections, including the initial election. */
   readonly elections: number;
 }
@@ -34,7 +34,8 @@ const cases: readonly Case[] = [
     members: 3,
     seeds: 5,
     profile: { faultPhaseMs: 5 * minutes },
-    script: (scene) => scene.after(5 * seconds, () => findLeader(scene).disk.setSyncLatency({ low: 50, high: 500 })),
+    script: (context) =>
+      context.after(5 * seconds, () => findLeader(context).disk.setSyncLatency({ low: 50, high: 500 })),
     elections: 1,
   },
   {
@@ -53,9 +54,9 @@ const cases: readonly Case[] = [
     members: 3,
     seeds: 2,
     profile: { faultPhaseMs: 62 * minutes, thinkMs: 2 * seconds },
-    script: (scene) => {
-      scene.after(minutes, () => isolate(scene, findFollower(scene)));
-      scene.after(61 * minutes, () => scene.network.heal());
+    script: (context) => {
+      context.after(minutes, () => isolate(context, findFollower(context)));
+      context.after(61 * minutes, () => context.network.heal());
     },
     elections: 1,
   },
@@ -64,12 +65,12 @@ const cases: readonly Case[] = [
     members: 3,
     seeds: 3,
     profile: { faultPhaseMs: 12 * minutes, thinkMs: seconds },
-    script: (scene) => {
-      scene.after(minutes, () => {
-        const deaf = findFollower(scene).id;
-        for (const { id } of scene.members) scene.network.cut(id, deaf);
+    script: (context) => {
+      context.after(minutes, () => {
+        const deaf = findFollower(context).id;
+        for (const { id } of context.members) context.network.cut(id, deaf);
       });
-      scene.after(11 * minutes, () => scene.network.heal());
+      context.after(11 * minutes, () => context.network.heal());
     },
     elections: 1,
   },
@@ -78,7 +79,7 @@ const cases: readonly Case[] = [
     members: 3,
     seeds: 5,
     profile: { faultPhaseMs: 2 * minutes },
-    script: (scene) => scene.after(5 * seconds, () => findFollower(scene).pause(minutes)),
+    script: (context) => context.after(5 * seconds, () => findFollower(context).pause(minutes)),
     elections: 1,
   },
   {
@@ -101,7 +102,7 @@ const cases: readonly Case[] = [
     members: 3,
     seeds: 5,
     profile: { faultPhaseMs: 3 * minutes },
-    script: (scene) => scene.after(5 * seconds, () => findLeader(scene).pause(minutes)),
+    script: (context) => context.after(5 * seconds, () => findLeader(context).pause(minutes)),
     elections: 2,
   },
   {
@@ -109,17 +110,17 @@ const cases: readonly Case[] = [
     members: 3,
     seeds: 1,
     profile: { faultPhaseMs: 62 * minutes, thinkMs: 2 * seconds },
-    script: (scene) => {
-      scene.after(minutes, () => isolate(scene, findLeader(scene)));
-      scene.after(61 * minutes, () => scene.network.heal());
+    script: (context) => {
+      context.after(minutes, () => isolate(context, findLeader(context)));
+      context.after(61 * minutes, () => context.network.heal());
     },
     elections: 2,
   },
 ];
 
 test.each(cases)("$label: $elections elections", ({ members, seeds, profile, script, elections }) => {
-  const context = { ...createQuietProfile(members), ...profile };
-  const options = { climate: context, ...(script === undefined ? {} : { script }) };
+  const merged = { ...createQuietProfile(members), ...profile };
+  const options: SimOptions = { profile: merged, ...(script === undefined ? {} : { script }) };
   const counted = Array.from({ length: seeds }, (_, at) => simulate(at + 1, options).counts.elections);
   expect(counted).toEqual(counted.map(() => elections));
 });

@@ -81,9 +81,9 @@ export class Trace {
 }
 
 function formatEvent({ at, action, memberId, detail }: TraceEvent): string {
-  const where = `${String(at).padStart(7)} ms  ${memberId === 0 ? "-" : memberId}  ${action}`;
-  if (detail === undefined) return where;
-  return `${where} ${typeof detail === "object" ? formatMessage(detail) : detail}`;
+  const prefix = `${String(at).padStart(7)} ms  ${memberId === 0 ? "-" : memberId}  ${action}`;
+  if (detail === undefined) return prefix;
+  return `${prefix} ${typeof detail === "object" ? formatMessage(detail) : detail}`;
 }
 
 /** Formats a message as one line. */

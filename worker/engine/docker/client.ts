@@ -109,7 +109,7 @@ export class DockerEngine implements Engine {
       path: "/containers/create",
       query: { name: plan.name },
       body: createBody(withInterfaceSysctls(plan, minor)),
-      patience: waitSignal,
+      keepWaiting: waitSignal,
     } as const;
     const created = (await this.#http.call(call)) as CreateResponse;
     const dropped = findDiscardedLimit(plan.spec, created.Warnings ?? []);
