@@ -143,7 +143,7 @@ test("logs a repeated cleanup failure only once", async () => {
   engine.setUnavailable(false); // Makes the worker check everything again.
   await until("another try", () => networks.mock.calls.length > 1);
   await harness.untilState("t1", "running");
-  expect(harness.warnings.filter((text) => text.startsWith("tidying"))).toEqual(["cleanup failed: database is locked"]);
+  expect(harness.warnings.filter((text) => text.startsWith("cleanup"))).toEqual(["cleanup failed: database is locked"]);
 });
 
 test("reports a task as running while other starts hang", async () => {
