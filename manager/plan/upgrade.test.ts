@@ -10,7 +10,7 @@ import { ScenarioRunner } from "./scenario/runner.ts";
  * A snapshot of a converged cluster, taken by the previous version. It has five nodes, services of every kind (one
  * rolled back and one stopped), and a standalone container.
  */
-const file = fileURLToPath(new URL("scenario/former-version.snapshot", import.meta.url));
+const file = fileURLToPath(new URL("scenario/previous-version.snapshot", import.meta.url));
 const { changes } = decodeEntry(readFileSync(file));
 
 let script = new ScenarioRunner();

@@ -1,11 +1,12 @@
 import { defineConfig } from "vitest/config";
 import { summaryReporters } from "../runner/reporters.ts";
+import { ownLabFiles, slowOwnLabFiles } from "./files.ts";
 
 /** Runs files that start their own lab, without the shared cluster of vitest.config.ts. suites.ts selects the files. */
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,
-    include: ["test/e2e/*.e2e.ts", "deploy/build/*.e2e.ts"],
+    include: [...ownLabFiles, ...slowOwnLabFiles, "deploy/build/*.e2e.ts"],
     globalSetup: ["test/e2e/own-lab-setup.ts"],
     fileParallelism: false,
     testTimeout: 240_000,

@@ -1,7 +1,16 @@
-import { globSync, readFileSync } from "node:fs";
+import { globSync } from "node:fs";
 import { getErrorMessage } from "../../base/error.ts";
 import { downloadContainerdEngine, downloadNewerEngine } from "../../deploy/setup/newer-engine.ts";
 import { needsRoot, type Outcome, root, runSteps, type Step } from "../runner/step.ts";
+import {
+  clusterFiles,
+  featureFiles,
+  imageStoreFiles,
+  operationsFiles,
+  ownLabFiles,
+  packageFiles,
+  slowOwnLabFiles,
+} from "./files.ts";
 import { hasPreviousCommit, previousCommit, previousSkeind } from "./upgrade/previous-version.ts";
 
 /** End-to-end test files that run in sequence. No two suites share a lab, so suites can run in parallel. */
@@ -10,33 +19,25 @@ export interface Suite extends Step {
 }
 
 const labPrefix = process.env["SKEIN_LAB"] ?? "e2e";
-const topFiles = find("test/e2e/*.e2e.ts");
-const ownLabFiles = topFiles.filter((file) =>
-  /^const (lab = new Lab|machine = new DebianMachine)\(/m.test(readFileSync(`${root}${file}`, "utf8")),
-);
-const sharedLabFiles = topFiles.filter((file) => !ownLabFiles.includes(file));
 const networkFiles = find("overlay-net/io/*.e2e.ts");
-const isInFirstHalf = (file: string): boolean => file < "test/e2e/13";
-/** These files mostly wait for timers or boot hosts of their own, and cover code that seldom changes. `test:long` runs them. */
-const isSlow = (file: string): boolean =>
-  /\/(08-registry|09-package|10-load|12-debian|15-clock|16-translation|16-usage|firewalld?)\.e2e\.ts$/.test(file);
-const isFast = (file: string): boolean => !isSlow(file);
+/** The firewall tests are slow and cover code that rarely changes, so `test:long` runs them. */
+const isFirewallTest = (file: string): boolean => /\/firewalld?\.e2e\.ts$/.test(file);
 
 /** The suites of `npm test`, in the order in which they start. Short suites come last, so that the lanes finish together. */
 export const suites: readonly Suite[] = [
   suite("cluster", "services, stacks and faults on the cluster of `npm start`", {
     config: "test/e2e/vitest.config.ts",
-    files: sharedLabFiles.filter(isFast).filter(isInFirstHalf),
+    files: clusterFiles,
     env: { SKEIN_LAB: labPrefix },
   }),
   suite("features", "access, dashboard, networks and volumes on a second cluster", {
     config: "test/e2e/vitest.config.ts",
-    files: sharedLabFiles.filter(isFast).filter((file) => !isInFirstHalf(file)),
+    files: featureFiles,
     env: { SKEIN_LAB: `${labPrefix}b`, SKEIN_E2E_EMPTY: "1" },
   }),
   suite("hosts", "restore, skein doctor and other tests with their own lab", {
     config: "test/e2e/own-lab.config.ts",
-    files: ownLabFiles.filter(isFast),
+    files: ownLabFiles,
   }),
   suite("worker", "the worker on a bare engine", {
     config: "test/e2e/worker.config.ts",
@@ -44,7 +45,7 @@ export const suites: readonly Suite[] = [
   }),
   suite("network", "the data plane", {
     config: "overlay-net/io/test/vitest.config.ts",
-    files: networkFiles.filter(isFast),
+    files: networkFiles.filter((file) => !isFirewallTest(file)),
   }),
   suite("differential", "generated commands on Skein and on Docker Swarm", {
     config: "test/differential/vitest.config.ts",
@@ -80,22 +81,22 @@ export const suites: readonly Suite[] = [
 export const longSuites: readonly Suite[] = [
   suite("systemd", "the Debian package under systemd, wrong clocks, NAT", {
     config: "test/e2e/own-lab.config.ts",
-    files: ownLabFiles.filter(isSlow),
+    files: slowOwnLabFiles,
   }),
   suite("operations", "registries, autoscaling, resource usage, a host with the package", {
     config: "test/e2e/vitest.config.ts",
-    files: sharedLabFiles.filter(isSlow),
+    files: operationsFiles,
     env: { SKEIN_LAB: `${labPrefix}c`, SKEIN_E2E_EMPTY: "1" },
   }),
   suite("images", "services, registries and volumes on five nodes with containerd's image store", {
     config: "test/e2e/vitest.config.ts",
-    files: sharedLabFiles.filter((file) => /\/(01-services|08-registry|17-volumes)\./.test(file)),
+    files: imageStoreFiles,
     env: { SKEIN_LAB: `${labPrefix}d`, SKEIN_E2E_EMPTY: "1", SKEIN_E2E_STORE: "containerd" },
     download: downloadContainerdEngine,
   }),
   suite("firewalls", "the data plane with iptables, nftables and firewalld", {
     config: "overlay-net/io/test/vitest.config.ts",
-    files: networkFiles.filter(isSlow),
+    files: networkFiles.filter(isFirewallTest),
   }),
   suite("underlay", "IPv6 and MTUs between nodes", {
     config: "test/e2e/underlay.config.ts",
@@ -109,13 +110,15 @@ export const longSuites: readonly Suite[] = [
   suite("install", "the npm packages", { config: "test/e2e/own-lab.config.ts", files: find("deploy/build/*.e2e.ts") }),
 ];
 
+checkAssignments([...suites, ...longSuites]);
+
 /** More than two concurrent labs overload two cores. LANES=1 runs the suites sequentially. */
 const lanes = process.env["LANES"] === "1" ? 1 : 2;
 
 /** Builds the files that the suites share, and runs the suites. */
 export async function runSuites(chosen: readonly Suite[]): Promise<readonly Outcome[]> {
   if (chosen.length === 0) return [];
-  const needsPackage = chosen.some(({ files }) => files.some((file) => /(09-package|12-debian)/.test(file)));
+  const needsPackage = chosen.some(({ files }) => files.some((file) => packageFiles.includes(file)));
   const prepare: Step = {
     name: "e2e:prepare",
     what: needsPackage ? "demo images and the Debian package" : "demo images and the build",
@@ -158,6 +161,17 @@ function suite(name: string, what: string, { config, files, env, download }: Sui
     env: env ?? { SKEIN_LAB: `${labPrefix}${name.slice(0, 3)}` },
     skipReason: () => needsRoot() ?? tryDownload(),
   };
+}
+
+/** Throws if an end-to-end file would never run, or if a suite lists a file that does not exist. */
+function checkAssignments(all: readonly Suite[]): void {
+  const existing = new Set(globSync("**/*.e2e.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] }));
+  const assigned = new Set(all.flatMap(({ files }) => files));
+  const problems = [
+    ...[...existing].filter((file) => !assigned.has(file)).map((file) => `${file} is in no suite`),
+    ...[...assigned].filter((file) => !existing.has(file)).map((file) => `${file} does not exist`),
+  ];
+  if (problems.length > 0) throw new Error(`${problems.join("; ")}: update test/e2e/files.ts or test/e2e/suites.ts`);
 }
 
 function find(pattern: string): readonly string[] {

@@ -1,11 +1,14 @@
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import { summaryReporters } from "../runner/reporters.ts";
+import { sharedLabFiles } from "./files.ts";
 
-/** Sorts the files by name: what a newcomer does comes first, faults come late. */
-class ByName extends BaseSequencer {
+/** Runs the files in the order in which files.ts lists them. */
+class InListedOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    return [...files].sort((left, right) => (left.moduleId < right.moduleId ? -1 : 1));
+    const position = ({ moduleId }: TestSpecification): number =>
+      sharedLabFiles.findIndex((file) => moduleId.endsWith(`/${file}`));
+    return files.toSorted((left, right) => position(left) - position(right));
   }
 }
 
@@ -13,14 +16,14 @@ class ByName extends BaseSequencer {
 export default defineConfig({
   test: {
     root: new URL("../../", import.meta.url).pathname,
-    include: ["test/e2e/*.e2e.ts"],
+    include: [...sharedLabFiles],
     globalSetup: ["test/e2e/setup.ts"],
     fileParallelism: false,
     maxWorkers: 1,
     isolate: false,
     testTimeout: 240_000,
     hookTimeout: 240_000,
-    sequence: { sequencer: ByName },
+    sequence: { sequencer: InListedOrder },
     reporters: ["verbose", ...summaryReporters()],
   },
 });

@@ -8,8 +8,8 @@ import { runStressCase } from "./stress-case.ts";
 
 const [table = "", first = "0"] = process.argv.slice(2);
 // The cast is safe because the parent passes only modules that export `stressCases`.
-const { hardCases } = (await import(table)) as { readonly hardCases: readonly StressCase[] };
-for (const [at, stressCase] of [...hardCases.entries()].slice(Number(first))) {
+const { stressCases } = (await import(table)) as { readonly stressCases: readonly StressCase[] };
+for (const [at, stressCase] of [...stressCases.entries()].slice(Number(first))) {
   const wrong = await runStressCase(stressCase, (attempt) => report({ at, attempt }));
   report({ wrong });
 }

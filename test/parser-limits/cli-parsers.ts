@@ -179,7 +179,7 @@ const few: readonly StressCase[] = [
 ];
 
 /** The CLI's parsers for untrusted or oversized input. */
-export const hardCases: readonly StressCase[] = [
+export const stressCases: readonly StressCase[] = [
   ...rowsOf(argumentsOf, argumentLength),
   ...rowsOf(files, 100_000),
   ...rowsOf(responseParsers, 100_000),

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { findOverruns } from "./overruns.ts";
 
 test("kills and reports a parser that hangs, then continues with the remaining parsers", async () => {
-  const table = `export const hardCases = [
+  const table = `export const stressCases = [
     { name: "endless", length: 1, parse: () => { for (;;); } },
     { name: "strict", length: 1, parse: (text) => { if (text === "\\t") throw new Error("no tabs"); } },
   ];`;

@@ -49,7 +49,7 @@ import type { StressCase } from "./stress-case.ts";
 const longLength = 100_000;
 
 /** The parsers for untrusted input in managers, workers and skeind. Add an entry here for every new parser. */
-export const hardCases: readonly StressCase[] = [
+export const stressCases: readonly StressCase[] = [
   { name: "duration", length: limits.quantityLengthMax, parse: parseDurationNanos },
   { name: "size", length: limits.quantityLengthMax, parse: parseSize },
   {

@@ -1,0 +1,68 @@
+/*
+ * The end-to-end files in the topic directories, by suite. Add each new file to one of these lists: suites.ts fails if a
+ * file is in no suite.
+ */
+
+/** The suite on the cluster of `npm start`. The quick start comes first, because it checks the untouched cluster. */
+export const clusterFiles = toPaths([
+  "install/quick-start",
+  "services/lifecycle",
+  "services/stack",
+  "recovery/node-failures",
+  "security/invalid-requests",
+  "recovery/partitions",
+  "services/orchestration",
+  "recovery/quorum-loss",
+  "install/old-state-format",
+]);
+
+/** The suite on a second cluster, which starts without the demo stack. */
+export const featureFiles = toPaths([
+  "networking/zero-downtime",
+  "networking/container-addresses",
+  "networking/broken-mesh",
+  "monitoring/follow-logs",
+  "services/redeploy",
+  "security/audit",
+  "security/autolock",
+  "monitoring/dashboard",
+  "security/remote-api",
+  "security/roles",
+  "security/ca-rotation",
+  "security/read-only-socket",
+  "networking/connect",
+  "networking/dns-records",
+  "networking/dual-stack",
+  "networking/encryption",
+  "networking/local-networks",
+  "networking/dns-truncation",
+  "networking/standalone-containers",
+  "services/volumes",
+]);
+
+/** Slow files on a shared cluster. They mostly wait for timers and cover code that rarely changes, so `test:long` runs them. */
+export const operationsFiles = toPaths([
+  "services/registry",
+  "install/package",
+  "services/autoscaling",
+  "monitoring/resource-usage",
+]);
+
+/** The files that `test:long` repeats with containerd's image store. */
+export const imageStoreFiles = toPaths(["services/lifecycle", "services/registry", "services/volumes"]);
+
+/** Files that start their own lab. */
+export const ownLabFiles = toPaths(["monitoring/doctor", "recovery/backup"]);
+
+/** Slow files that start their own lab or systemd host. `test:long` runs them. */
+export const slowOwnLabFiles = toPaths(["install/debian", "recovery/clock-skew", "networking/nat"]);
+
+/** The files that install the Debian package, which must be built before the suites start. */
+export const packageFiles = toPaths(["install/package", "install/debian"]);
+
+/** All files that use a shared cluster, in the order in which they run within a suite. */
+export const sharedLabFiles: readonly string[] = [...clusterFiles, ...operationsFiles, ...featureFiles];
+
+function toPaths(names: readonly string[]): readonly string[] {
+  return names.map((name) => `test/e2e/${name}.e2e.ts`);
+}
