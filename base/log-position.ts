@@ -41,15 +41,15 @@ export function advancePosition(
  * the other stream.
  */
 export function resumeNanos({ first, stdout, stderr }: LogPosition): bigint {
-  const last = laterOf(timestampNanos(stdout?.timestamp ?? first), timestampNanos(stderr?.timestamp ?? first));
-  return laterOf(timestampNanos(first), last - nanosPerSecond);
+  const last = maxNanos(timestampNanos(stdout?.timestamp ?? first), timestampNanos(stderr?.timestamp ?? first));
+  return maxNanos(timestampNanos(first), last - nanosPerSecond);
 }
 
-export function laterOf(left: bigint, right: bigint): bigint {
+export function maxNanos(left: bigint, right: bigint): bigint {
   return left > right ? left : right;
 }
 
-export function earlierOf(left: bigint, right: bigint): bigint {
+export function minNanos(left: bigint, right: bigint): bigint {
   return left < right ? left : right;
 }
 

@@ -2,10 +2,10 @@ import { setTimeout as delay } from "node:timers/promises";
 import { nanosPerMs } from "../../base/clock.ts";
 import {
   advancePosition,
-  earlierOf,
   formatSince,
   type LogPosition,
-  laterOf,
+  maxNanos,
+  minNanos,
   parseSince,
   ReplayFilter,
   resumeNanos,
@@ -73,11 +73,11 @@ class LogProgress {
   rewind(): Query {
     this.#replays = new Map([...this.#positions].map(([taskId, position]) => [taskId, new ReplayFilter(position)]));
     if (this.#query["tail"] === "all") return {};
-    this.#floorNanos = laterOf(this.#startNanos, parseSince(this.#query["since"] ?? ""));
+    this.#floorNanos = maxNanos(this.#startNanos, parseSince(this.#query["since"] ?? ""));
     const times = [...this.#positions.values()].map(resumeNanos);
     return {
       tail: "all",
-      since: formatSince(times.reduce(earlierOf, this.#floorNanos)),
+      since: formatSince(times.reduce(minNanos, this.#floorNanos)),
     };
   }
 

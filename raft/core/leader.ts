@@ -75,7 +75,7 @@ export function requestLeaseRead(state: RaftState, id: number): void {
  */
 export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
   if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
-  const isQuorum = state.tracker.quorumOf((id) => Number(id === state.id || id === member)) === 1;
+  const isQuorum = state.tracker.getQuorumValue((id) => Number(id === state.id || id === member)) === 1;
   return isQuorum ? state.log.committed : undefined;
 }
 
@@ -140,7 +140,7 @@ export function stepDownAndTransfer(state: RaftState): void {
   const { incoming } = state.tracker.config;
   const successors = [...state.tracker.progress]
     .filter(([id, { recentActive }]) => id !== state.id && incoming.has(id) && recentActive)
-    .sort(([left, { match: near }], [right, { match: far }]) => far - near || left - right);
+    .sort(([left, { match: leftMatch }], [right, { match: rightMatch }]) => rightMatch - leftMatch || left - right);
   const [successor] = successors[0] ?? [];
   if (successor !== undefined) sendTimeoutNow(state, successor);
   becomeFollower(state, { term: state.term, leader: nobody });
@@ -148,7 +148,7 @@ export function stepDownAndTransfer(state: RaftState): void {
 
 /** Returns the latest time by which this leader had processed responses from a quorum, or 0 if it never has. */
 function getQuorumContactTime({ id: self, now, tracker }: RaftState): number {
-  return tracker.quorumOf((id) => (id === self ? now : (tracker.progress.get(id)?.answeredAt ?? 0)));
+  return tracker.getQuorumValue((id) => (id === self ? now : (tracker.progress.get(id)?.answeredAt ?? 0)));
 }
 
 function checkQuorum(state: RaftState): void {
@@ -200,7 +200,7 @@ function handleAcknowledgement(state: RaftState, progress: Progress, reply: Appe
 function hasLease(state: RaftState): boolean {
   const { lease, tracker, options } = state;
   if (options.leaseTicks === 0) return false;
-  const since = tracker.quorumOf((id) => (id === state.id ? lease.ownPromiseAt : lease.promisedAt(id)));
+  const since = tracker.getQuorumValue((id) => (id === state.id ? lease.ownPromiseAt : lease.promisedAt(id)));
   return state.now - since < options.leaseTicks;
 }
 
@@ -209,7 +209,7 @@ export function releaseReads(state: RaftState): void {
   const { reads, tracker } = state;
   if (!reads.waiting) return;
   // The leader implicitly confirms its own leadership.
-  const confirmed = tracker.quorumOf((id) => (id === state.id ? reads.newest : reads.acknowledgedBy(id)));
+  const confirmed = tracker.getQuorumValue((id) => (id === state.id ? reads.newest : reads.acknowledgedBy(id)));
   state.readPoints.push(...reads.takeUpTo(confirmed));
 }
 

@@ -4,7 +4,7 @@ import {
   advancePosition,
   formatSince,
   type LogPosition,
-  laterOf,
+  maxNanos,
   parseSince,
   ReplayFilter,
   resumeNanos,
@@ -104,7 +104,7 @@ export class TaskFollower {
     if (!this.#isLate) return { tail, since };
     if (tail === "all" || this.task.meta.createdAt >= startedAt) return { tail: "all", since };
     if (!this.#ignoresTail && Number(tail) > 0) return { tail, since };
-    return { tail: "all", since: formatSince(laterOf(parseSince(since), this.#startNanos())) };
+    return { tail: "all", since: formatSince(maxNanos(parseSince(since), this.#startNanos())) };
   }
 
   /** The task has written at least `tail` lines since the client began to follow. */

@@ -43,11 +43,11 @@ export class ProgressTracker {
 
   /** Returns the highest index that a quorum has stored. */
   committed(): number {
-    return this.quorumOf((id) => this.progress.get(id)?.match ?? 0);
+    return this.getQuorumValue((id) => this.progress.get(id)?.match ?? 0);
   }
 
   /** Returns the highest value that a quorum has reached. `reachedBy` returns the value for each member. */
-  quorumOf(reachedBy: (id: number) => number): number {
+  getQuorumValue(reachedBy: (id: number) => number): number {
     const value = Math.min(
       majorityIndex(this.config.incoming, reachedBy),
       majorityIndex(this.config.outgoing, reachedBy),

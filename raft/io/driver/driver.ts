@@ -143,7 +143,7 @@ export class Driver implements RaftNode {
     const { id } = this.settings;
     const { role, leader } = this.#core.soft;
     const { term, commit } = this.#core.hard;
-    const leaderAddress = leader === id ? this.settings.address : this.#peers.addressOf(leader);
+    const leaderAddress = leader === id ? this.settings.address : this.#peers.getAddress(leader);
     return {
       id,
       term,
@@ -153,7 +153,7 @@ export class Driver implements RaftNode {
       commitIndex: commit,
       appliedIndex: this.#core.appliedIndex,
       members: this.#members.list(this.#core.config).map((listed) => {
-        const fullDirectory = this.#fullDirectoryOf(listed.id);
+        const fullDirectory = this.#getFullDirectory(listed.id);
         const member = fullDirectory === undefined ? listed : { ...listed, fullDirectory };
         if (role !== "leader") return member;
         return { ...member, reachable: member.id === id || this.#contacts.hasRecentContact(member.id) };
@@ -394,7 +394,7 @@ export class Driver implements RaftNode {
     else this.#peers.send(this.#disk.full ? { ...message, fullDirectory: this.settings.directory } : message);
   }
 
-  #fullDirectoryOf(id: number): string | undefined {
+  #getFullDirectory(id: number): string | undefined {
     if (id !== this.settings.id) return this.#fullPeers.getDirectory(id);
     return this.#disk.full ? this.settings.directory : undefined;
   }
@@ -434,13 +434,13 @@ export class Driver implements RaftNode {
         }),
       createRejection: () => this.#createRejection(),
       // A member with a full disk cannot become leader.
-      isReachable: (id) => this.#contacts.hasRecentContact(id) && this.#fullDirectoryOf(id) === undefined,
+      isReachable: (id) => this.#contacts.hasRecentContact(id) && this.#getFullDirectory(id) === undefined,
     };
   }
 
   #createNotLeaderError(): NotLeaderError {
     const id = this.#core.soft.leader;
-    return new NotLeaderError({ id, address: this.#peers.addressOf(id) });
+    return new NotLeaderError({ id, address: this.#peers.getAddress(id) });
   }
 
   /** Returns the error for proposals that this member cannot accept. */

@@ -21,9 +21,9 @@ test("still responds to a removed member at its last known address", () => {
   const addressBook = peers();
   addressBook.setMembers(new Map([[2, "127.0.0.1:2"]]));
   addressBook.setMembers(new Map());
-  expect(addressBook.addressOf(2)).toBe("127.0.0.1:2");
+  expect(addressBook.getAddress(2)).toBe("127.0.0.1:2");
   addressBook.setMembers(new Map([[2, "127.0.0.1:3"]]));
-  expect(addressBook.addressOf(2)).toBe("127.0.0.1:3");
+  expect(addressBook.getAddress(2)).toBe("127.0.0.1:3");
   addressBook.close();
 });
 
@@ -31,8 +31,8 @@ test("uses a member's advertised address until the configuration changes it", ()
   const addressBook = peers();
   addressBook.setMembers(new Map([[2, "127.0.0.1:2"]]));
   addressBook.hint(2, "127.0.0.1:3");
-  expect(addressBook.addressOf(2)).toBe("127.0.0.1:3");
+  expect(addressBook.getAddress(2)).toBe("127.0.0.1:3");
   addressBook.setMembers(new Map([[2, "127.0.0.1:4"]]));
-  expect(addressBook.addressOf(2)).toBe("127.0.0.1:4");
+  expect(addressBook.getAddress(2)).toBe("127.0.0.1:4");
   addressBook.close();
 });

@@ -55,17 +55,17 @@ export class Peers {
     this.#notices.release();
     this.#members = members;
     for (const [id, link] of this.#links) {
-      if (this.addressOf(id) === undefined || !members.has(id)) this.#close(id, link);
+      if (this.getAddress(id) === undefined || !members.has(id)) this.#close(id, link);
     }
     for (const id of members.keys()) this.#link(id);
   }
 
   hint(id: number, address: string): void {
-    if (address === "" || this.addressOf(id) === address) return;
+    if (address === "" || this.getAddress(id) === address) return;
     this.#hints.set(id, address);
   }
 
-  addressOf(id: number): string | undefined {
+  getAddress(id: number): string | undefined {
     return this.#hints.get(id) ?? this.#members.get(id);
   }
 
@@ -81,7 +81,7 @@ export class Peers {
   /** Returns the connection parameters for a member, or undefined for this member or an unknown address. */
   peer(id: number): Peer | undefined {
     const { self, credentials, peerName, slowness } = this.#options;
-    const address = this.addressOf(id);
+    const address = this.getAddress(id);
     if (address === undefined || id === self.id) return undefined;
     return { self, id, address, credentials, peerName: peerName(id), slowness };
   }

@@ -1,4 +1,4 @@
-import { formatOperation, getEndTime, type Operation, quoted } from "./operation.ts";
+import { formatOperation, getEndTime, type Operation, quote } from "./operation.ts";
 
 /**
  * Checks an append-only list with distinct items. Returns a description of the violation, or undefined if the history
@@ -19,7 +19,7 @@ export function checkAppendList(operations: readonly Operation[]): string | unde
   const invalidItem = items.find((item, at) => !appends.has(item) || places.get(item) !== 2 * at + 1);
   if (invalidItem !== undefined) {
     const reason = appends.has(invalidItem) ? "appears in the list twice" : "was never appended";
-    return `${quoted(invalidItem)} ${reason}: ${formatOperation(longest)}`;
+    return `${quote(invalidItem)} ${reason}: ${formatOperation(longest)}`;
   }
   const lengths = prefixLengths(items);
   const steps: Step[] = [];

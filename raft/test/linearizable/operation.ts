@@ -24,10 +24,10 @@ export function getEndTime(operation: Operation): number {
 export function formatOperation(operation: Operation): string {
   const { client, kind, call, value } = operation;
   if (kind === "read" && operation.return === undefined) return `client ${client}: read, no response [${call}..]`;
-  const action = kind === "read" ? `read -> ${quoted(operation.result ?? "?")}` : `${kind} ${quoted(value)}`;
+  const action = kind === "read" ? `read -> ${quote(operation.result ?? "?")}` : `${kind} ${quote(value)}`;
   return `client ${client}: ${action} [${call}..${operation.return ?? "unknown"}]`;
 }
 
-export function quoted(text: string): string {
+export function quote(text: string): string {
   return JSON.stringify(text.length > 60 ? `…${text.slice(-60)}` : text);
 }

@@ -1,4 +1,4 @@
-import { formatOperation, getEndTime, type Operation, quoted } from "./operation.ts";
+import { formatOperation, getEndTime, type Operation, quote } from "./operation.ts";
 
 /**
  * Checks a register with distinct written values. Returns a description of the violation, or undefined if the history
@@ -100,7 +100,7 @@ function explain(left: Zone, right: Zone): string {
 function precedes(earlier: Zone, later: Zone): string {
   const after = later.beginning === undefined ? "" : formatOperation(later.beginning);
   if (earlier.firstEnd === Number.NEGATIVE_INFINITY)
-    return `${quoted("")} is the initial value, so it comes before (${after})`;
+    return `${quote("")} is the initial value, so it comes before (${after})`;
   const before = earlier.ending === undefined ? "" : formatOperation(earlier.ending);
-  return `${quoted(earlier.value)} comes before ${quoted(later.value)}, because (${before}) finished before (${after}) started`;
+  return `${quote(earlier.value)} comes before ${quote(later.value)}, because (${before}) finished before (${after}) started`;
 }

@@ -115,9 +115,9 @@ async function checkTornWrite(): Promise<void> {
   const { log } = await open(files);
   for (let index = 1; index <= 3; index += 1) await append(log, createSave(index, index));
   const path = await newest(files);
-  const from = findWrittenEnd(files.bytesOf(path));
+  const from = findWrittenEnd(files.getBytes(path));
   await append(log, createSave(4, 6));
-  const bytes = files.bytesOf(path);
+  const bytes = files.getBytes(path);
   const to = findWrittenEnd(bytes);
   for (let at = from; at <= to; at += 11) {
     const short = Buffer.concat([bytes.subarray(0, at), Buffer.alloc(bytes.length - at)]);
@@ -152,7 +152,7 @@ async function checkCorruption(): Promise<void> {
   const files = new MemoryFiles();
   const { log } = await open(files);
   for (let index = 1; index <= 80; index += 1) await append(log, createSave(index, index));
-  const paths = await segmentsIn(files);
+  const paths = await listSegments(files);
   for (const [path, offset] of [
     [paths.at(0), 300],
     [paths.at(-2), 720],
@@ -160,7 +160,7 @@ async function checkCorruption(): Promise<void> {
   ] as const) {
     assert(path !== undefined, "the log must have several segments");
     const copy = files.copy();
-    const bytes = Buffer.from(files.bytesOf(path));
+    const bytes = Buffer.from(files.getBytes(path));
     bytes[offset] = (bytes[offset] ?? 0) ^ 1;
     copy.put(path, bytes);
     const opened: unknown = await open(copy).catch((error: unknown) => error);
@@ -195,7 +195,7 @@ function findWrittenEnd(bytes: Buffer): number {
   return bytes.findLastIndex((byte) => byte !== 0) + 1;
 }
 
-async function segmentsIn(files: MemoryFiles): Promise<readonly string[]> {
+async function listSegments(files: MemoryFiles): Promise<readonly string[]> {
   const names = await files.list(directory);
   return names
     .filter((name) => name.endsWith(".seg"))
@@ -204,5 +204,5 @@ async function segmentsIn(files: MemoryFiles): Promise<readonly string[]> {
 }
 
 async function newest(files: MemoryFiles): Promise<string> {
-  return (await segmentsIn(files)).at(-1) ?? "";
+  return (await listSegments(files)).at(-1) ?? "";
 }

@@ -34,7 +34,7 @@ export class MemoryFiles implements FileLayer {
     return new MemoryFiles([...this.#names].map(([path, { bytes }]) => [path, Buffer.from(bytes)]));
   }
 
-  bytesOf(path: string): Buffer {
+  getBytes(path: string): Buffer {
     return this.#getByPath(path).bytes;
   }
 

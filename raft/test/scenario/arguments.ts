@@ -43,12 +43,12 @@ export class Arguments {
     return this.values(key).map(asNumber);
   }
 
-  numberOf(key: string): number | undefined {
+  optionalNumber(key: string): number | undefined {
     return this.numbers(key).at(-1);
   }
 
   requiredNumber(key: string): number {
-    const number = this.numberOf(key);
+    const number = this.optionalNumber(key);
     if (number === undefined) throw new ScenarioError(`"${this.#text}" is missing ${key}=`);
     return number;
   }

@@ -9,7 +9,7 @@ import type {
   Role,
   SnapshotMark,
 } from "../../core/types.ts";
-import { type Envelope, typeOf } from "./envelope.ts";
+import { type Envelope, getTypeName } from "./envelope.ts";
 
 /** The printable form of a message. Fields that do not apply are omitted. */
 export interface MessageView {
@@ -78,7 +78,7 @@ export function describeView(view: MessageView, indent = ""): readonly string[] 
 }
 
 export function toView(envelope: Envelope): MessageView {
-  const type = typeOf(envelope);
+  const type = getTypeName(envelope);
   switch (envelope.kind) {
     case "message":
       return toMessageView(envelope.message, type);
@@ -114,7 +114,7 @@ export function formatMemberId(id: number): string {
 
 export function describeEntry(entry: Entry): string {
   const at = `${entry.term}/${entry.index}`;
-  if (entry.kind === "normal") return `${at} EntryNormal ${quoted(entry.data)}`;
+  if (entry.kind === "normal") return `${at} EntryNormal ${quote(entry.data)}`;
   const kind = "legacy" in entry.change ? "EntryConfChange" : "EntryConfChangeV2";
   const changes = entry.change.changes.map((change) => `${letters[change.kind]}${change.id}`).join(" ");
   return changes === "" ? `${at} ${kind}` : `${at} ${kind} ${changes}`;
@@ -179,7 +179,7 @@ function describeConfig(config: ConfigState): string {
 }
 
 /** Quotes and escapes the data like Go's %q. */
-function quoted(data: Uint8Array): string {
+function quote(data: Uint8Array): string {
   const text = new TextDecoder().decode(data);
   const inner = text.replaceAll(/["\\]|\p{Cc}/gu, (character) => {
     const short = { '"': '\\"', "\\": "\\\\", "\n": "\\n", "\r": "\\r", "\t": "\\t" }[character];

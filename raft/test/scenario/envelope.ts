@@ -63,11 +63,11 @@ export function isTypeName(name: string): boolean {
   return [...Object.values(messageNames), ...Object.values(driverMessageNames), ...neverSent].includes(name);
 }
 
-export function typeOf(envelope: Envelope): string {
+export function getTypeName(envelope: Envelope): string {
   return envelope.kind === "message" ? messageNames[envelope.message.kind] : driverMessageNames[envelope.kind];
 }
 
-export function recipientOf(envelope: Envelope): number {
+export function getRecipient(envelope: Envelope): number {
   return envelope.kind === "message" ? envelope.message.to : envelope.to;
 }
 

@@ -66,7 +66,7 @@ export class Member {
     return result;
   }
 
-  setPatience(ticks: number): void {
+  setElectionTimeout(ticks: number): void {
     this.#randomizedTimeout = ticks;
     this.#core.setPatience(ticks);
   }

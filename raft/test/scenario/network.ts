@@ -1,4 +1,4 @@
-import { type Envelope, isLocal, recipientOf, typeOf } from "./envelope.ts";
+import { type Envelope, getRecipient, getTypeName, isLocal } from "./envelope.ts";
 
 export interface Selection {
   readonly to: number;
@@ -27,6 +27,6 @@ export class Network {
 }
 
 function matches(envelope: Envelope, { to, type, drop = false }: Selection): boolean {
-  if (recipientOf(envelope) !== to || (drop && isLocal(envelope))) return false;
-  return type === undefined || typeOf(envelope) === type;
+  if (getRecipient(envelope) !== to || (drop && isLocal(envelope))) return false;
+  return type === undefined || getTypeName(envelope) === type;
 }

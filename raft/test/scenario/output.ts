@@ -35,7 +35,7 @@ export class Output {
 }
 
 /** Parses a level name, ignoring case. Returns undefined for an unknown name. */
-export function levelNamed(word: string): Level | undefined {
+export function parseLevel(word: string): Level | undefined {
   return levels.find((level) => level === word.toLowerCase());
 }
 

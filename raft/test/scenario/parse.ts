@@ -24,7 +24,7 @@ const separator = "----";
 
 /** Parses a scenario file. Each command is followed by its input, `----` and its output. `#` starts a comment. */
 export function parseScenario(text: string): readonly Command[] {
-  const lines = linesOf(text);
+  const lines = splitLines(text);
   const commands: Command[] = [];
   for (let at = 0; at < lines.length; ) {
     const start = at;
@@ -53,7 +53,7 @@ export function rewriteScenario(
   commands: readonly Command[],
   outputs: readonly (readonly string[])[],
 ): string {
-  const lines = linesOf(text);
+  const lines = splitLines(text);
   const result: string[] = [];
   let copied = 0;
   commands.forEach(({ output }, at) => {
@@ -66,7 +66,7 @@ export function rewriteScenario(
   return `${result.join("\n").trimEnd()}\n`;
 }
 
-function linesOf(text: string): readonly string[] {
+function splitLines(text: string): readonly string[] {
   return text.split("\n").map((line) => line.trimEnd());
 }
 
@@ -95,18 +95,18 @@ function expectedAfter(lines: readonly string[], dashes: number): { expected: re
 }
 
 function parseCommand(text: string, line: number): Pick<Command, "text" | "name" | "arguments"> {
-  const words = text.match(/[^\s=()]+(=\([^)]*\)|=[^\s()]*)?/g) ?? [];
+  const tokens = text.match(/[^\s=()]+(=\([^)]*\)|=[^\s()]*)?/g) ?? [];
   // Any leftover text, such as an unclosed parenthesis, is a syntax error.
-  const rest = words.reduce((left, word) => left.replace(word, ""), text).trim();
+  const rest = tokens.reduce((left, token) => left.replace(token, ""), text).trim();
   if (rest !== "") throw new ScenarioError(`${line}: cannot read "${rest}" in "${text}"`);
-  const [name = "", ...following] = words;
+  const [name = "", ...following] = tokens;
   return { text, name: name.replace(/:$/, ""), arguments: following.map(parseArgument) };
 }
 
-function parseArgument(word: string): Argument {
-  const at = word.indexOf("=");
-  if (at < 0) return { key: word, values: undefined };
-  const value = word.slice(at + 1).replace(/^\(|\)$/g, "");
+function parseArgument(token: string): Argument {
+  const at = token.indexOf("=");
+  if (at < 0) return { key: token, values: undefined };
+  const value = token.slice(at + 1).replace(/^\(|\)$/g, "");
   const values = value.split(/[\s,]+/).filter((part) => part !== "");
-  return { key: word.slice(0, at), values: values.length === 0 ? [""] : values };
+  return { key: token.slice(0, at), values: values.length === 0 ? [""] : values };
 }

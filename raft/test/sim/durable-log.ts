@@ -36,7 +36,7 @@ export class DurableLog {
   }
 
   /** Adopts the state that recovery has replayed and made durable. */
-  recovered({ hard, entries, mark }: ReplayedLog): void {
+  adoptRecovered({ hard, entries, mark }: ReplayedLog): void {
     this.hard = hard;
     this.#terms.clear();
     for (const { index, term } of entries) this.#terms.set(index, term);

@@ -60,7 +60,7 @@ export class FaultInjector {
   }
 
   /** Randomly crashes a new leader while its first entries are in flight. */
-  elected(id: number): void {
+  onLeaderElected(id: number): void {
     const { queue, random, profile, counts } = this.#context;
     if (!this.#context.faultsEnabled || !random.chance(profile.newLeaderCrashRate)) return;
     queue.after(1 + random.below(random.pick([10, 50, 300]) ?? 50), () => {

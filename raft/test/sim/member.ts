@@ -120,7 +120,7 @@ export class Member {
     this.#scheduleInRun(run, tail === undefined ? 1 : this.#syncMs(), () => {
       if (tail !== undefined) tail.synced = tail.written;
       disk.durable = new DurableLog();
-      disk.durable.recovered(recovered);
+      disk.durable.adoptRecovered(recovered);
       const log = new SimLog(
         {
           id: this.id,

@@ -223,7 +223,7 @@ export class Process {
       const result = this.core.propose([proposal]);
       this.#context.checks.observe(this);
       if (result.kind === "appended") {
-        this.#requests.appended(result.firstIndex, this.core.hard.term);
+        this.#requests.markAppended(result.firstIndex, this.core.hard.term);
         continue;
       }
       // The request stays queued until the core accepts it or the leader changes.
@@ -314,7 +314,7 @@ export class Process {
     }
     this.#callCore(() => this.core.applied(committed));
     for (const entry of committed) {
-      const request = this.#requests.applied(entry.index, entry.term);
+      const request = this.#requests.markApplied(entry.index, entry.term);
       if (request === undefined) continue;
       if (request.value !== "") checks.acknowledgements.recordAcknowledgement(this.id, request.value, entry.index);
       request.respond("ok", entry.index);

@@ -30,7 +30,7 @@ export class Requests {
   }
 
   /** Records that the first queued request has been appended to the log. */
-  appended(index: number, term: number): void {
+  markAppended(index: number, term: number): void {
     const request = this.#queue.shift();
     if (request !== undefined) this.#appended.set(index, { term, request });
   }
@@ -39,7 +39,7 @@ export class Requests {
     this.#queue.shift()?.respond("fail", 0);
   }
 
-  applied(index: number, term: number): WriteRequest | undefined {
+  markApplied(index: number, term: number): WriteRequest | undefined {
     const found = this.#appended.get(index);
     if (found === undefined) return undefined;
     this.#appended.delete(index);
@@ -50,9 +50,9 @@ export class Requests {
 
   /** Appended writes have an unknown outcome, because another leader may still commit them. Queued writes fail. */
   handleLeadershipLoss(): void {
-    const appended = [...this.#appended.values()];
+    const markAppended = [...this.#appended.values()];
     this.#appended.clear();
-    for (const { request } of appended) request.respond("unknown", 0);
+    for (const { request } of markAppended) request.respond("unknown", 0);
     this.rejectQueued();
   }
 

@@ -182,7 +182,7 @@ class Simulation implements SimContext {
     this.counts.elections += 1;
     if (this.#lastLeader !== 0 && this.#lastLeader !== id) this.counts.leaderChanges += 1;
     this.#lastLeader = id;
-    this.#faults.elected(id);
+    this.#faults.onLeaderElected(id);
   }
 }
 

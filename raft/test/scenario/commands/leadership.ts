@@ -18,7 +18,7 @@ export const leadCommands: Readonly<Record<string, Handler>> = {
     if (!member.options.leaseBased) member.act((core) => core.forgetLeader());
   },
   "suspect-leader": (cluster, args) => {
-    cluster.member(args.number(0)).act((core) => core.suspectLeader(args.numberOf("within") ?? 0));
+    cluster.member(args.number(0)).act((core) => core.suspectLeader(args.optionalNumber("within") ?? 0));
   },
   "step-down": (cluster, args) => cluster.member(args.number(0)).act((core) => core.stepDown()),
   "report-unreachable": (cluster, args) => {
@@ -58,7 +58,7 @@ function sendSnapshot(cluster: ScenarioCluster, args: Arguments): void {
 
 function read(cluster: ScenarioCluster, args: Arguments): void {
   const member = cluster.member(args.number(0));
-  const late = args.numberOf("late") ?? 0;
+  const late = args.optionalNumber("late") ?? 0;
   const lease = args.flag("lease") ? ({ lease: true, now: member.now(late) } as const) : undefined;
   const leads = member.act((core) => core.read(args.number(1), lease));
   if (!leads) throw new CommandError("not the leader");

@@ -19,7 +19,7 @@ function proposeChange(cluster: ScenarioCluster, args: Arguments, input: string)
     ({ key, values }) => values !== undefined && !["v1", "transition", "strict"].includes(key),
   );
   if (unknownOption !== undefined) throw new CommandError(`unknown command ${unknownOption.key}`);
-  const change = changeOf(args, input);
+  const change = parseChange(args, input);
   const member = cluster.member(args.number(0));
   if (!args.flag("strict")) {
     member.propose({ kind: "change", change });
@@ -29,9 +29,9 @@ function proposeChange(cluster: ScenarioCluster, args: Arguments, input: string)
   if (result.kind === "refused") throw new CommandError(`refused: ${result.refusal}: ${result.detail}`);
 }
 
-function changeOf(args: Arguments, input: string): ConfigChange | LegacyChange {
-  const transition = transitionOf(args.value("transition") ?? "auto");
-  const changes = changesOf(input);
+function parseChange(args: Arguments, input: string): ConfigChange | LegacyChange {
+  const transition = parseTransition(args.value("transition") ?? "auto");
+  const changes = parseMemberChanges(input);
   if (!asBoolean(args.value("v1") ?? "false")) return { transition, changes };
   if (changes.length !== 1 || transition !== "auto") {
     throw new CommandError("v1 conf change can only have one operation and no transition");
@@ -39,9 +39,9 @@ function changeOf(args: Arguments, input: string): ConfigChange | LegacyChange {
   return { transition, changes, legacy: true };
 }
 
-function transitionOf(word: string): Transition {
-  if (word === "auto" || word === "implicit" || word === "explicit") return word;
-  throw new CommandError(`unknown transition ${word}`);
+function parseTransition(token: string): Transition {
+  if (token === "auto" || token === "implicit" || token === "explicit") return token;
+  throw new CommandError(`unknown transition ${token}`);
 }
 
 const kinds: ReadonlyMap<string, MemberChange["kind"]> = new Map([
@@ -52,13 +52,13 @@ const kinds: ReadonlyMap<string, MemberChange["kind"]> = new Map([
 ]);
 
 /** Parses changes such as `v1 l2 r3 u4`, which may also be separated by commas or plus signs. */
-function changesOf(input: string): readonly MemberChange[] {
-  const words = input.split(/[\s,+]+/).filter((word) => word !== "");
-  return words.map((word) => {
-    if (word.length < 2) throw new CommandError(`unknown token ${word}`);
-    const kind = kinds.get(word.charAt(0));
-    if (kind === undefined) throw new CommandError(`unknown input: ${word}`);
-    const id = word.slice(1);
+function parseMemberChanges(input: string): readonly MemberChange[] {
+  const tokens = input.split(/[\s,+]+/).filter((token) => token !== "");
+  return tokens.map((token) => {
+    if (token.length < 2) throw new CommandError(`unknown token ${token}`);
+    const kind = kinds.get(token.charAt(0));
+    if (kind === undefined) throw new CommandError(`unknown input: ${token}`);
+    const id = token.slice(1);
     if (!/^\d+$/.test(id)) throw new CommandError(`strconv.ParseUint: parsing ${JSON.stringify(id)}: invalid syntax`);
     return { kind, id: Number(id), address: "" };
   });

@@ -3,7 +3,7 @@ import type { CoreOptions, SnapshotMark } from "../../../core/types.ts";
 import type { Arguments } from "../arguments.ts";
 import type { Handler, ScenarioCluster } from "../cluster.ts";
 import { scenarioOptions } from "../options.ts";
-import { levelNamed, levelNames } from "../output.ts";
+import { levelNames, parseLevel } from "../output.ts";
 import { CommandError, ScenarioError } from "../scenario-error.ts";
 import { emptySnapshot, Storage } from "../storage.ts";
 
@@ -19,7 +19,7 @@ export const setUpCommands: Readonly<Record<string, Handler>> = {
 
 /** Sets the output level for subsequent commands. */
 export function setLevel(cluster: ScenarioCluster, word: string): void {
-  const level = levelNamed(word);
+  const level = parseLevel(word);
   if (level === undefined) throw new CommandError(`log levels must be either of [${levelNames}]`);
   cluster.output.level = level;
 }
@@ -37,7 +37,7 @@ function addNodes(cluster: ScenarioCluster, args: Arguments): void {
   if (readOnly !== "safe" && readOnly !== "lease-based") {
     throw new CommandError(`invalid read-only option ${JSON.stringify(readOnly)}`);
   }
-  const snapshot = snapshotOf(args);
+  const snapshot = parseSnapshot(args);
   const async = args.flag("async-storage-writes");
   const first = cluster.members.length + 1;
   for (let id = first; id < first + args.number(0); id += 1) {
@@ -46,10 +46,10 @@ function addNodes(cluster: ScenarioCluster, args: Arguments): void {
   }
 }
 
-function snapshotOf(args: Arguments): SnapshotMark {
+function parseSnapshot(args: Arguments): SnapshotMark {
   const voters = args.numbers("voters");
   const learners = args.numbers("learners");
-  const index = args.numberOf("index") ?? 0;
+  const index = args.optionalNumber("index") ?? 0;
   if (index === 0 && voters.length + learners.length === 0 && args.value("content") === undefined) return emptySnapshot;
   if (index <= 1) throw new CommandError("index must be specified as > 1 due to bootstrap");
   return { index, term: 1, config: { ...emptyConfigState, voters, learners } };
@@ -57,14 +57,14 @@ function snapshotOf(args: Arguments): SnapshotMark {
 
 function coreOptions(args: Arguments): Omit<CoreOptions, "id"> {
   // Zero means no limit, the same as omitting the option.
-  const limit = (key: string): number => args.numberOf(key) || Number.POSITIVE_INFINITY;
+  const limit = (key: string): number => args.optionalNumber(key) || Number.POSITIVE_INFINITY;
   return {
     ...scenarioOptions,
     preVote: args.flag("prevote"),
     checkQuorum: args.flag("checkquorum"),
-    leaseTicks: args.numberOf("lease-ticks") ?? 0,
+    leaseTicks: args.optionalNumber("lease-ticks") ?? 0,
     checkChanges: !args.flag("disable-conf-change-validation"),
-    stepDownOnRemoval: stepDownOf(args),
+    stepDownOnRemoval: parseStepDown(args),
     maxInflight: limit("inflight"),
     maxInflightBytes: limit("max-inflight-bytes"),
     maxMessageBytes: limit("max-message-bytes"),
@@ -73,7 +73,7 @@ function coreOptions(args: Arguments): Omit<CoreOptions, "id"> {
   };
 }
 
-function stepDownOf(args: Arguments): CoreOptions["stepDownOnRemoval"] {
+function parseStepDown(args: Arguments): CoreOptions["stepDownOnRemoval"] {
   const value = args.value("step-down-on-removal") ?? "false";
   switch (value) {
     case "after-handover":

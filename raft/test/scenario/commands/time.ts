@@ -14,6 +14,6 @@ export const timeCommands: Readonly<Record<string, Handler>> = {
   "set-randomized-election-timeout": (cluster, args) => {
     const ticks = args.requiredNumber("timeout");
     if (ticks === 0) throw new ScenarioError("timeout= must be at least 1");
-    cluster.member(args.number(0)).setPatience(ticks);
+    cluster.member(args.number(0)).setElectionTimeout(ticks);
   },
 };
