@@ -94,7 +94,9 @@ describe("the skein command", () => {
     await third.stop();
     const { exitCode, stderr } = await created;
     expect(exitCode).toBe(1);
-    expect(stderr).toContain("not converged after 4s; the swarm goes on trying:\nthe managers cannot be asked: ");
+    expect(stderr).toContain(
+      "not converged after 4s; the operation continues in the background:\nthe managers are unavailable: ",
+    );
   });
 
   test("applies a change exactly once when the manager crashes while handling it", async () => {

@@ -49,7 +49,7 @@ test("skein swarm ca rotates to a user-provided root CA, and reports an invalid 
   expect((await run("--rotate", "--ca-cert", docker)).stderr).toContain("is not in PEM format");
   const done = await run("--rotate", "--ca-cert", certificate, "--ca-key", key);
   expect(done).toMatchObject({ exitCode: 0, stdout: root.certificate });
-  expect(done.stderr).toContain("2 of 2 nodes have a new certificate, 2 trust the new root alone\n");
+  expect(done.stderr).toContain("2 of 2 nodes have a new certificate, 2 trust only the new root CA\n");
   for (const testNode of testNodes)
     await until(`${testNode.name} to trust it`, () => usesRoot(testNode, root.certificate));
 });
