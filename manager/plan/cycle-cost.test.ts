@@ -229,11 +229,11 @@ const large = new Cluster(80, 800);
 const tasksByNode = 50;
 
 test.each<[string, (cluster: Cluster) => CycleResult]>([
-  ["a service of four is updated", (cluster) => cluster.update("s1", `image=x:${cluster.world.state.index}`)],
-  ["a service of four gets one more", (cluster) => cluster.scale("s2")],
-  ["a large service gets one more", (cluster) => cluster.scale("large")],
+  ["a small service is updated", (cluster) => cluster.update("s1", `image=x:${cluster.world.state.index}`)],
+  ["a small service is scaled up", (cluster) => cluster.scale("s2")],
+  ["a large service is scaled up", (cluster) => cluster.scale("large")],
   ["a task of a large service fails", (cluster) => cluster.fail("large")],
-  ["a task of a service of four fails", (cluster) => cluster.fail("s3")],
+  ["a task of a small service fails", (cluster) => cluster.fail("s3")],
 ])("reads the same number of rows in a large cluster as in a small cluster: %s", (_, operation) => {
   const [inSmall, inLarge] = [small.cost(operation), large.cost(operation)];
   expect(inLarge.changes).toBe(inSmall.changes);
@@ -244,8 +244,8 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
 });
 
 test.each<[string, (cluster: Cluster) => CycleResult]>([
-  ["is lost", (cluster) => cluster.lose()],
-  ["comes back", (cluster) => cluster.restore()],
+  ["fails", (cluster) => cluster.lose()],
+  ["recovers", (cluster) => cluster.restore()],
   ["is drained", (cluster) => cluster.drain()],
   ["is active again", (cluster) => cluster.undrain()],
 ])("reads only the node's tasks and their siblings when a node %s", (_, operation) => {

@@ -33,7 +33,7 @@ class TestRotation {
 
   get cluster(): Cluster {
     const cluster = this.world.state.cluster();
-    if (cluster === undefined) throw new Error("there is a swarm");
+    if (cluster === undefined) throw new Error("the cluster object");
     return cluster;
   }
 

@@ -31,11 +31,11 @@ test("returns a previous unlock key, encrypted, to a caller that has the current
 });
 
 test.each([
-  ["a former key", asked(former), "incorrect unlock key for this swarm"],
+  ["a previous key", asked(former), "incorrect unlock key for this swarm"],
   ["another swarm's key", asked(foreign), "incorrect unlock key for this swarm"],
   ["a proof for another node", { ...asked(current), nodeId: "m4" }, "incorrect unlock key for this swarm"],
   ["a proof for another key", { ...asked(current), lockedBy: "x" }, "incorrect unlock key for this swarm"],
-  ["a disk with a key that nobody knows", asked(current, fingerprintUnlockKey(foreign)), "unlock key"],
+  ["a disk locked with an unknown key", asked(current, fingerprintUnlockKey(foreign)), "unlock key"],
   ["a removed node", asked(current, undefined, "gone"), "node gone was removed from this swarm"],
   ["no proof", { ...asked(current), proof: null }, "are required"],
   ["a short nonce", { ...asked(current), nonce: new Uint8Array(3) }, "are required"],

@@ -50,6 +50,7 @@ export class PreviousKeyHandler {
     }
     const previous = keys().find((key) => fingerprintUnlockKey(key) === lockedBy);
     if (previous === undefined) throw new SkeinError("NOT_FOUND", { kind: "unlock key", name: lockedBy });
+    // The label is part of the wire format, so it must match in all versions.
     return { sealed: Buffer.from(seal(previous, current, "a former unlock key")) };
   }
 

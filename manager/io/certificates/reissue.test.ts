@@ -68,9 +68,9 @@ test("reissues the same certificate from the current root CA when there is no le
 });
 
 test.each([
-  ["has one of the current root", { by: current }],
-  ["has one that has expired", { validity: { ...valid, notAfter: now - dayMs } }],
-  ["is to be a worker", { role: "worker" }],
+  ["has a certificate from the current root CA", { by: current }],
+  ["has an expired certificate", { validity: { ...valid, notAfter: now - dayMs } }],
+  ["is being demoted", { role: "worker" }],
 ] as const)("requires a leader when the node %s", async (_, wrong) => {
   expect(await reissue(wrong)).toBeUndefined();
 });

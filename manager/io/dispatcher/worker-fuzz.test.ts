@@ -70,7 +70,7 @@ class TestLeader {
       if (level === "error") this.mistakes.push(message);
     },
     engineOf: () => {
-      throw new Error("no engine is asked");
+      throw new Error("this test has no engine");
     },
     onFatal: (error) => this.ended.reject(error),
   });

@@ -10,7 +10,7 @@ import type { Task } from "../../../model/task/task.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { ReadBackend } from "../../api/backend.ts";
-import { isUpToDate } from "../leader/up-to-date.ts";
+import { isUpToDate } from "../../plan/reconcile/outdated.ts";
 
 export interface FollowerReadsOptions {
   readonly raft: Pick<RaftNode, "applied" | "status">;

@@ -33,7 +33,7 @@ describe("without a quorum", () => {
     await second.stop();
     await third.stop();
     const change = first.request("POST", "/services/create", service("web"));
-    await until("its leadership to be over", async () => !first.node.isLeader);
+    await until("the loss of leadership", async () => !first.node.isLeader);
     const read = first.request("GET", "/services");
     const early = first.request("POST", "/services/create", service("later"));
     await world.start("m2");
@@ -47,7 +47,7 @@ describe("without a quorum", () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
-    await until("its leadership to be over", async () => !first.node.isLeader);
+    await until("the loss of leadership", async () => !first.node.isLeader);
     const info = {
       Swarm: {
         ControlAvailable: true,
@@ -72,10 +72,10 @@ describe("the skein command", () => {
   test("keeps waiting while its manager restarts and there is no leader", async () => {
     const [first, second, third] = await threeManagers();
     const created = runOn(second, create);
-    await until("the service to be there", async () => (await namesAt(first)).includes("web"));
+    await until("the service to exist", async () => (await namesAt(first)).includes("web"));
     await second.stop();
     await third.stop();
-    await until("the leadership to be over", async () => !first.node.isLeader);
+    await until("the loss of leadership", async () => !first.node.isLeader);
     await world.start("m2");
     const { exitCode, stdout, stderr } = await created;
     expect({ exitCode, stderr }).toEqual({
@@ -89,7 +89,7 @@ describe("the skein command", () => {
     const [first, second, third] = await threeManagers();
     const words = ["service", "create", "--no-resolve-image", "--timeout", "4s", "nowhere/nothing"];
     const created = runOn(first, words);
-    await until("the service to be there", async () => (await namesAt(first)).length === 1);
+    await until("the service to exist", async () => (await namesAt(first)).length === 1);
     await second.stop();
     await third.stop();
     const { exitCode, stderr } = await created;
@@ -104,7 +104,7 @@ describe("the skein command", () => {
     await second.stop();
     await third.stop();
     const created = runOn(first, ["service", "create", "--detach", ...create.slice(2)]);
-    await until("its leadership to be over", async () => !first.node.isLeader);
+    await until("the loss of leadership", async () => !first.node.isLeader);
     await first.stop();
     for (const name of ["m1", "m2"]) await world.start(name);
     expect(await created).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^\w{25}\n$/) });
@@ -116,7 +116,7 @@ describe("the skein command", () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
-    await until("its leadership to be over", async () => !first.node.isLeader);
+    await until("the loss of leadership", async () => !first.node.isLeader);
     const file = `${world.directory}/compose.yml`;
     writeFileSync(file, "services: { a: { image: busybox } }");
     const { exitCode, stderr } = await runOn(first, ["stack", "deploy", "-c", file, "shop"]);

@@ -31,6 +31,7 @@ import { createJoinToken, secretBytes } from "../../ca/join-token.ts";
 import { formatUnlockKey, unlockKeyBytes } from "../../ca/unlock-key.ts";
 import { explainService } from "../../plan/explain.ts";
 import { simulateOutage } from "../../plan/outage.ts";
+import { isUpToDate } from "../../plan/reconcile/outdated.ts";
 import { previewMoves } from "../../plan/reconcile/rebalance.ts";
 import { captureSnapshot } from "../../store/snapshot.ts";
 import { nextCaRotationStep } from "../certificates/ca-rotation.ts";
@@ -49,7 +50,6 @@ import type { Store } from "../store.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { LeaderLoop, type LoopOptions } from "./loop.ts";
 import { RepeatedUpdates } from "./repeated-updates.ts";
-import { isUpToDate } from "./up-to-date.ts";
 
 export interface LeaderOptions {
   readonly self: NodeId;

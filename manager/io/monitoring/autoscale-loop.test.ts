@@ -22,7 +22,7 @@ function world(): {
     view: () => world.state,
     clock: { now: () => world.now },
     usageOf: async ({ serviceName, nodeId }) => {
-      if (serviceName !== "web") throw new Error("nobody scales the others");
+      if (serviceName !== "web") throw new Error("only web is autoscaled");
       if (away.has(nodeId ?? "")) throw new SkeinError("UNAVAILABLE", { reason: `node ${nodeId} is not reachable` });
       return { cpuNanos: used, at: world.now };
     },
@@ -63,7 +63,5 @@ test("leaves a service unchanged and logs the cause when its tasks cannot be mea
   await measure(2);
   await measure(2);
   expect(replicas()).toBe(1);
-  expect(logged[0]).toMatch(
-    /^failed to autoscale service \{"service":"web","error":"node \w+ is not reachable now"\}$/,
-  );
+  expect(logged[0]).toMatch(/^failed to autoscale service \{"service":"web","error":"node \w+ is not reachable"\}$/);
 });

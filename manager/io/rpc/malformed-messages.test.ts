@@ -91,7 +91,7 @@ test.each(methods.map((method) => ({ path: method.path, method })))("$path", asy
   const hasParts = isSession || /PublishLog|Deliver|Install/.test(path);
   for (const message of [...wrong, ...(hasParts ? nested : [])]) {
     const code = await (isSession ? say(hello, message) : say(message));
-    expect(code, `${message.subarray(0, 40).toString("hex")} is answered`).not.toBe(grpc.status.DEADLINE_EXCEEDED);
+    expect(code, `a response to ${message.subarray(0, 40).toString("hex")}`).not.toBe(grpc.status.DEADLINE_EXCEEDED);
   }
   client.close();
   expect(lone.fatal).toEqual([]);

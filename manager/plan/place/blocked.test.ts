@@ -13,10 +13,10 @@ const portInUse = "no suitable node (host-mode port already in use on 1 node)";
 const noNode = { kind: "noNode", filters: ["hostPort"] } as const;
 
 test.each<[string, Pick<TaskStatus, "error" | "blocked">, boolean]>([
-  ["what the scheduler said", { error: portInUse, blocked: { ...noNode, error: portInUse } }, true],
-  ["the same in words of another version", { error: "taken", blocked: { ...noNode, error: "taken" } }, true],
+  ["the scheduler's structured reason", { error: portInUse, blocked: { ...noNode, error: portInUse } }, true],
+  ["the same reason with different wording", { error: "taken", blocked: { ...noNode, error: "taken" } }, true],
   [
-    "another reason in words that sound alike",
+    "a different reason with similar wording",
     { error: portInUse, blocked: { ...noNode, filters: [], error: portInUse } },
     false,
   ],
@@ -27,7 +27,7 @@ test.each<[string, Pick<TaskStatus, "error" | "blocked">, boolean]>([
     { error: "no suitable node", blocked: { ...noNode, error: portInUse } },
     false,
   ],
-  ["a task that waits for nothing", {}, false],
+  ["a task that is not blocked", {}, false],
 ])("detects a host port conflict from %s", (_, status, want) => {
   expect(isRejectedBy("hostPort", waiting(status))).toBe(want);
 });
@@ -39,10 +39,10 @@ const network = {
 const full = { kind: "networkFull", networkId: network.id } as const;
 
 test.each<[string, Pick<TaskStatus, "error" | "blocked">, boolean]>([
-  ["in words of another version", { error: "full", blocked: { ...full, error: "full" } }, true],
-  ["of another network", { error: "full", blocked: { ...full, networkId: asId("n2"), error: "full" } }, false],
+  ["with different wording", { error: "full", blocked: { ...full, error: "full" } }, true],
+  ["for another network", { error: "full", blocked: { ...full, networkId: asId("n2"), error: "full" } }, false],
   ["in an older version's row", { error: "no address left on network net" }, true],
-  ["of another network in an older version's row", { error: "no address left on network net2" }, false],
+  ["for another network in an older version's row", { error: "no address left on network net2" }, false],
 ])("detects a full network: %s", (_, status, want) => {
   expect(lacksAddressOn(network, waiting(status))).toBe(want);
 });

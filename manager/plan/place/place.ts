@@ -3,7 +3,7 @@ import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
-import type { Task } from "../../../model/task/task.ts";
+import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
 import { claimGeneric, nameOf } from "../../../scheduler/generic-resources.ts";
@@ -22,7 +22,6 @@ import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
 import { withBlocked } from "./blocked.ts";
-import { findTasksBeingReplaced } from "./giving-way.ts";
 import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
 
 /** Assigns each pending task a node, or records why it has none. Returns false if the cycle's budget ran out. */
@@ -335,4 +334,16 @@ function boundPorts(draft: Draft, ports: readonly PortConfig[], { load }: Host):
 
 function isOpen(port: PortConfig): boolean {
   return port.PublishMode === "host" && (port.PublishedPort ?? 0) === 0;
+}
+
+/**
+ * For start-first updates, returns the old tasks that will stop once the new task in their slot is running. Tasks with
+ * a waiting successor are omitted, because they are already discounted.
+ */
+function findTasksBeingReplaced(next: Task, tasks: readonly Task[]): readonly Task[] {
+  const live = tasks.filter(isLive);
+  const isNew = (task: Task): boolean => task.specVersion === next.specVersion;
+  const filled = new Set(live.filter(isNew).map(({ slot }) => slot));
+  const awaited = new Set(live.filter(isSuccessor).map(({ startAfterTask }) => startAfterTask));
+  return live.filter((task) => !isNew(task) && filled.has(task.slot) && !awaited.has(task.id));
 }

@@ -33,14 +33,14 @@ test("scales up immediately to reach the target usage, and gives the reason", ()
 });
 
 test.each([
-  ["a little more than wanted is left alone", "replicas=4 skein.autoscale=1..10", each(0.86), 4],
-  ["a little less, too", "replicas=4 skein.autoscale=1..10", each(0.74), 4],
-  ["never more than the label allows", "replicas=4 skein.autoscale=1..6", each(3), 6],
-  ["in steps, for a moment's rush", "replicas=10 skein.autoscale=1..100", each(8), 20],
-  ["small ones in larger steps", "replicas=1 skein.autoscale=1..100", each(40), 5],
+  ["ignores usage slightly above the target", "replicas=4 skein.autoscale=1..10", each(0.86), 4],
+  ["ignores usage slightly below the target", "replicas=4 skein.autoscale=1..10", each(0.74), 4],
+  ["never exceeds the label's maximum", "replicas=4 skein.autoscale=1..6", each(3), 6],
+  ["scales up in steps during a load spike", "replicas=10 skein.autoscale=1..100", each(8), 20],
+  ["scales small services in larger steps", "replicas=1 skein.autoscale=1..100", each(40), 5],
   ["another share", "replicas=2 skein.autoscale=1..10 skein.autoscale.cpu=50%", each(1), 4],
-  ["none at all is not ours to change", "replicas=0 skein.autoscale=1..10", () => busy(2, 1), 0],
-  ["of what a task has reserved", "replicas=2 skein.autoscale=1..10 cpus=0.5", each(0.5), 3],
+  ["never scales a service that has zero replicas", "replicas=0 skein.autoscale=1..10", () => busy(2, 1), 0],
+  ["measures usage relative to the task's reservation", "replicas=2 skein.autoscale=1..10 cpus=0.5", each(0.5), 3],
 ])("%s", (_, options, load, replicas) => {
   expect(replicasAfter(options, [load])).toEqual([replicas]);
 });

@@ -60,3 +60,9 @@ export function taskSpecOf(service: Service): TaskSpec {
   const template = service.spec.TaskTemplate;
   return networks.length === 0 || networks === template.Networks ? template : { ...template, Networks: networks };
 }
+
+/** Whether the task matches its service's current spec. */
+export function isUpToDate(view: View, task: Task): boolean {
+  const service = view.service(task.serviceId);
+  return service !== undefined && !isOutdated(task, service, view);
+}

@@ -101,7 +101,7 @@ test("accepts new changes, and keeps them across a leader change", async () => {
   const first = await leader();
   await lab.killAgent(first);
   const next = nodeNames.slice(0, 3).find((host) => host !== first) ?? "";
-  await eventually("a change without the old leader", async () => {
+  await eventually("a write without the old leader", async () => {
     return (await dockerTry(next, "service", "update", "--detach", "--label-add", "a=b", "shop_web")).code === 0;
   });
   await lab.start(first);

@@ -37,11 +37,11 @@ test("takes over a host from the Debian package alone, and keeps its containers 
   const flags = ["--state-dir", `${stateDirectory}/skein`, "--socket", skeinSocket, "--engine-socket", engineSocket];
   const more = ["--advertise-addr", address, "--plugin-dir", "/run/docker/plugins"];
   await lab.killAgent("w2");
-  await eventually("w2 to be missed", async () => (await stateOfW2()) === "Down");
+  await eventually("w2 to be marked down", async () => (await stateOfW2()) === "Down");
   const daemon = [`${directory}/usr/bin/skeind`, ...flags, ...more];
   // Start the daemon from a shell that exits, so that the host owns the daemon and stops it with its other processes.
   await lab.exec("w2", ["sh", "-c", 'setsid "$@" </dev/null >/dev/null 2>&1 &', "sh", ...daemon]);
-  await eventually("w2 to be back", async () => (await stateOfW2()) === "Ready");
+  await eventually("w2 to be ready again", async () => (await stateOfW2()) === "Ready");
   expect(await waitForContainers("steady", 5)).toEqual(before);
 
   const command = [`${directory}/usr/bin/skein`, "--host", `unix://${lab.host("m1").skeinSocket}`];

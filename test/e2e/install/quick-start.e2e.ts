@@ -57,7 +57,7 @@ describe("the quick start", () => {
     );
     expect(counts[1]).toBeGreaterThan(counts[0] ?? Number.NaN);
     expect((await runAsUser(kill ?? "")).code).toBe(0);
-    await eventually("web tasks elsewhere", async () => {
+    await eventually("web tasks on other nodes", async () => {
       const { code, stdout } = await runAsUser(tasks ?? "");
       const running = linesOf(stdout.trim()).filter((line) => / Running +Running /.test(line));
       return code === 0 && running.length === 3 && running.every((line) => !line.includes(" w1 "));

@@ -124,7 +124,7 @@ test("keeps the usage history across a leader change", async () => {
   managerHost = managerNames.find((name) => name !== lost) ?? "";
   await lab.killAgent(lost);
   try {
-    expect(await eventually("the history at the next leader", firstPoint)).toEqual(before);
+    expect(await eventually("the history on the new leader", firstPoint)).toEqual(before);
     await open("use");
     await page.getByRole("figure", { name: "Memory" }).locator("canvas").waitFor();
   } finally {

@@ -4,7 +4,7 @@ import { docker, eventually, lab, waitUntilHealthy } from "../harness/cluster.ts
 
 beforeAll(waitUntilHealthy);
 
-test("a node whose mesh cannot be put right is not ready, says why, and comes back with its mesh", async () => {
+test("marks a node as down with the reason while its routing mesh cannot be repaired, and recovers afterwards", async () => {
   const take = `ip link delete mesh0 && ip link add thief type vxlan id ${meshVni} dstport 4789`;
   // A running skeind could recreate mesh0 between the two commands.
   await lab.freeze("w2");
@@ -12,7 +12,7 @@ test("a node whose mesh cannot be put right is not ready, says why, and comes ba
   expect(result.stderr).toBe("");
   const stateOfW2 = (): Promise<string> =>
     docker("m1", "node", "inspect", "w2", "--format", "{{.Status.State}} {{.Status.Message}}");
-  await eventually("w2 to be missed", async () => (await stateOfW2()).startsWith("down"));
+  await eventually("w2 to be marked down", async () => (await stateOfW2()).startsWith("down"));
   expect(await stateOfW2()).toContain("the node cannot run tasks");
   await lab.exec("w2", ["ip", "link", "delete", "thief"]);
   await waitUntilHealthy();

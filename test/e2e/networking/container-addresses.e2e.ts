@@ -96,6 +96,6 @@ test("lets Redis cluster members reach each other at their advertised addresses"
   );
   const known = (await inOne("cluster", "nodes")).split("\n").map((line) => line.split(" ")[1]?.split(":")[0]);
   expect(known.sort()).toEqual(addresses.sort());
-  await eventually("the cluster to answer", async () => (await inOne("cluster", "info")).includes("cluster_state:ok"));
+  await eventually("the cluster to respond", async () => (await inOne("cluster", "info")).includes("cluster_state:ok"));
   await docker("m1", "service", "rm", "members");
 });

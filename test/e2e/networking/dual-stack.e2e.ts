@@ -76,7 +76,7 @@ function queryUdp(node: string, port = 8061): Promise<string> {
     socket.on("message", (text) => { console.log(String(text)); process.exit(); });
     setTimeout(() => process.exit(1), 2000);`;
   return eventually(
-    `an answer over UDP from ${node}`,
+    `a UDP response from ${node}`,
     async () => (await lab.exec("client", ["node", "-e", script])).stdout.trim() || undefined,
     30_000,
   );

@@ -100,7 +100,7 @@ afterAll(async () => {
   await removeAllServices();
   const remains = "ls -d /run/skein/wireguard-* /run/wireguard/*.sock 2>/dev/null || true";
   for (const host of nodeNames)
-    await eventually(`${host} to end WireGuard`, async () => (await sh(host, remains)) === "");
+    await eventually(`${host} to remove WireGuard`, async () => (await sh(host, remains)) === "");
 });
 
 test("shows plaintext in a packet capture only for the unencrypted network", async () => {

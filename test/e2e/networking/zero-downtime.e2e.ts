@@ -35,9 +35,9 @@ async function create(replicas: number, ...args: readonly string[]): Promise<voi
 }
 
 test.each([
-  ["the only task, started before the old one stops", 1, ["--update-order", "start-first"]],
-  ["one of two tasks after the other", 2, []],
-  ["one of two tasks after the other, with a health check", 2, check],
+  ["the only task with start-first", 1, ["--update-order", "start-first"]],
+  ["two tasks one at a time", 2, []],
+  ["two tasks with a health check, one at a time", 2, check],
 ])("drops no requests on any node while an update replaces %s", async (_, replicas, args) => {
   await create(replicas, "--update-monitor", "500ms", ...args);
   const loads = nodeNames.map((host) => startLoad([urlOf(host)]));
@@ -58,7 +58,7 @@ test("routes requests to reachable tasks during a loss of quorum", async () => {
   expect(hosts.sort()).toEqual([...nodeNames]);
   await Promise.all(["m2", "m3"].map((host) => lab.cut(host)));
   for (const host of ["m1", "w1"]) {
-    await eventually(`thirty answers in a row from ${host}`, async () => {
+    await eventually(`thirty consecutive responses from ${host}`, async () => {
       for (let count = 0; count < 30; count += 1) if ((await fetchFromClient(urlOf(host))) === undefined) return false;
       return true;
     });

@@ -76,7 +76,7 @@ async function createOlderNetwork(): Promise<void> {
 }
 
 describe.each([
-  { kind: "the machine's engine", directory: async () => undefined },
+  { kind: "the host's engine", directory: async () => undefined },
   { kind: "a newer engine with containerd's store", directory: downloadContainerdEngine },
 ])("$kind", ({ directory }) => {
   const first = new Map<Name, string>();

@@ -70,7 +70,7 @@ describe.each([
   test("lets tasks reach each other by name over the overlay network", async () => {
     const container = await docker("m1", "ps", "--quiet", "--filter", "name=web");
     const answers = new Set<string>();
-    await eventually("answers of both tasks", async () => {
+    await eventually("responses from both tasks", async () => {
       answers.add(await docker("m1", "exec", container, "wget", "-qO-", "http://web/"));
       return answers.size === 2;
     });
@@ -93,7 +93,7 @@ describe.each([
       const containers = await engine("w1", "ps", "--all", "--quiet");
       return containers + (await engine("w1", "network", "ls", "--quiet", "--filter", "driver=skein")) === "";
     });
-    await eventually("the manager to know", async () => {
+    await eventually("the manager to notice", async () => {
       const nodes = linesOf(await docker("m1", "node", "ls", "--format", "{{.Hostname}} {{.Status}}"));
       return nodes.includes("w1 Down");
     });

@@ -56,7 +56,7 @@ describe("faults", () => {
     expect((await waitForContainers("witness", 5)).filter(({ host }) => host === "w1")).toHaveLength(1);
     await lab.kill("w1");
     await waitForContainers("witness", 5);
-    await eventually("three web tasks elsewhere", async () => {
+    await eventually("three web tasks on other nodes", async () => {
       const rows = linesOf(
         await docker(
           "m1",
@@ -199,7 +199,7 @@ async function orphanContainers(): Promise<string[]> {
       ),
     ),
   );
-  return eventually("containers to be those wanted", async () => {
+  return eventually("only the desired containers to run", async () => {
     const extra = (await runningContainers()).filter(({ name }) => !wanted.has(name.split(".").at(-1) ?? ""));
     return extra.length === 0 ? [] : undefined;
   });

@@ -38,7 +38,7 @@ async function witnesses(managerHost: string): Promise<string[]> {
  */
 async function waitUntilConverged(): Promise<void> {
   await waitUntilHealthy();
-  await eventually("five witnesses and no more", async () => {
+  await eventually("exactly five witnesses", async () => {
     const wanted = await witnesses("m1");
     const real = (await runningContainers("witness")).map(({ host }) => host);
     return wanted.length === 5 && JSON.stringify(wanted.sort()) === JSON.stringify(real.sort());
@@ -69,7 +69,7 @@ describe("partitioned and frozen hosts", () => {
     );
     expect(alone.code).not.toBe(0);
     expect((await runningContainers("witness")).filter(({ host }) => host === old)).toHaveLength(1);
-    await eventually("five witnesses away from it", async () => {
+    await eventually("five witnesses on the other nodes", async () => {
       const running = await witnesses(managerHost);
       return running.length === 5 && !running.includes(old);
     });
@@ -86,7 +86,7 @@ describe("partitioned and frozen hosts", () => {
     await waitUntilConverged();
     expect(await witnesses("m1")).toContain("w1");
     await lab.freeze("w1");
-    await eventually("five witnesses away from w1", async () => {
+    await eventually("five witnesses on nodes other than w1", async () => {
       const running = await witnesses("m1");
       return running.length === 5 && !running.includes("w1");
     });

@@ -32,7 +32,7 @@ test("recovers from the loss of two of three managers with one command, and prom
   expect(early.stderr).toContain("cannot force a new cluster while the swarm has a leader");
 
   await Promise.all(lost.map((host) => lab.kill(host)));
-  await eventually("nothing to be accepted", async () => (await dockerTry("m1", "service", "ls")).code !== 0);
+  await eventually("writes to be rejected", async () => (await dockerTry("m1", "service", "ls")).code !== 0);
   expect(await docker("m1", "info", "--format", "{{.Swarm.ControlAvailable}} {{.Swarm.Error}}")).toContain(
     "true The swarm does not have a leader.",
   );
@@ -43,7 +43,7 @@ test("recovers from the loss of two of three managers with one command, and prom
 
   // The two failed managers come back. They rejoin as workers, and are then promoted again.
   await Promise.all(lost.map((host) => lab.start(host)));
-  await eventually("both to be workers", async () => {
+  await eventually("both nodes to be workers", async () => {
     const rows = linesOf(await docker("m1", "node", "ls", "--format", "{{.Hostname}} {{.Status}}/{{.ManagerStatus}}"));
     return lost.every((host) => rows.includes(`${host} Ready/`));
   });

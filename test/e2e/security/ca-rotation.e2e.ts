@@ -62,7 +62,7 @@ test("rotates the root CA without losing a request, a container or a node", asyn
   expect(next).not.toBe(root);
   expect(printed).toContain(next);
   await lab.start(offlineNode);
-  await eventually("all to be ready", async () => (await nodes()).every((line) => line.endsWith(" Ready Ready")));
+  await eventually("all nodes to be ready", async () => (await nodes()).every((line) => line.endsWith(" Ready Ready")));
   expect(await nodes()).toHaveLength(nodeNames.length);
   await docker("m1", "node", "update", "--availability", "active", offlineNode);
   await waitForContainers("counter_agent", nodeNames.length);

@@ -77,7 +77,7 @@ describe("the stock docker CLI", () => {
     expect(new Set((await waitForContainers("everywhere", 5)).map(({ host }) => host)).size).toBe(5);
     await waitForContainers("spread", 5);
     await docker("m1", "node", "update", "--availability", "drain", "w2");
-    await eventually("w2 to be empty and the rest complete", async () => {
+    await eventually("w2 to be empty and its tasks rescheduled", async () => {
       const spread = await runningContainers("spread");
       const everywhere = await runningContainers("everywhere");
       const onDrained = [...spread, ...everywhere].filter(({ host }) => host === "w2");
@@ -95,7 +95,7 @@ describe("the stock docker CLI", () => {
     const former = await docker("m1", "node", "ls", "--quiet", "--filter", "name=w1");
     await docker("w1", "swarm", "leave");
     const without = await waitForContainers("g", 4);
-    await eventually("w1 to be missed", async () => (await docker("m1", "node", "ls")).includes("Down"));
+    await eventually("w1 to be marked down", async () => (await docker("m1", "node", "ls")).includes("Down"));
     await docker("m1", "node", "rm", former);
     const token = await docker("m1", "swarm", "join-token", "--quiet", "worker");
     await docker("w1", "swarm", "join", "--token", token, `${lab.host("m1").address}:2377`);
@@ -186,7 +186,7 @@ describe("the stock docker CLI", () => {
       "sleep",
       "0.5",
     );
-    await eventually("a history at its limit", async () => {
+    await eventually("the history to reach its limit", async () => {
       const rows = linesOf(await docker("m1", "service", "ps", "restless", "-q"));
       return rows.length >= 6;
     });

@@ -238,7 +238,7 @@ test("keeps the desired number of replicas running throughout a start-first drai
     ["waves", 4],
   ]);
   await docker("m1", "node", "update", "--availability", "drain", "w1");
-  await eventually("w1 to be empty and eight to run on w2", async () => {
+  await eventually("w1 to be empty and eight tasks to run on w2", async () => {
     for (const [name, running] of await listed()) least.set(name, Math.min(running, least.get(name) ?? running));
     const where = (await runningContainers()).map(({ host }) => host);
     return where.length === 8 && where.every((host) => host === "w2");
@@ -341,13 +341,13 @@ test("publishes a port, restricts it to the nodes, and opens it again without a 
   const update = (...change: readonly string[]) => docker("m1", "service", "update", "--detach", ...change, "site");
   const answers = async () => (await fetchFromClient(url)) !== undefined;
   await update("--publish-add", "18082:80");
-  await eventually("the port to answer", answers);
+  await eventually("the port to respond", answers);
   await update("--label-add", "skein.publish-on=127.0.0.1");
-  await eventually("the port to be closed to others", async () => !(await answers()));
+  await eventually("the port to be closed to external clients", async () => !(await answers()));
   const managerHost = ["sh", "-c", "printf 'GET /hostname HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 3 127.0.0.1 18082"];
   expect((await lab.exec("w2", managerHost)).stdout).toContain("200 OK");
   await update("--label-rm", "skein.publish-on");
-  await eventually("the port to answer again", answers);
+  await eventually("the port to respond again", answers);
   expect(await runningContainers("site")).toEqual(before);
   await removed("site");
 });
@@ -382,9 +382,9 @@ test("counts restart attempts only within their window", async () => {
   const living = (service: string): Promise<string[]> =>
     taskRows(service, "{{.CurrentState}}").then((rows) => rows.filter((row) => !/^Failed/.test(row)));
   await eventually("the second failure", async () => (await taskRows("given-up", "{{.ID}}")).length === 2);
-  await eventually("both to have failed", async () => (await living("given-up")).length === 0);
+  await eventually("both services to have failed", async () => (await living("given-up")).length === 0);
   const seen = new Set<string>(); // Collect the tasks over time, because this service keeps fewer than four tasks in its history.
-  await eventually("a fourth try of the other", async () => {
+  await eventually("a fourth attempt of the other service", async () => {
     for (const id of await taskRows("forgiven", "{{.ID}}")) seen.add(id);
     return seen.size >= 4;
   });

@@ -111,7 +111,7 @@ describe("the counter stack", () => {
       "echo",
       "hello",
     ]);
-    const said = await eventually("an answer from outside", async () => {
+    const said = await eventually("a response from outside the cluster", async () => {
       const output = await engine(
         web?.host ?? "",
         "exec",
@@ -262,7 +262,7 @@ test("attaches a standalone container on a worker to an overlay network, with se
   await docker("w1", "run", "--detach", "--name", "guest", ...args);
   const addressOf = async (host: string, id: string, name: string): Promise<string> =>
     addressIn(await engine(host, "exec", id, "nslookup", name)) ?? "";
-  await eventually("the service to find it", async () => {
+  await eventually("the service to resolve the container", async () => {
     const address = await addressOf(task?.host ?? "", task?.id ?? "", "guest");
     const found = await engine(task?.host ?? "", "exec", task?.id ?? "", "wget", "-qO-", `http://${address}/`);
     return found.trim() === "by-hand";
