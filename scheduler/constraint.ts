@@ -29,7 +29,7 @@ export function parseConstraints(expressions: readonly string[]): readonly Const
 }
 
 /** Returns a task spec's parsed constraints. Specs are immutable, so the result is cached. */
-export function constraintsOf({ Placement }: TaskSpec): readonly Constraint[] {
+export function getConstraints({ Placement }: TaskSpec): readonly Constraint[] {
   const expressions = Placement?.Constraints;
   if (expressions === undefined || expressions.length === 0) return none;
   const known = parsed.get(expressions) ?? parseConstraints(expressions);
@@ -89,17 +89,17 @@ export function getAttributeReader(key: string): AttributeReader | undefined {
   if (lower === nodeLabel || lower === engineLabel) return undefined;
   if (lower.startsWith(nodeLabel)) {
     const label = key.slice(nodeLabel.length);
-    return (node) => labelOf(node.spec.Labels, label);
+    return (node) => getLabel(node.spec.Labels, label);
   }
   if (lower.startsWith(engineLabel)) {
     const label = key.slice(engineLabel.length);
-    return (node) => labelOf(node.description?.engineLabels ?? {}, label);
+    return (node) => getLabel(node.description?.engineLabels ?? {}, label);
   }
   return undefined;
 }
 
 /** Reads only own properties, because every object inherits keys such as "constructor". */
-function labelOf(labels: Labels, label: string): string {
+function getLabel(labels: Labels, label: string): string {
   return Object.hasOwn(labels, label) ? (labels[label] ?? "") : "";
 }
 

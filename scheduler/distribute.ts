@@ -10,7 +10,7 @@ export interface Bin {
   readonly bins: readonly Bin[];
 }
 
-export function groupOf(bins: readonly Bin[], rank: number): Bin {
+export function buildGroup(bins: readonly Bin[], rank: number): Bin {
   const sum = (of: (bin: Bin) => number) => bins.reduce((total, bin) => total + of(bin), 0);
   return { count: sum(({ count }) => count), cap: sum(({ cap }) => cap), rank, bins };
 }
@@ -32,17 +32,17 @@ function assignTargets(bin: Bin, total: number, targets: Map<Bin, number>): void
 
 /** Water-filling: fills all bins to the same level, up to their capacity, and then distributes the remainder. */
 function splitTotal({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
-  const level = levelOf(bins, total);
+  const level = findFillLevel(bins, total);
   const even = new Map(bins.map((bin) => [bin, Math.min(bin.cap, level)] as const));
   const left = total - [...even.values()].reduce((sum, amount) => sum + amount, 0);
-  const open = bins.filter((bin) => bin.cap > level).map((bin) => ({ bin, gain: gainOf(bin, level) }));
+  const open = bins.filter((bin) => bin.cap > level).map((bin) => ({ bin, gain: getGain(bin, level) }));
   open.sort((first, second) => second.gain - first.gain || first.bin.rank - second.bin.rank);
   for (const { bin } of open.slice(0, left)) even.set(bin, level + 1);
   return even;
 }
 
 /** Returns the highest level that `total` tasks can fill. */
-function levelOf(bins: readonly Bin[], total: number): number {
+function findFillLevel(bins: readonly Bin[], total: number): number {
   let [low, high] = [0, total];
   while (low < high) {
     const middle = Math.ceil((low + high) / 2);
@@ -54,11 +54,11 @@ function levelOf(bins: readonly Bin[], total: number): number {
 }
 
 /** Returns 1 if giving this bin one more task lets an existing task stay in place. */
-function gainOf(bin: Bin, level: number): number {
-  return keptOf(bin, level + 1) - keptOf(bin, level);
+function getGain(bin: Bin, level: number): number {
+  return countKept(bin, level + 1) - countKept(bin, level);
 }
 
-function keptOf(bin: Bin, total: number): number {
+function countKept(bin: Bin, total: number): number {
   if (bin.bins.length === 0) return Math.min(bin.count, total);
-  return [...splitTotal(bin, total)].reduce((sum, [part, amount]) => sum + keptOf(part, amount), 0);
+  return [...splitTotal(bin, total)].reduce((sum, [part, amount]) => sum + countKept(part, amount), 0);
 }

@@ -98,7 +98,7 @@ const resources: Filter = {
 
 const plugins = createNodeFilter({
   name: "plugins",
-  cacheKey: ({ spec }) => pluginsOf(spec),
+  cacheKey: ({ spec }) => getPlugins(spec),
   appliesTo: (required) => required.length > 0,
   admits: (required, node) => hasPlugins(node, required),
   explain: (nodes) => `missing plugin on ${count(nodes)}`,
@@ -340,7 +340,7 @@ interface Plugin {
   readonly name: string;
 }
 
-function pluginsOf(spec: TaskSpec): readonly Plugin[] {
+function getPlugins(spec: TaskSpec): readonly Plugin[] {
   const volumes = (spec.ContainerSpec.Mounts ?? [])
     .map((mount) => mount.VolumeOptions?.DriverConfig?.Name ?? "")
     .filter((name) => name !== "" && name !== "local")

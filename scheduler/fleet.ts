@@ -66,13 +66,13 @@ export class Fleet {
 
   /** Adds a task to its node's load. Returns the host if the node is a member. */
   add(id: NodeId, task: Task): Host | undefined {
-    const record = this.#recordOf(id);
+    const record = this.#getRecord(id);
     record.load.add(task);
     return this.#moved(id, record);
   }
 
   remove(id: NodeId, task: Task): Host | undefined {
-    const record = this.#recordOf(id);
+    const record = this.#getRecord(id);
     record.load.remove(task);
     return this.#moved(id, record);
   }
@@ -82,7 +82,7 @@ export class Fleet {
    * node.
    */
   pair(id: NodeId, predecessor: Task, colocated: Task | undefined, by: 1 | -1): Host | undefined {
-    const record = this.#recordOf(id);
+    const record = this.#getRecord(id);
     record.load.pair(predecessor, colocated, by);
     return this.#moved(id, record);
   }
@@ -96,7 +96,7 @@ export class Fleet {
   }
 
   #join(node: Node): void {
-    const record = this.#recordOf(node.id);
+    const record = this.#getRecord(node.id);
     const host = new Host(node, record.load, this.#numbers);
     this.#numbers += 1;
     this.#hosts.set(node.id, host);
@@ -104,14 +104,14 @@ export class Fleet {
   }
 
   #leave(id: NodeId): void {
-    const record = this.#recordOf(id);
+    const record = this.#getRecord(id);
     this.#hosts.delete(id);
     if (record.entry !== undefined) this.#ranking.remove(record.entry);
     record.entry = undefined;
     this.#moved(id, record);
   }
 
-  #recordOf(id: NodeId): NodeRecord {
+  #getRecord(id: NodeId): NodeRecord {
     const known = this.#records.get(id);
     if (known !== undefined) return known;
     const record: NodeRecord = { load: new Load(), entry: undefined };

@@ -5,7 +5,7 @@ import { getRemainingCapacity } from "./capacity.ts";
 import { findRejectingFilter, getRejectionReasons } from "./filter.ts";
 import { getFreeResources, isPortTaken } from "./free-resources.ts";
 import { Host } from "./host.ts";
-import { demandOf, excessOf } from "./load.ts";
+import { getDemand, getExcessDemand } from "./load.ts";
 import { activeFilters, buildRequirements } from "./place.ts";
 import { ServiceLoad } from "./service-load.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
@@ -31,7 +31,7 @@ function hostWith(...tasks: readonly (typeof old)[]): Host {
 }
 
 test("makes a predecessor's resources available to its successor, only on the same node", () => {
-  const demand = demandOf(old.spec, old.ports);
+  const demand = getDemand(old.spec, old.ports);
   const told = (host: Host, node?: string) => {
     const released = node === undefined ? undefined : { node: asId<"node">(node), demand, names: [] };
     const free = getFreeResources(host, released);
@@ -47,14 +47,14 @@ test("makes a predecessor's resources available to its successor, only on the sa
 test("admits a successor to a full node only if its predecessor runs there", () => {
   const serviceLoad = new ServiceLoad([old]);
   const group = { spec, specVersion: 2, ports: [port] };
-  const vetoes = (predecessor?: typeof old) => {
+  const rejections = (predecessor?: typeof old) => {
     const requirements = buildRequirements(predecessor === undefined ? group : { ...group, predecessor }, serviceLoad);
     return [
       findRejectingFilter(activeFilters(requirements), requirements, hostWith(old)) === undefined,
       getRejectionReasons(requirements, hostWith(old)),
     ];
   };
-  expect(vetoes(old)).toEqual([true, []]);
+  expect(rejections(old)).toEqual([true, []]);
   const reasons = [
     "needs 3 CPUs, 1 free",
     "needs 5722.046 MiB of memory, 1907.348 free",
@@ -62,8 +62,8 @@ test("admits a successor to a full node only if its predecessor runs there", () 
     "host port tcp/8080 is in use",
     "already runs 1 tasks (maximum per node: 1)",
   ];
-  expect(vetoes()).toEqual([false, reasons]);
-  expect(vetoes(sampleTask("elsewhere", { state: "running", node: "w2", spec }))).toEqual([false, reasons]);
+  expect(rejections()).toEqual([false, reasons]);
+  expect(rejections(sampleTask("elsewhere", { state: "running", node: "w2", spec }))).toEqual([false, reasons]);
 });
 
 test("computes how much one demand exceeds another", () => {
@@ -72,19 +72,19 @@ test("computes how much one demand exceeds another", () => {
     memoryBytes,
     generic: new Map(gpu === 0 ? [] : [["gpu", gpu]]),
   });
-  expect(excessOf(amounts(3, 1, 2), amounts(1, 2, 0))).toEqual(amounts(2, 0, 2));
-  expect(excessOf(amounts(1, 1, 1), amounts(1, 1, 1))).toEqual(amounts(0, 0, 0));
+  expect(getExcessDemand(amounts(3, 1, 2), amounts(1, 2, 0))).toEqual(amounts(2, 0, 2));
+  expect(getExcessDemand(amounts(1, 1, 1), amounts(1, 1, 1))).toEqual(amounts(0, 0, 0));
 });
 
 test("assigns a named resource once per node, and passes it from a task to its successor", () => {
   const named = (...names: readonly string[]) =>
     names.map((Value) => ({ NamedResourceSpec: { Kind: "gpu", Value } }) as const);
-  const asking = (...names: readonly string[]) =>
+  const requirementsWith = (...names: readonly string[]) =>
     sampleSpec({ Resources: { Reservations: { GenericResources: named(...names) } } });
   const holder = sampleTask("holder", {
     state: "running",
     node: "w1",
-    spec: asking("u1"),
+    spec: requirementsWith("u1"),
     genericResources: named("u1"),
   });
   const host = new Host(sampleNode("w1", {}, { genericResources: named("u1", "u2", "u3") }));
@@ -102,10 +102,10 @@ test("assigns a named resource once per node, and passes it from a task to its s
     if (predecessor === undefined) expect(getRemainingCapacity(requirements, host)).toBe(Number(reasons.length === 0));
     return reasons;
   };
-  expect(against(asking("u2"))).toEqual([]);
-  expect(against(asking("u1", "u2"))).toEqual(["gpu=u1 is in use by another task"]);
-  expect(against(asking("u1", "u2"), holder)).toEqual([]);
-  expect(against(asking("u4"))).toEqual(["the node does not have gpu=u4"]);
+  expect(against(requirementsWith("u2"))).toEqual([]);
+  expect(against(requirementsWith("u1", "u2"))).toEqual(["gpu=u1 is in use by another task"]);
+  expect(against(requirementsWith("u1", "u2"), holder)).toEqual([]);
+  expect(against(requirementsWith("u4"))).toEqual(["the node does not have gpu=u4"]);
 });
 
 test("counts only the address of a task that was stopped before it started", () => {

@@ -30,20 +30,20 @@ export function claimGeneric(
   return [...generic].flatMap(([kind, count]): readonly GenericResource[] => {
     const named = offered.filter(({ NamedResourceSpec: resource }) => resource?.Kind === kind);
     if (named.length === 0) return [{ DiscreteResourceSpec: { Kind: kind, Value: count } }];
-    const isRequested = (resource: GenericResource): boolean => names.includes(nameOf(resource) ?? "");
-    const free = named.filter((resource) => !isTaken(nameOf(resource) ?? ""));
+    const isRequested = (resource: GenericResource): boolean => names.includes(getName(resource) ?? "");
+    const free = named.filter((resource) => !isTaken(getName(resource) ?? ""));
     return [...free.filter(isRequested), ...free.filter((resource) => !isRequested(resource))].slice(0, count);
   });
 }
 
 /** Returns the names of the named resources, in the format "KIND=NAME". */
-export function namesOf(resources: readonly GenericResource[] | undefined): readonly string[] {
-  return resources === undefined ? noNames : resources.flatMap((resource) => nameOf(resource) ?? []);
+export function getNames(resources: readonly GenericResource[] | undefined): readonly string[] {
+  return resources === undefined ? noNames : resources.flatMap((resource) => getName(resource) ?? []);
 }
 
 const noNames: readonly string[] = [];
 
 /** Formats a named resource as "KIND=NAME". Returns undefined for a discrete resource. */
-export function nameOf({ NamedResourceSpec: named }: GenericResource): string | undefined {
+export function getName({ NamedResourceSpec: named }: GenericResource): string | undefined {
   return named === undefined ? undefined : `${named.Kind}=${named.Value}`;
 }

@@ -1,7 +1,7 @@
 import { addToCount } from "../base/collections.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { isLive, isTerminal, type Task } from "../model/task/task.ts";
-import { countGeneric, type GenericDemand, namesOf } from "./generic-resources.ts";
+import { countGeneric, type GenericDemand, getNames } from "./generic-resources.ts";
 
 /** The resources that a task takes from its node. Only reservations count, not limits. */
 export interface Demand extends GenericDemand {
@@ -41,9 +41,9 @@ export class Load {
   pair(predecessor: Task, colocated: Task | undefined, by: 1 | -1): void {
     if (isLive(predecessor)) this.wanted -= by;
     if (colocated === undefined || !holdsResources(predecessor)) return;
-    const demand = demandOf(colocated.spec, []);
+    const demand = getDemand(colocated.spec, []);
     this.#reserve(demand, -by);
-    this.#reserve(excessOf(demand, demandOf(predecessor.spec, [])), by);
+    this.#reserve(getExcessDemand(demand, getDemand(predecessor.spec, [])), by);
   }
 
   #count(task: Task, by: 1 | -1): void {
@@ -51,9 +51,9 @@ export class Load {
     if (isTerminal(task)) return;
     this.held += by;
     if (!holdsResources(task)) return;
-    const demand = demandOf(task.spec, task.ports);
+    const demand = getDemand(task.spec, task.ports);
     this.#reserve(demand, by);
-    for (const name of namesOf(task.genericResources)) addToCount(this.names, name, by);
+    for (const name of getNames(task.genericResources)) addToCount(this.names, name, by);
     for (const port of demand.hostPorts) addToCount(this.ports, port, by);
   }
 
@@ -75,7 +75,7 @@ export function holdsResources(task: Task): boolean {
 export type Amounts = Pick<Demand, "nanoCpus" | "memoryBytes" | "generic">;
 
 /** Returns how much a task needs in addition to the resources released by the task that it replaces. */
-export function excessOf(demand: Amounts, other: Amounts): Amounts {
+export function getExcessDemand(demand: Amounts, other: Amounts): Amounts {
   const generic = [...demand.generic].map(([kind, count]) => [kind, count - (other.generic.get(kind) ?? 0)] as const);
   return {
     nanoCpus: Math.max(0, demand.nanoCpus - other.nanoCpus),
@@ -84,27 +84,27 @@ export function excessOf(demand: Amounts, other: Amounts): Amounts {
   };
 }
 
-export function demandOf(spec: TaskSpec, ports: readonly PortConfig[]): Demand {
+export function getDemand(spec: TaskSpec, ports: readonly PortConfig[]): Demand {
   const reservations = spec.Resources?.Reservations;
   const resources = reservations?.GenericResources;
-  const { generic, names } = resources === undefined ? noGeneric : genericOf(resources);
+  const { generic, names } = resources === undefined ? noGeneric : getGenericDemand(resources);
   return {
     nanoCpus: reservations?.NanoCPUs ?? 0,
     memoryBytes: reservations?.MemoryBytes ?? 0,
     generic,
     names,
-    hostPorts: ports.length === 0 ? noPorts : hostPortsOf(ports),
+    hostPorts: ports.length === 0 ? noPorts : getHostPorts(ports),
   };
 }
 
-function genericOf(resources: readonly GenericResource[]): GenericDemand {
-  return { generic: countGeneric(resources), names: namesOf(resources) };
+function getGenericDemand(resources: readonly GenericResource[]): GenericDemand {
+  return { generic: countGeneric(resources), names: getNames(resources) };
 }
 
 const noGeneric: GenericDemand = { generic: new Map(), names: [] };
 const noPorts: readonly string[] = [];
 
-export function hostPortsOf(ports: readonly PortConfig[]): readonly string[] {
+export function getHostPorts(ports: readonly PortConfig[]): readonly string[] {
   return ports
     .filter((port) => port.PublishMode === "host" && (port.PublishedPort ?? 0) > 0)
     .map((port) => `${port.Protocol}/${port.PublishedPort}`);

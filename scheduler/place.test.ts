@@ -21,7 +21,7 @@ interface Host {
   readonly tasks: readonly Task[];
 }
 
-function groupOf(count: number, spec: TaskSpec, siblings: readonly Task[] = []): Group {
+function buildGroup(count: number, spec: TaskSpec, siblings: readonly Task[] = []): Group {
   return { spec, waiting: Array.from({ length: count }, (_, index) => sampleTask(`t${index}`, { spec })), siblings };
 }
 
@@ -72,7 +72,7 @@ const hosts = (ids: readonly string[], tasks: readonly Task[] = []): Host[] =>
   );
 
 test("spreads a service's tasks evenly, and breaks ties by node ID", () => {
-  expect(counts(groupOf(7, sampleSpec()), hosts(["c", "b", "a"]))).toEqual({ a: 3, b: 2, c: 2 });
+  expect(counts(buildGroup(7, sampleSpec()), hosts(["c", "b", "a"]))).toEqual({ a: 3, b: 2, c: 2 });
 });
 
 test("ranks nodes by this service's task count before the total task count", () => {
@@ -80,9 +80,9 @@ test("ranks nodes by this service's task count before the total task count", () 
   const foreign = ["x", "y", "z"].map((id) =>
     sampleTask(id, { node: "b", state: "running", serviceId: asId("other") }),
   );
-  const group = groupOf(1, sampleSpec(), own);
+  const group = buildGroup(1, sampleSpec(), own);
   expect(counts(group, hosts(["a", "b"], [...own, ...foreign]))).toEqual({ a: 0, b: 1 });
-  expect(counts(groupOf(1, sampleSpec()), hosts(["a", "b"], [...own, ...foreign]))).toEqual({ a: 1, b: 0 });
+  expect(counts(buildGroup(1, sampleSpec()), hosts(["a", "b"], [...own, ...foreign]))).toEqual({ a: 1, b: 0 });
 });
 
 test("ranks a node last after five recent failures of the service there", () => {
@@ -94,7 +94,7 @@ test("ranks a node last after five recent failures of the service there", () => 
         status: { state: "failed", timestamp, message: "" },
       }),
     );
-  const place1 = (siblings: readonly Task[]) => counts(groupOf(1, sampleSpec(), siblings), hosts(["a", "b"]));
+  const place1 = (siblings: readonly Task[]) => counts(buildGroup(1, sampleSpec(), siblings), hosts(["a", "b"]));
   expect(place1(failures(4, now))).toEqual({ a: 1, b: 0 });
   expect(place1(failures(5, now))).toEqual({ a: 0, b: 1 });
   expect(place1(failures(5, now - 300_001))).toEqual({ a: 1, b: 0 });
@@ -103,9 +103,9 @@ test("ranks a node last after five recent failures of the service there", () => 
 test("counts reservations but not limits against a node's capacity", () => {
   const reserving = sampleSpec({ Resources: { Reservations: { NanoCPUs: 1.5e9 } } });
   const limited = sampleSpec({ Resources: { Limits: { NanoCPUs: 64e9 } } });
-  const { placed, unplaced, why } = place(groupOf(5, reserving), hosts(["a", "b"]));
+  const { placed, unplaced, why } = place(buildGroup(5, reserving), hosts(["a", "b"]));
   expect([placed.length, unplaced.length, why]).toEqual([4, 1, "no suitable node (insufficient resources on 2 nodes)"]);
-  expect(place(groupOf(5, limited), hosts(["a"])).placed).toHaveLength(5);
+  expect(place(buildGroup(5, limited), hosts(["a"])).placed).toHaveLength(5);
 });
 
 test("counts both named and discrete generic resources", () => {
@@ -117,7 +117,7 @@ test("counts both named and discrete generic resources", () => {
   const requirements = (Kind: string, Value: number) =>
     sampleSpec({ Resources: { Reservations: { GenericResources: [{ DiscreteResourceSpec: { Kind, Value } }] } } });
   const fits = (spec: TaskSpec) =>
-    place(groupOf(9, spec), [hostOf(sampleNode("a", {}, { genericResources: offer }), [])]).placed.length;
+    place(buildGroup(9, spec), [hostOf(sampleNode("a", {}, { genericResources: offer }), [])]).placed.length;
   expect([
     fits(requirements("disk", 1)),
     fits(requirements("disk", 2)),
@@ -131,10 +131,10 @@ test("lists the filter that rejected the most nodes first, and counts each node 
   const arm = (id: string) => sampleNode(id, {}, { architecture: "aarch64" });
   const all = [paused, arm("x"), arm("y")].map((node) => hostOf(node));
   const spec = sampleSpec({ Placement: { Platforms: [{ Architecture: "amd64", OS: "linux" }] } });
-  expect(place(groupOf(1, spec), all).why).toBe(
+  expect(place(buildGroup(1, spec), all).why).toBe(
     "no suitable node (unsupported platform on 2 nodes; 1 node not available for new tasks)",
   );
-  expect(place(groupOf(1, spec), []).why).toBe("no suitable node");
+  expect(place(buildGroup(1, spec), []).why).toBe("no suitable node");
 });
 
 test.each([
@@ -145,7 +145,7 @@ test.each([
 ])("matches platform %s against a node with %s: %s", (Architecture, architecture, fits) => {
   const spec = sampleSpec({ Placement: { Platforms: [{ Architecture, OS: "linux" }] } });
   const host = hostOf(sampleNode("a", {}, { architecture }), []);
-  expect(place(groupOf(1, spec), [host]).placed.length === 1).toBe(fits);
+  expect(place(buildGroup(1, spec), [host]).placed.length === 1).toBe(fits);
 });
 
 test("rejects a node without the volume or log driver, unless its engine lists no plugins of that type", () => {
@@ -158,11 +158,11 @@ test("rejects a node without the volume or log driver, unless its engine lists n
   });
   const withPlugins = (...plugins: readonly [string, string][]) =>
     hostOf(sampleNode("a", {}, { plugins: plugins.map(([type, name]) => ({ type, name })) }), []);
-  expect(place(groupOf(1, spec), [withPlugins(["Volume", "local"])]).why).toBe(
+  expect(place(buildGroup(1, spec), [withPlugins(["Volume", "local"])]).why).toBe(
     "no suitable node (missing plugin on 1 node)",
   );
-  expect(place(groupOf(1, spec), [withPlugins(["Volume", "nfs:latest"], ["Log", "fluentd"])]).unplaced).toEqual([]);
-  expect(place(groupOf(1, spec), [withPlugins()]).unplaced).toEqual([]);
+  expect(place(buildGroup(1, spec), [withPlugins(["Volume", "nfs:latest"], ["Log", "fluentd"])]).unplaced).toEqual([]);
+  expect(place(buildGroup(1, spec), [withPlugins()]).unplaced).toEqual([]);
 });
 
 test("spreads tasks over preference labels, one level at a time", () => {
@@ -172,7 +172,7 @@ test("spreads tasks over preference labels, one level at a time", () => {
   const Preferences = ["node.labels.zone", "node.labels.rack"].map((SpreadDescriptor) => ({
     Spread: { SpreadDescriptor },
   }));
-  expect(counts(groupOf(8, sampleSpec({ Placement: { Preferences } })), all)).toEqual({ a: 1, b: 1, c: 2, d: 4 });
+  expect(counts(buildGroup(8, sampleSpec({ Placement: { Preferences } })), all)).toEqual({ a: 1, b: 1, c: 2, d: 4 });
 });
 
 test("places the remaining tasks in other label groups when one group is full", () => {
@@ -180,7 +180,7 @@ test("places the remaining tasks in other label groups when one group is full", 
     hostOf(sampleNode(id, { spec: { Labels: { zone }, Role: "worker", Availability: "active" } }), []);
   const Preferences = [{ Spread: { SpreadDescriptor: "node.labels.zone" } }];
   const spec = sampleSpec({ Placement: { Preferences, MaxReplicas: 2 } });
-  expect(counts(groupOf(9, spec), [at("a", "1"), at("b", "2"), at("c", "2")])).toEqual({ a: 2, b: 2, c: 2 });
+  expect(counts(buildGroup(9, spec), [at("a", "1"), at("b", "2"), at("c", "2")])).toEqual({ a: 2, b: 2, c: 2 });
 });
 
 test("invalidates cached filter results when a node changes", () => {

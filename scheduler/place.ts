@@ -4,7 +4,7 @@ import type { NetworkRequirement } from "../model/network/requirements.ts";
 import type { PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { isLive, type Task } from "../model/task/task.ts";
 import { type AffinityRules, countUnmetPreferences } from "./affinity.ts";
-import { constraintsOf } from "./constraint.ts";
+import { getConstraints } from "./constraint.ts";
 import {
   type Explanation,
   explain,
@@ -16,11 +16,11 @@ import {
 } from "./filter.ts";
 import type { Fleet } from "./fleet.ts";
 import type { ReleasedResources } from "./free-resources.ts";
-import { namesOf } from "./generic-resources.ts";
+import { getNames } from "./generic-resources.ts";
 import type { Host } from "./host.ts";
-import { demandOf } from "./load.ts";
+import { getDemand } from "./load.ts";
 import type { ServiceLoad } from "./service-load.ts";
-import { type Candidate, labelsOf, type Spread, spreadOver } from "./spread.ts";
+import { type Candidate, getLabels, type Spread, spreadOver } from "./spread.ts";
 
 /** Tasks with the same service and spec. They are placed together, so that the filters run only once. */
 export interface Group {
@@ -51,7 +51,7 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
   const requirements = buildRequirements(group, serviceLoad);
   const { neighbours } = group;
   const active = activeFilters(requirements);
-  const labels = labelsOf(group.spec.Placement?.Preferences ?? []);
+  const labels = getLabels(group.spec.Placement?.Preferences ?? []);
   const failures = serviceLoad.recentFailures(group.specVersion, now);
   const candidateOf = (host: Host): Candidate => {
     const { id } = host.node;
@@ -96,7 +96,7 @@ export function confirm(group: Group, host: Host, ofService: (node: NodeId) => n
 }
 
 function releasedBy({ spec, ports, genericResources }: Task, node: NodeId): ReleasedResources {
-  return { node, demand: demandOf(spec, ports), names: namesOf(genericResources) };
+  return { node, demand: getDemand(spec, ports), names: getNames(genericResources) };
 }
 
 /** Builds a group's node requirements. */
@@ -105,8 +105,8 @@ export function buildRequirements(group: Group, serviceLoad: Pick<ServiceLoad, "
   const node = predecessor?.nodeId;
   return {
     spec,
-    demand: demandOf(spec, ports),
-    constraints: constraintsOf(spec),
+    demand: getDemand(spec, ports),
+    constraints: getConstraints(spec),
     networkNeeds: group.networkNeeds ?? [],
     ...(neighbours === undefined ? {} : { neighbours }),
     ...(predecessor === undefined || node === undefined ? {} : { released: releasedBy(predecessor, node) }),

@@ -35,7 +35,7 @@ function spot(
   return { node: sampleNode(id, { spec }, { nanoCpus: cpus * 1e9 }), own, others };
 }
 
-function specOf(options: { reserve?: boolean; max?: number; spread?: boolean; notIn?: string } = {}): TaskSpec {
+function getSpec(options: { reserve?: boolean; max?: number; spread?: boolean; notIn?: string } = {}): TaskSpec {
   const { reserve = false, max = 0, spread = false, notIn } = options;
   return sampleSpec({
     ...(reserve ? { Resources: { Reservations: { NanoCPUs: 1e9 } } } : {}),
@@ -47,13 +47,13 @@ function specOf(options: { reserve?: boolean; max?: number; spread?: boolean; no
   });
 }
 
-function tasksOf({ spec, spots }: Case): readonly Task[] {
+function getTasks({ spec, spots }: Case): readonly Task[] {
   return spots.flatMap(({ node, own }) =>
     Array.from({ length: own }, (_, at) => sampleTask(`${node.id}${at}`, { spec, node: node.id, state: "running" })),
   );
 }
 
-function fleetOf({ spots }: Case, tasks: readonly Task[]): Fleet {
+function getFleet({ spots }: Case, tasks: readonly Task[]): Fleet {
   const fleet = new Fleet();
   for (const { node, others } of spots) {
     fleet.setNode(node.id, node);
@@ -66,11 +66,11 @@ function fleetOf({ spots }: Case, tasks: readonly Task[]): Fleet {
 
 const groupFor = (spec: TaskSpec) => ({ spec, specVersion: 1, ports: [] });
 
-function movesOf(given: Case, tasks = tasksOf(given)): readonly Move[] {
-  return rebalance({ group: groupFor(given.spec), tasks, hosts: fleetOf(given, tasks).all(), failures });
+function computeMoves(given: Case, tasks = getTasks(given)): readonly Move[] {
+  return rebalance({ group: groupFor(given.spec), tasks, hosts: getFleet(given, tasks).all(), failures });
 }
 
-function eligibleOf({ spec, spots }: Case): readonly TestNode[] {
+function getEligible({ spec, spots }: Case): readonly TestNode[] {
   const banned = (spec.Placement?.Constraints ?? []).map((text) => text.split("!=")[1]);
   return spots.filter(
     ({ node }) => node.spec.Availability === "active" && !banned.includes(node.spec.Labels["zone"] ?? ""),
@@ -79,7 +79,7 @@ function eligibleOf({ spec, spots }: Case): readonly TestNode[] {
 
 /** Returns the task count per node when `count` tasks are placed from scratch. */
 function placeFromScratch({ spec, spots }: Case, count: number): readonly number[] {
-  const fleet = fleetOf({ spec, spots }, []);
+  const fleet = getFleet({ spec, spots }, []);
   const serviceLoad = new ServiceLoad();
   const placing = place(groupFor(spec), fleet, serviceLoad, 0);
   for (let at = 0; at < count; at += 1) {
@@ -98,14 +98,14 @@ const sumOf = (numbers: readonly number[]) => numbers.reduce((sum, number) => su
 
 /** Whether the counts on eligible nodes are as even as a fresh placement. */
 function isEven(given: Case, counts: readonly number[]): boolean {
-  const spots = eligibleOf(given);
+  const spots = getEligible(given);
   const spread = (given.spec.Placement?.Preferences ?? []).length > 0;
   const zones = spread ? ["a", "b"] : ["a"];
   const inZone = (zone: string) => (_: unknown, at: number) => !spread || spots[at]?.node.spec.Labels["zone"] === zone;
   const totals = (of: readonly number[]) => sorted(zones.map((zone) => sumOf(of.filter(inZone(zone)))));
-  const anew = placeFromScratch({ ...given, spots }, sumOf(counts));
+  const fresh = placeFromScratch({ ...given, spots }, sumOf(counts));
   return (
-    totals(counts).join() === totals(anew).join() &&
+    totals(counts).join() === totals(fresh).join() &&
     zones.every((zone) => {
       const own = counts.filter(inZone(zone));
       const alone = placeFromScratch({ ...given, spots: spots.filter(inZone(zone)) }, sumOf(own));
@@ -122,7 +122,7 @@ function vectors(length: number, total: number): readonly (readonly number[])[] 
 }
 
 function fewestMoves(given: Case): number {
-  const spots = eligibleOf(given);
+  const spots = getEligible(given);
   const own = spots.map((one) => one.own);
   const ends = vectors(spots.length, sumOf(own)).filter((counts) => isEven(given, counts));
   return Math.min(...ends.map((counts) => sumOf(counts.map((count, at) => Math.max(0, (own[at] ?? 0) - count)))));
@@ -148,7 +148,7 @@ const cases: fc.Arbitrary<Case> = fc
     ),
   })
   .map(({ options: { notIn, ...options }, spots }) => ({
-    spec: specOf(notIn === undefined ? options : { ...options, notIn }),
+    spec: getSpec(notIn === undefined ? options : { ...options, notIn }),
     spots: spots.map(({ availability, ...part }, at) =>
       spot(`n${at}`, availability === undefined ? part : { ...part, availability }),
     ),
@@ -160,10 +160,10 @@ describe("for any cluster", () => {
   test("reaches a spread as even as a fresh placement, with the fewest moves", () => {
     fc.assert(
       fc.property(cases, (given) => {
-        const moves = movesOf(given);
+        const moves = computeMoves(given);
         const after = (id: NodeId, own: number) =>
           own - moves.filter(({ from }) => from === id).length + moves.filter(({ to }) => to === id).length;
-        const counts = eligibleOf(given).map(({ node, own }) => after(node.id, own));
+        const counts = getEligible(given).map(({ node, own }) => after(node.id, own));
         expect(isEven(given, counts)).toBe(true);
         expect(moves).toHaveLength(fewestMoves(given));
       }),
@@ -174,9 +174,9 @@ describe("for any cluster", () => {
   test("makes only moves that are valid start-first, and leaves nothing to move", () => {
     fc.assert(
       fc.property(cases, (given) => {
-        let tasks = tasksOf(given);
-        const fleet = fleetOf(given, tasks);
-        for (const { task, from, to } of movesOf(given)) {
+        let tasks = getTasks(given);
+        const fleet = getFleet(given, tasks);
+        for (const { task, from, to } of computeMoves(given)) {
           const serviceLoad = new ServiceLoad(tasks);
           const host = fleet.get(to);
           const requirements = buildRequirements(groupFor(given.spec), serviceLoad);
@@ -186,7 +186,7 @@ describe("for any cluster", () => {
           fleet.remove(from, task);
           tasks = tasks.map((one) => (one.id === task.id ? moved : one));
         }
-        expect(movesOf(given, tasks)).toEqual([]);
+        expect(computeMoves(given, tasks)).toEqual([]);
       }),
       runs,
     );
@@ -195,9 +195,9 @@ describe("for any cluster", () => {
   test("computes the same capacity as admitting tasks through the filters one at a time", () => {
     fc.assert(
       fc.property(cases, (given) => {
-        const tasks = tasksOf(given);
+        const tasks = getTasks(given);
         const serviceLoad = new ServiceLoad(tasks);
-        const fleet = fleetOf(given, tasks);
+        const fleet = getFleet(given, tasks);
         const requirements = buildRequirements(groupFor(given.spec), serviceLoad);
         const moving = activeFilters(requirements).filter((filter) => filter.dependsOnLoad);
         for (const host of fleet.all()) {
@@ -217,47 +217,47 @@ describe("for any cluster", () => {
 });
 
 describe("examples", () => {
-  const summary = (given: Case) => movesOf(given).map(({ task, to }) => `${task.id} to ${to}`);
+  const summary = (given: Case) => computeMoves(given).map(({ task, to }) => `${task.id} to ${to}`);
 
   test("moves only its fair share of tasks to a new node", () => {
-    expect(summary({ spec: specOf(), spots: [spot("m", { own: 3 }), spot("n", { own: 3 }), spot("o")] })).toEqual([
+    expect(summary({ spec: getSpec(), spots: [spot("m", { own: 3 }), spot("n", { own: 3 }), spot("o")] })).toEqual([
       "m2 to o",
       "n2 to o",
     ]);
   });
 
   test("treats a difference of one task as balanced", () => {
-    expect(summary({ spec: specOf(), spots: [spot("m", { own: 1 }), spot("n")] })).toEqual([]);
+    expect(summary({ spec: getSpec(), spots: [spot("m", { own: 1 }), spot("n")] })).toEqual([]);
   });
 
   test("balances zones before nodes", () => {
     const spots = [spot("m", { own: 1 }), spot("n", { own: 1 }), spot("o", { own: 1 }), spot("p", { zone: "b" })];
-    expect(summary({ spec: specOf(), spots })).toEqual([]);
-    expect(summary({ spec: specOf({ spread: true }), spots })).toEqual(["o0 to p"]);
+    expect(summary({ spec: getSpec(), spots })).toEqual([]);
+    expect(summary({ spec: getSpec({ spread: true }), spots })).toEqual(["o0 to p"]);
   });
 
   test("moves no tasks to a full node", () => {
     const spots = [spot("m", { own: 4 }), spot("n", { cpus: 0 })];
-    expect(summary({ spec: specOf({ reserve: true }), spots })).toEqual([]);
+    expect(summary({ spec: getSpec({ reserve: true }), spots })).toEqual([]);
   });
 
   test("moves no tasks to or from a paused node, or to a node where the service failed", () => {
-    expect(summary({ spec: specOf(), spots: [spot("m", { own: 4, availability: "pause" }), spot("n")] })).toEqual([]);
-    const given = { spec: specOf(), spots: [spot("m", { own: 4 }), spot("n")] };
-    const tasks = tasksOf(given);
+    expect(summary({ spec: getSpec(), spots: [spot("m", { own: 4, availability: "pause" }), spot("n")] })).toEqual([]);
+    const given = { spec: getSpec(), spots: [spot("m", { own: 4 }), spot("n")] };
+    const tasks = getTasks(given);
     const failed = new Map([[asId<"node">("n"), 5]]);
-    const hosts = fleetOf(given, tasks).all();
+    const hosts = getFleet(given, tasks).all();
     expect(rebalance({ group: groupFor(given.spec), tasks, hosts, failures: failed })).toEqual([]);
   });
 
   test("moves only running tasks, newest first", () => {
-    const given = { spec: specOf(), spots: [spot("m"), spot("n")] };
+    const given = { spec: getSpec(), spots: [spot("m"), spot("n")] };
     const at = (createdAt: number) => ({ meta: { version: 0, createdAt, updatedAt: 0 }, node: "m", spec: given.spec });
     const tasks = [
       sampleTask("old", { ...at(1), state: "running" }),
       sampleTask("young", { ...at(2), state: "running" }),
       sampleTask("coming", { ...at(3), state: "preparing" }),
     ];
-    expect(movesOf(given, tasks).map(({ task }) => task.id)).toEqual(["young"]);
+    expect(computeMoves(given, tasks).map(({ task }) => task.id)).toEqual(["young"]);
   });
 });

@@ -4,11 +4,11 @@ import type { Move } from "../model/service/rebalance.ts";
 import type { Task } from "../model/task/task.ts";
 import { getRemainingCapacity } from "./capacity.ts";
 import { getAttributeReader } from "./constraint.ts";
-import { type Bin, distributeEvenly, groupOf } from "./distribute.ts";
+import { type Bin, buildGroup, distributeEvenly } from "./distribute.ts";
 import { findRejectingFilter, type Requirements } from "./filter.ts";
 import type { Host } from "./host.ts";
 import { activeFilters, buildRequirements, type Group } from "./place.ts";
-import { labelsOf } from "./spread.ts";
+import { getLabels } from "./spread.ts";
 
 /**
  * Returns the fewest moves that spread the tasks as evenly as a fresh placement would. Ineligible nodes (not ready,
@@ -27,8 +27,8 @@ export function rebalance(input: {
   const requirements = buildRequirements(group, { liveOn: (id) => counts.get(id) ?? 0 });
   const places = [...eligible(requirements, input.hosts)]
     .sort(byLoad)
-    .map((host, rank) => placeOf(host, { ask: requirements, rank, failures }));
-  const tree = treeOf(labelsOf(group.spec.Placement?.Preferences ?? []), places, 0);
+    .map((host, rank) => toHostBin(host, { ask: requirements, rank, failures }));
+  const tree = buildTree(getLabels(group.spec.Placement?.Preferences ?? []), places, 0);
   const targets = distributeEvenly(tree, tree.count);
   const changes = places.map((place) => ({ place, by: (targets.get(place) ?? 0) - place.count }));
   const sources = changes.filter(({ by }) => by < 0).sort((left, right) => right.place.count - left.place.count);
@@ -56,7 +56,7 @@ function byLoad(left: Host, right: Host): number {
   return left.load.wanted - right.load.wanted || (left.node.id < right.node.id ? -1 : 1);
 }
 
-function placeOf(
+function toHostBin(
   host: Host,
   { ask: requirements, rank, failures }: { ask: Requirements; rank: number; failures: ReadonlyMap<NodeId, number> },
 ): HostBin {
@@ -71,14 +71,14 @@ function placeOf(
   };
 }
 
-function treeOf(labels: readonly string[], places: readonly HostBin[], rank: number): Bin {
+function buildTree(labels: readonly string[], places: readonly HostBin[], rank: number): Bin {
   const [label, ...rest] = labels;
-  if (label === undefined) return groupOf(places, rank);
+  if (label === undefined) return buildGroup(places, rank);
   const read = getAttributeReader(label);
   const byValue = Map.groupBy(places, ({ host }) => read?.(host.node) ?? "");
   const values = [...byValue].sort(([left], [right]) => (left < right ? -1 : 1));
-  return groupOf(
-    values.map(([, members], index) => treeOf(rest, members, index)),
+  return buildGroup(
+    values.map(([, members], index) => buildTree(rest, members, index)),
     rank,
   );
 }

@@ -39,7 +39,7 @@ export function spreadOver(labels: readonly string[], candidates: readonly Candi
 }
 
 /** Returns the labels in the placement preferences. Like swarmkit, it ignores any descriptor that is not a label. */
-export function labelsOf(preferences: readonly { readonly Spread?: { readonly SpreadDescriptor: string } }[]) {
+export function getLabels(preferences: readonly { readonly Spread?: { readonly SpreadDescriptor: string } }[]) {
   const descriptors = preferences.map(({ Spread }) => Spread?.SpreadDescriptor ?? "");
   return descriptors.filter((descriptor) => /^(node|engine)\.labels\../i.test(descriptor));
 }

@@ -43,7 +43,7 @@ describe("registry credentials", () => {
   const loginFor = (serveraddress: string) =>
     Buffer.from(JSON.stringify({ username: "admin", password, serveraddress })).toString("base64url");
 
-  function serviceOf(world: ScenarioRunner["world"]) {
+  function getService(world: ScenarioRunner["world"]) {
     const [service] = world.state.services();
     return assertPresent(service, "the service");
   }
@@ -53,7 +53,7 @@ describe("registry credentials", () => {
     image: string,
     more: { registryAuth?: string; rollback?: true } = {},
   ): void {
-    const { id, meta } = serviceOf(world);
+    const { id, meta } = getService(world);
     const command = { id, version: meta.version, spec: specOf(image), rollback: false, ...more };
     world.mustRun({ kind: "updateService", registryAuthFrom: "spec", ...command });
   }

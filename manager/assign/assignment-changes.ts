@@ -8,7 +8,7 @@ import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
-import { networksOf } from "../store/index.ts";
+import { getNetworks } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import type { FaultGuard } from "./fault-guard.ts";
@@ -52,7 +52,7 @@ export class AssignmentChanges {
       case "cluster":
         if (pair.row?.meshPool !== pair.before?.meshPool) this.isForAll = true;
         if (pair.row?.dataPathPort !== pair.before?.dataPathPort) this.isForAll = true;
-        if (rootsOf(pair.row) !== rootsOf(pair.before)) this.isForAll = true;
+        if (getTrustedRootsKey(pair.row) !== getTrustedRootsKey(pair.before)) this.isForAll = true;
         if (!isSame(pair.row?.encryption, pair.before?.encryption)) this.isForAll = true;
         return;
       case "node":
@@ -93,11 +93,11 @@ export class AssignmentChanges {
       if (service === undefined || serviceFingerprint(row) === serviceFingerprint(before)) continue;
       this.#markService(
         service.id,
-        networksOf(service).map(({ Target }) => asId(Target)),
+        getNetworks(service).map(({ Target }) => asId(Target)),
       );
     }
-    const kept = new Set(ingressKeysOf(row));
-    for (const key of ingressKeysOf(before)) if (!kept.has(key)) this.removedPorts.add(key);
+    const kept = new Set(getIngressKeys(row));
+    for (const key of getIngressKeys(before)) if (!kept.has(key)) this.removedPorts.add(key);
     // Host-mode ports are node-specific items.
     const hasSamePublishOptions = JSON.stringify(getPublishOptions(row)) === JSON.stringify(getPublishOptions(before));
     if (row === undefined || (row.registryAuth === before?.registryAuth && hasSamePublishOptions)) return;
@@ -147,7 +147,7 @@ type RowChange = Change extends infer One
   : never;
 
 /** The root CA certificates that nodes must trust. */
-function rootsOf(cluster: Cluster | undefined): string {
+function getTrustedRootsKey(cluster: Cluster | undefined): string {
   return cluster?.rootMoveMs === undefined ? "" : getTrustedRoots(cluster);
 }
 
@@ -166,14 +166,14 @@ function serviceFingerprint(service: Service | undefined): string {
   const { spec, endpoint } = service;
   return JSON.stringify([
     spec.Name,
-    networksOf(service),
+    getNetworks(service),
     endpoint.virtualIps,
     ingressPorts(service),
     getPublishOptions(service),
   ]);
 }
 
-function ingressKeysOf(service: Service | undefined): readonly string[] {
+function getIngressKeys(service: Service | undefined): readonly string[] {
   const ports = service === undefined ? [] : ingressPorts(service);
   return ports.map((port) => `port/${port.Protocol}/${port.PublishedPort ?? 0}`);
 }

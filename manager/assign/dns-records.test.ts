@@ -37,11 +37,11 @@ describe("a task that has started but not opened its ports", () => {
     expect(resolve("tasks.pg")).toEqual([]);
     report(task, { state: "starting", isStarted: true, hostname: "peer1" });
     const names = ["tasks.pg", "peer1", `pg.1.${task.id}`, ...(mode === "dnsrr" ? ["pg"] : [])];
-    expect(names.map(resolve)).toEqual(names.map(() => [addressOf(task)]));
+    expect(names.map(resolve)).toEqual(names.map(() => [getAddress(task)]));
     expect(reverse(task)).toBe(`pg.1.${task.id}.app`);
     expect(balancedTasks()).not.toContain(task.id);
     report(task, { state: "running", hostname: "peer1" });
-    expect(resolve("tasks.pg")).toEqual([addressOf(task)]);
+    expect(resolve("tasks.pg")).toEqual([getAddress(task)]);
     expect(balancedTasks()).toContain(task.id);
   });
 
@@ -55,7 +55,7 @@ describe("a task that has started but not opened its ports", () => {
 describe("a task whose start has not been reported to the leader yet", () => {
   test("finds its own address in the DNS records of its service's tasks", () => {
     run("rm client", "work", "create pg network=app endpoint=dnsrr constraint=node.hostname==m1");
-    const own = [addressOf(assertPresent(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
+    const own = [getAddress(assertPresent(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
     expect(["tasks.pg", "pg", "tasks.pg.app"].map(resolve)).toEqual([own, own, own]);
     run("scale pg 0");
     expect(resolve("tasks.pg")).toEqual([]);
@@ -83,14 +83,14 @@ describe("container names", () => {
     report(task, { state: "running", hostname: "Peer1.example" });
     run("leader");
     const names = ["peer1.example", "PEER1.example.app", "0123456789ab"];
-    expect(names.map(resolve)).toEqual(names.map(() => [addressOf(task)]));
+    expect(names.map(resolve)).toEqual(names.map(() => [getAddress(task)]));
   });
 
   test("resolves a shared hostname to all tasks that use it", () => {
     create("replicas=2");
     const tasks = tasksOnW1();
     for (const task of tasks) report(task, { state: "running", hostname: "peer" });
-    expect(resolve("peer")).toEqual(tasks.map(addressOf).sort());
+    expect(resolve("peer")).toEqual(tasks.map(getAddress).sort());
   });
 
   test("resolves the service name only to the virtual IP when it is also the hostname", () => {
@@ -102,7 +102,7 @@ describe("container names", () => {
 
   test("replaces the names of a running standalone container when new names are reported", () => {
     const task = attach();
-    expect(["ledger", "0123456789ab", "brave_Turing"].map(resolve)).toEqual(Array(3).fill([addressOf(task)]));
+    expect(["ledger", "0123456789ab", "brave_Turing"].map(resolve)).toEqual(Array(3).fill([getAddress(task)]));
     expect(reverse(task)).toBe("brave_Turing.app");
     report(task, { state: "running", containerName: "renamed" });
     expect([resolve("brave_turing"), reverse(task)]).toEqual([undefined, "renamed.app"]);
@@ -115,7 +115,7 @@ describe("a standalone container on a node that is down", () => {
     run("kill w1");
     expect([resolve("box"), resolve("ledger"), reverse(task)]).toEqual([[], undefined, undefined]);
     run("back w1");
-    expect(resolve("box")).toEqual([addressOf(task)]);
+    expect(resolve("box")).toEqual([getAddress(task)]);
   });
 
   test.each(["before", "after"])("is released when the host rejoins %s its previous node is marked down", (order) => {
@@ -162,7 +162,7 @@ function report({ id }: Task, fields: Partial<TaskReport>): void {
   script.world.observe({ kind: "reports", nodeId: asId("w1"), reports: [parseReport(Buffer.from(json))] });
 }
 
-function addressOf({ attachments }: Task): string {
+function getAddress({ attachments }: Task): string {
   return bareAddress(attachments[0]?.address ?? "");
 }
 
@@ -181,7 +181,7 @@ function resolve(name: string): readonly string[] | undefined {
 
 function reverse(task: Task): string | undefined {
   const desired = desiredOnM1();
-  const name = `${addressOf(task).split(".").reverse().join(".")}.in-addr.arpa`;
+  const name = `${getAddress(task).split(".").reverse().join(".")}.in-addr.arpa`;
   return lookUpPointer(buildZone(desired), desired.tasks[0]?.gatewayAddress ?? "", name);
 }
 

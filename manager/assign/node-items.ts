@@ -18,7 +18,7 @@ import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
 import { peerEncryption } from "./peer-encryption.ts";
 import { directIpv6 } from "./port-ipv6.ts";
-import { backendOf, getPublishOptions, isBackend } from "./shared-items.ts";
+import { getPublishOptions, isBackend, toBackends } from "./shared-items.ts";
 
 /** Caches items by row, so that callers get the same object until the row changes. */
 export class ItemCache {
@@ -144,7 +144,7 @@ function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
  * serving.
  */
 function hostPortItems(view: IndexedView, activeTasks: readonly Task[], guard: FaultGuard): readonly PortItem[] {
-  const items = activeTasks.flatMap((task) => guard.make(task, () => hostPortsOf(view, task)) ?? []);
+  const items = activeTasks.flatMap((task) => guard.make(task, () => getHostPorts(view, task)) ?? []);
   const byKey = Map.groupBy(items, getItemKey);
   return [...byKey.values()].flatMap(([first, ...more]) =>
     first === undefined ? [] : [{ ...first, backends: [first, ...more].flatMap(({ backends }) => backends) }],
@@ -156,7 +156,7 @@ const wildcardSubnets: ReadonlyMap<string, string> = new Map([
   ["::", "::/0"],
 ]);
 
-function hostPortsOf(view: IndexedView, task: Task): readonly PortItem[] {
+function getHostPorts(view: IndexedView, task: Task): readonly PortItem[] {
   const ports = task.ports.filter((port) => port.PublishMode === "host" && (port.PublishedPort ?? 0) > 0);
   return ports.map((port) => ({
     kind: "port",
@@ -168,7 +168,7 @@ function hostPortsOf(view: IndexedView, task: Task): readonly PortItem[] {
     ...directIpv6(view, view.service(task.serviceId), [task]),
     ...getPublishOptions(view.service(task.serviceId)),
     ...(port.HostIps && { on: port.HostIps.map((address) => wildcardSubnets.get(address) ?? address) }),
-    backends: isBackend(task) ? backendOf(view, task, port.TargetPort) : [],
+    backends: isBackend(task) ? toBackends(view, task, port.TargetPort) : [],
   }));
 }
 

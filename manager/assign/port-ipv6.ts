@@ -3,7 +3,7 @@ import type { View } from "../../model/cluster/view.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
-import { networksOf } from "../store/index.ts";
+import { getNetworks } from "../store/index.ts";
 
 /** Whether the routing mesh can reach the task over IPv6. */
 export function hasIpv6(view: View, { attachments }: Task): boolean {
@@ -22,7 +22,7 @@ export function directIpv6(view: View, service: Service | undefined, tasks: read
     service !== undefined &&
     isRouted(
       view,
-      networksOf(service).map(({ Target }) => Target),
+      getNetworks(service).map(({ Target }) => Target),
     );
   return isRequested || tasks.some((task) => hasIpv6(view, task)) ? { ipv6: "direct" } : {};
 }

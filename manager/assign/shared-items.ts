@@ -18,7 +18,7 @@ import type {
 } from "../../model/task/assignment.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
-import { networksOf } from "../store/index.ts";
+import { getNetworks } from "../store/index.ts";
 import { peerEncryption } from "./peer-encryption.ts";
 import { directIpv6, hasIpv6 } from "./port-ipv6.ts";
 
@@ -87,7 +87,7 @@ export function endpointItem(view: View, networkId: NetworkId, task: Task): Endp
 
 /** Builds the item with a service's DNS names and backends on an overlay network. */
 export function serviceItem(view: View, networkId: NetworkId, service: Service): ServiceItem | undefined {
-  const network = networksOf(service).find(({ Target }) => Target === networkId);
+  const network = getNetworks(service).find(({ Target }) => Target === networkId);
   if (network === undefined || service.removedAt !== undefined) return undefined;
   const names = [...new Set([service.spec.Name, ...(network.Aliases ?? [])].map((name) => name.toLowerCase()))];
   const virtualIp = service.endpoint.virtualIps.find((ip) => ip.networkId === networkId);
@@ -129,7 +129,7 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
   const tasks = [...view.tasksOfService(service.id)].filter(isBackend);
   // Computed once, because a service can have thousands of ports.
   const options = { ...directIpv6(view, service, tasks), ...getPublishOptions(service) };
-  const backends = tasks.flatMap((task) => backendOf(view, task, 0)).sort(byAddress);
+  const backends = tasks.flatMap((task) => toBackends(view, task, 0)).sort(byAddress);
   return ports.map((port) => ({
     kind: "port",
     protocol: port.Protocol,
@@ -164,7 +164,7 @@ export function ingressPorts(service: Service): Service["endpoint"]["ports"] {
 /**
  * Returns the task as a backend once it has a mesh address. Tasks on the `host` or `none` network are never backends.
  */
-export function backendOf(view: View, task: Task, port: number): PortItem["backends"] {
+export function toBackends(view: View, task: Task, port: number): PortItem["backends"] {
   const { id, gatewayAddress, attachments } = task;
   if (
     gatewayAddress === undefined ||

@@ -11,7 +11,7 @@ import { channelNames, Trust } from "../io/rpc/trust.ts";
 import {
   type CallerKind,
   callerKinds,
-  credentialsOf,
+  createCredentials,
   methods,
   root,
   type SingleManager,
@@ -152,12 +152,12 @@ describe("connections", () => {
       { getRoot: authority.getRoot },
       { getRoot: (_: unknown, reply: grpc.sendUnaryData<object>) => reply(null, {}) },
     );
-    const worker = new Trust(credentialsOf("w1", "worker"));
+    const worker = new Trust(createCredentials("w1", "worker"));
     const { freePort } = await import("../../test/cluster/harness/cluster.ts");
     const elsewhere = `127.0.0.1:${await freePort()}`;
     const listener = await ManagerListener.open(elsewhere, worker, () => server);
     const settings = { address: elsewhere, signal: AbortSignal.timeout(10_000), timeoutMs: 5_000 };
-    const clusterRoot = new Trust(credentialsOf("m2", "manager")).channel();
+    const clusterRoot = new Trust(createCredentials("m2", "manager")).channel();
     await expect(callOnce(authority.getRoot, {}, { ...settings, credentials: clusterRoot })).rejects.toThrow(
       "not a manager certificate",
     );
@@ -167,7 +167,7 @@ describe("connections", () => {
   test("use a renewed certificate without a restart", async () => {
     const { trust } = singleManager.manager.options;
     const before = trust.credentials;
-    trust.renew(credentialsOf("m1", "manager"));
+    trust.renew(createCredentials("m1", "manager"));
     const seen = await new Promise<string>((resolve, reject) => {
       const [host = "", port = ""] = address.split(":");
       const options = { host, port: Number(port), ca: root.certificate, servername: "skein", ALPNProtocols: ["h2"] };

@@ -7,7 +7,7 @@ import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { dynamicPorts } from "../../overlay-net/ipam/published-port.ts";
 import type { Draft } from "../store/draft.ts";
 import { jsonBytes, textBytes } from "../store/entry-size.ts";
-import { networksOf, portKey } from "../store/index.ts";
+import { getNetworks, portKey } from "../store/index.ts";
 import { isPortTaken } from "../store/published-ports.ts";
 import { precondition } from "./check.ts";
 
@@ -69,7 +69,7 @@ const serviceLimits: readonly ServiceLimit[] = [
     subject: "total size of the service's networks",
     bytesMax: limits.serviceNetworkBytesMax,
     fix: "use fewer networks, or networks with fewer labels",
-    measure: (spec, draft) => sum(networksOf({ spec }).map(({ Target }) => jsonBytes(draft.get("network", Target)))),
+    measure: (spec, draft) => sum(getNetworks({ spec }).map(({ Target }) => jsonBytes(draft.get("network", Target)))),
   },
   {
     subject: "total size of the ports and network attachments of the service's tasks",
@@ -106,7 +106,7 @@ function measureSecretsAndConfigs({ TaskTemplate }: ServiceSpec, draft: Draft): 
 /** Each task's row has a copy of the ports and attachments, and each port's assignment lists every task. */
 function measureEndpoints(spec: ServiceSpec, draft: Draft): number {
   const mode = getMode(spec.Mode);
-  const bytes = jsonBytes(spec.EndpointSpec?.Ports) + jsonBytes(networksOf({ spec }));
+  const bytes = jsonBytes(spec.EndpointSpec?.Ports) + jsonBytes(getNetworks({ spec }));
   if (mode.kind === "replicated") return bytes * (parseAutoscale(spec)?.max ?? mode.replicas);
   return bytes * (mode.kind === "replicated-job" ? mode.completions : [...draft.nodes()].length);
 }

@@ -16,7 +16,7 @@ import type { Node } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
-import { constraintsOf, satisfiesConstraints } from "../../scheduler/constraint.ts";
+import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import type { Draft } from "../store/draft.ts";
 import { createUserLookup, followsVolumes, isDetached, listCopies, tasksMounting } from "../volume/copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
@@ -84,7 +84,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   // A service whose constraints exclude the chosen node keeps the copy that it runs on.
   const isSeparate = (task: Task): boolean => {
     const service = draft.service(task.serviceId);
-    return service !== undefined && !satisfiesConstraints(constraintsOf(service.spec.TaskTemplate), node);
+    return service !== undefined && !satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node);
   };
   const otherCopies = copies.filter((copy) => copy !== nodeCopy && !tasksMounting(draft, copy).some(isSeparate));
   const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, copy, now));
@@ -178,5 +178,5 @@ export function getVolumeWarnings(draft: Draft, service: Service): readonly stri
 function describeObstacle(node: Node, { spec }: Service): string | undefined {
   if (node.status.state === "down") return "is down";
   if (node.spec.Availability !== "active") return node.spec.Availability === "drain" ? "is drained" : "is paused";
-  return satisfiesConstraints(constraintsOf(spec.TaskTemplate), node) ? undefined : "its constraints exclude";
+  return satisfiesConstraints(getConstraints(spec.TaskTemplate), node) ? undefined : "its constraints exclude";
 }

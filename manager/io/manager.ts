@@ -17,7 +17,7 @@ import { leaderTimeoutMs, RequestForwarder } from "./forwarding/request-forwarde
 import { StatusChanges } from "./forwarding/status-changes.ts";
 import { Leader } from "./leader/leader.ts";
 import { describeFullManagers, lacksQuorumForSpace } from "./membership/full-disks.ts";
-import { raftOptions } from "./raft-options.ts";
+import { buildRaftOptions } from "./raft-options.ts";
 import { ApiRelayHandler } from "./rpc/api-relay.ts";
 import { channelOptions } from "./rpc/calls.ts";
 import { type CallerKind, ManagerListener, serverOptions } from "./rpc/listener.ts";
@@ -121,7 +121,7 @@ export class Manager {
     );
     try {
       options.onListening?.(listener.server);
-      const raft = await startRaft(raftOptions(options, store));
+      const raft = await startRaft(buildRaftOptions(options, store));
       const manager = new Manager(options, { store, raft, listener });
       current.manager = manager;
       manager.#begin();

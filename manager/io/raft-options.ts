@@ -17,7 +17,7 @@ import type { Store } from "./store.ts";
 export const heartbeatTicks = 3;
 
 /** Builds the options for this manager's Raft node. */
-export function raftOptions(options: ManagerOptions, store: Store): Parameters<typeof startRaft>[0] {
+export function buildRaftOptions(options: ManagerOptions, store: Store): Parameters<typeof startRaft>[0] {
   const { raftId: id, address, directory, raftKey, bootstrap, trust, log, onFatal, tickMs } = options;
   const { olderRaftKeys: olderKeys = [] } = options;
   return {
@@ -32,7 +32,7 @@ export function raftOptions(options: ManagerOptions, store: Store): Parameters<t
       const raft = store.state.cluster()?.spec.Raft;
       return (
         raft && {
-          snapshotEntries: snapshotEntriesOf(raft.SnapshotInterval, store.snapshotBytes),
+          snapshotEntries: getSnapshotEntries(raft.SnapshotInterval, store.snapshotBytes),
           keepEntries: raft.LogEntriesForSlowFollowers,
           keepSnapshots: raft.KeepOldSnapshots,
         }
@@ -57,7 +57,7 @@ const smallStateBytes = 16 * 1024 * 1024;
  * The default interval grows with the cluster state, so that the snapshot cost per change stays constant. A
  * user-defined interval is used unchanged.
  */
-export function snapshotEntriesOf(interval: number, snapshotBytes: number): number {
+export function getSnapshotEntries(interval: number, snapshotBytes: number): number {
   if (interval !== defaultSwarmSpec.Raft.SnapshotInterval) return interval;
   return Math.ceil(interval * Math.max(1, snapshotBytes / smallStateBytes));
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../base/assert.ts";
-import { snapshotEntriesOf } from "./raft-options.ts";
+import { getSnapshotEntries } from "./raft-options.ts";
 import { startManager } from "./test/single-manager.ts";
 
 test("takes snapshots at the interval in the current swarm spec", async () => {
@@ -25,7 +25,7 @@ test("takes snapshots at the interval in the current swarm spec", async () => {
 
 test("scales the default snapshot interval above 16 MiB of state, but not a user-defined interval", () => {
   const mebibyte = 1024 * 1024;
-  expect(snapshotEntriesOf(10_000, 15 * mebibyte)).toBe(10_000);
-  expect(snapshotEntriesOf(10_000, 160 * mebibyte)).toBe(100_000);
-  expect(snapshotEntriesOf(500, 160 * mebibyte)).toBe(500);
+  expect(getSnapshotEntries(10_000, 15 * mebibyte)).toBe(10_000);
+  expect(getSnapshotEntries(10_000, 160 * mebibyte)).toBe(100_000);
+  expect(getSnapshotEntries(500, 160 * mebibyte)).toBe(500);
 });

@@ -21,7 +21,7 @@ import { connect } from "./place/connect.ts";
 import { SlotVolumeLocator } from "./place/volume-affinity.ts";
 import { type Action, isFurther, type StartAction } from "./reconcile/action.ts";
 import { isFenced } from "./reconcile/down-node.ts";
-import { taskSpecOf } from "./reconcile/outdated.ts";
+import { getTaskSpec } from "./reconcile/outdated.ts";
 import { getPresumedStopTime, isStopping, waitsForAll } from "./reconcile/stopping.ts";
 
 /**
@@ -40,7 +40,7 @@ export function applyActions(draft: Draft, service: Service, actions: readonly A
   const homes = new SlotVolumeLocator(draft, service, places);
   // One object for all new tasks, so that the entry's encoder serializes the spec once.
   const hasStarts = actions.some(({ kind }) => kind === "start");
-  const spec = hasStarts ? withDefaults(draft, taskSpecOf(service)) : service.spec.TaskTemplate;
+  const spec = hasStarts ? withDefaults(draft, getTaskSpec(service)) : service.spec.TaskTemplate;
   const networks = ((hasStarts && spec.Networks) || []).flatMap(({ Target }) => draft.get("network", Target) ?? []);
   const context = { ...cycle, homes, places, spec, networks };
   for (const action of actions) {

@@ -12,7 +12,7 @@ import { BaseView, type IsHidden } from "../store/reads.ts";
 import type { AppliedChange, State } from "../store/state.ts";
 import { PlanCache } from "./index/plan-cache.ts";
 import { plan } from "./plan.ts";
-import { type CycleResult, joinCommand, nodeStatus, TestLeader, versionOf } from "./scenario/leader.ts";
+import { type CycleResult, getVersion, joinCommand, nodeStatus, TestLeader } from "./scenario/leader.ts";
 import { networkSpec, serviceSpec } from "./scenario/spec.ts";
 
 /*
@@ -94,9 +94,9 @@ class Cluster {
     const names = Array.from({ length: nodes }, (_, index) => `w${index + 1}`);
     this.world.turn(names.map((name) => joinCommand(name, "worker")));
     this.world.observe(...names.map((name) => nodeStatus(asId(name), "ready")));
-    const words = ["constraint=node.role==worker", "parallel=4", "restart=any:0"];
-    for (let number = 1; number <= services; number += 1) this.#create(`s${number}`, ["replicas=4", ...words]);
-    this.#create("large", ["replicas=300", "skein.min-available=90%", ...words]);
+    const args = ["constraint=node.role==worker", "parallel=4", "restart=any:0"];
+    for (let number = 1; number <= services; number += 1) this.#create(`s${number}`, ["replicas=4", ...args]);
+    this.#create("large", ["replicas=300", "skein.min-available=90%", ...args]);
     this.#create("everywhere", ["global", "restart=any:0"]);
     this.world.mustRun({ kind: "createNetwork", spec: networkSpec("tiny", ["subnet=10.9.0.0/29"]) });
     for (let number = 0; number <= 5 + services / 8; number += 1) {
@@ -104,7 +104,7 @@ class Cluster {
     }
     this.#converge();
     for (const { id } of this.world.state.nodes()) this.#assigner.getAssignments(id);
-    this.world.onApplied = (changes) => this.#tell(changes);
+    this.world.onApplied = (changes) => this.#updateAssignments(changes);
   }
 
   cost(operation: (cluster: Cluster) => CycleResult): Cost {
@@ -136,7 +136,7 @@ class Cluster {
 
   update(name: string, word: string): CycleResult {
     const { id, spec } = this.#service(name);
-    const version = versionOf(this.world.state, "service", id);
+    const version = getVersion(this.world.state, "service", id);
     const next = serviceSpec(name, [word], spec);
     return this.world.mustRun({
       kind: "updateService",
@@ -181,7 +181,7 @@ class Cluster {
   #offer(from: Availability, to: Availability): CycleResult {
     const nodes = [...this.world.state.nodes()].filter(({ id, spec }) => spec.Availability === from && id !== "m1");
     const { id, spec } = assertPresent(nodes[0], "a node");
-    const version = versionOf(this.world.state, "node", id);
+    const version = getVersion(this.world.state, "node", id);
     return this.world.mustRun({ kind: "updateNode", id, version, spec: { ...spec, Availability: to } });
   }
 
@@ -205,11 +205,11 @@ class Cluster {
     }
   }
 
-  #create(name: string, words: readonly string[]): void {
-    this.world.mustRun({ kind: "createService", spec: serviceSpec(name, words) });
+  #create(name: string, args: readonly string[]): void {
+    this.world.mustRun({ kind: "createService", spec: serviceSpec(name, args) });
   }
 
-  #tell(changes: readonly AppliedChange[]): void {
+  #updateAssignments(changes: readonly AppliedChange[]): void {
     const before = CountingView.rows;
     const affected = this.#assigner.onCommit(changes);
     const nodes = affected.affectsAll ? [...this.world.state.nodes()].map(({ id }) => id) : [...affected.nodes];
@@ -304,8 +304,8 @@ test("reads no deferred services once the cycle's budget is exhausted", () => {
   const world = new TestLeader();
   const large = ["replicas=10000", "constraint=node.role==worker"];
   // A cycle processes services in ID order, and the large services come first.
-  for (const [name, words] of Object.entries({ a: ["replicas=1"], b: ["replicas=1"], c: large, d: large })) {
-    world.mustRun({ kind: "createService", spec: serviceSpec(name, words) });
+  for (const [name, args] of Object.entries({ a: ["replicas=1"], b: ["replicas=1"], c: large, d: large })) {
+    world.mustRun({ kind: "createService", spec: serviceSpec(name, args) });
     while (world.wakeAt <= world.now) world.turn([]);
   }
   CountingView.keys.clear();

@@ -5,7 +5,7 @@ import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
 import { countGeneric } from "../../scheduler/generic-resources.ts";
-import { type Amounts, type Demand, demandOf, excessOf } from "../../scheduler/load.ts";
+import { type Amounts, type Demand, getDemand, getExcessDemand } from "../../scheduler/load.ts";
 import type { Draft } from "../store/draft.ts";
 import { withDesiredState } from "./apply-actions.ts";
 import type { PlanContext } from "./index/plan-context.ts";
@@ -26,7 +26,9 @@ export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanCon
   const live = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));
   const capacity = new NodeCapacity(node.description);
   const kept = new Map<TaskId, Demand>();
-  for (const task of isEnough ? live.filter(({ crowded }) => crowded) : live.toSorted(byAge)) {
+  for (const task of isEnough
+    ? live.filter(({ crowded: markOvercommitted }) => markOvercommitted)
+    : live.toSorted(byAge)) {
     // A running task stays `crowded` until all tasks fit on the node.
     const isKept = isEnough || (task.crowded === true && isRunning(task)) || tryReserve(task, capacity, kept);
     const next = isEnough ? clearOvercommitted(task) : isKept ? task : crowded(draft, task, cycle.now);
@@ -43,10 +45,10 @@ function clearOvercommitted(task: Task): Task {
 }
 
 function tryReserve(task: Task, capacity: NodeCapacity, kept: Map<TaskId, Demand>): boolean {
-  const demand = demandOf(task.spec, []);
+  const demand = getDemand(task.spec, []);
   // A successor on the same node inherits its predecessor's reservation.
   const before = isSuccessor(task) ? kept.get(task.startAfterTask) : undefined;
-  const more = before === undefined ? demand : excessOf(demand, before);
+  const more = before === undefined ? demand : getExcessDemand(demand, before);
   if (!capacity.fits(more)) return false;
   capacity.take(more);
   kept.set(task.id, demand);

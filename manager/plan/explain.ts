@@ -17,7 +17,7 @@ import { ClusterIndex } from "./index/cluster-index.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
 import { describeVolumeNode, getSlotsAwaitingVolumeNode, volumeWaitReasons } from "./place/volume-affinity.ts";
 import { getQuarantineReason } from "./quarantine/quarantine.ts";
-import { taskSpecOf } from "./reconcile/outdated.ts";
+import { getTaskSpec } from "./reconcile/outdated.ts";
 
 /**
  * Explains, for every node, why it would reject the service's next task or pending successor. It recomputes all loads
@@ -31,8 +31,8 @@ export function explainService(view: View, service: Service): readonly NodeFit[]
     const reject = (reason: string): NodeFit => {
       return { nodeId: node.id, hostname: getHostname(node), tasks: 0, reasons: [reason] };
     };
-    const why = quarantine ?? getQuarantineReason(node.status?.message);
-    if (why !== undefined) return reject(why);
+    const cause = quarantine ?? getQuarantineReason(node.status?.message);
+    if (cause !== undefined) return reject(cause);
     try {
       evaluate ??= createNodeEvaluator(view, service);
       return evaluate(node);
@@ -50,10 +50,10 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
   const predecessor = waiting === undefined ? undefined : clusterIndex.predecessorOf(waiting);
   const requirements = buildRequirements(
     {
-      spec: taskSpecOf(service),
+      spec: getTaskSpec(service),
       specVersion: service.specVersion,
       ports: service.endpoint.ports,
-      networkNeeds: getNetworkRequirements(taskSpecOf(service), view, service.endpoint.ports),
+      networkNeeds: getNetworkRequirements(getTaskSpec(service), view, service.endpoint.ports),
       ...(neighbours === undefined ? {} : { neighbours }),
       ...(predecessor === undefined ? {} : { predecessor }),
     },

@@ -71,12 +71,12 @@ function planWithoutNode(view: IndexedView, node: Node, now: Instant): Draft {
   for (;;) {
     const draft = createDraft(view);
     draft.put("node", node);
-    const covered = quarantine.mask(draft);
+    const masked = quarantine.mask(draft);
     try {
-      settle(covered, now);
+      settle(masked, now);
       return draft;
     } catch (error) {
-      if (quarantine.add(findFaultyRows(error, covered).faultyRows, view, now) === undefined) throw error;
+      if (quarantine.add(findFaultyRows(error, masked).faultyRows, view, now) === undefined) throw error;
     }
   }
 }

@@ -3,7 +3,7 @@ import { assertPresent } from "../../base/assert.ts";
 import { asId } from "../../base/id.ts";
 import { limits } from "../../base/limit.ts";
 import { isLive, type Task } from "../../model/task/task.ts";
-import { joinCommand, nodeStatus, TestLeader, versionOf } from "./scenario/leader.ts";
+import { getVersion, joinCommand, nodeStatus, TestLeader } from "./scenario/leader.ts";
 import { networkSpec, serviceSpec } from "./scenario/spec.ts";
 
 /** Creates a cluster of `count` ready workers. */
@@ -25,7 +25,7 @@ function finish(world: TestLeader): number {
   return turns;
 }
 
-function countOf(
+function countAll(
   world: TestLeader,
   what: (task: ReturnType<TestLeader["state"]["tasksOfNode"]>[number]) => boolean,
 ): number {
@@ -36,20 +36,20 @@ test("creates, moves and removes thousands of tasks within the entry size limit"
   const world = cluster(20);
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=4500"]) });
   expect(finish(world)).toBeGreaterThan(1);
-  expect(countOf(world, (task) => task.status.state === "assigned")).toBe(4500);
+  expect(countAll(world, (task) => task.status.state === "assigned")).toBe(4500);
   expect(world.replan()).toEqual([]);
 
   world.observe(nodeStatus(asId("w1"), "down"), nodeStatus(asId("w2"), "down"));
   finish(world);
   const onLost = (task: { nodeId?: string }) => task.nodeId === "w1" || task.nodeId === "w2";
-  expect(countOf(world, (task) => onLost(task) && task.away === undefined)).toBe(0);
+  expect(countAll(world, (task) => onLost(task) && task.away === undefined)).toBe(0);
   const isHere = (task: Task) => task.status.state === "assigned" && isLive(task) && task.away === undefined;
-  expect(countOf(world, isHere)).toBe(4500);
+  expect(countAll(world, isHere)).toBe(4500);
 
   const service = world.state.serviceByName("web");
   world.mustRun({ kind: "removeService", id: asId(service?.id ?? "") });
   finish(world);
-  expect(countOf(world, (task) => task.desiredState !== "remove")).toBe(0);
+  expect(countAll(world, (task) => task.desiredState !== "remove")).toBe(0);
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
@@ -58,7 +58,7 @@ test("puts fewer tasks into an entry when they publish many ports", () => {
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=2000", ...ports]) });
   finish(world);
-  expect(countOf(world, (task) => task.status.state === "assigned")).toBe(2000);
+  expect(countAll(world, (task) => task.status.state === "assigned")).toBe(2000);
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
@@ -66,12 +66,12 @@ test("places thousands of pending tasks within the entry size limit", () => {
   const world = cluster(0);
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=2000", "constraint=node.role==worker"]) });
   finish(world);
-  expect(countOf(world, (task) => task.status.error !== undefined)).toBe(2000);
+  expect(countAll(world, (task) => task.status.error !== undefined)).toBe(2000);
   const names = Array.from({ length: 10 }, (_, index) => `w${index + 1}`);
   world.turn(names.map((name) => joinCommand(name, "worker")));
   world.observe(...names.map((name) => nodeStatus(asId(name), "ready")));
   finish(world);
-  expect(countOf(world, (task) => task.status.state === "assigned")).toBe(2000);
+  expect(countAll(world, (task) => task.status.state === "assigned")).toBe(2000);
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
@@ -80,15 +80,15 @@ test("allocates addresses within the entry size limit when many are freed at onc
   world.mustRun({ kind: "createNetwork", spec: networkSpec("net", ["subnet=10.9.0.0/22"]) });
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
   for (const [name, more] of [["old", []] as const, ["new", ports] as const]) {
-    const words = ["replicas=1000", "network=net", "restart=none", ...more];
-    world.mustRun({ kind: "createService", spec: serviceSpec(name, words) });
+    const args = ["replicas=1000", "network=net", "restart=none", ...more];
+    world.mustRun({ kind: "createService", spec: serviceSpec(name, args) });
     finish(world);
   }
   const isWaiting = (task: Task): boolean => task.status.state === "new";
-  expect(countOf(world, isWaiting)).toBeGreaterThan(900);
+  expect(countAll(world, isWaiting)).toBeGreaterThan(900);
   report(world, "complete");
   finish(world);
-  expect(countOf(world, isWaiting)).toBe(0);
+  expect(countAll(world, isWaiting)).toBe(0);
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
@@ -101,14 +101,14 @@ test("starts many scheduled jobs with long histories at midnight within the entr
       const id = world.state.serviceByName(name)?.id;
       if (id === undefined) world.mustRun({ kind: "createService", spec });
       else {
-        const version = versionOf(world.state, "service", id);
+        const version = getVersion(world.state, "service", id);
         world.mustRun({ kind: "updateService", id, version, spec, registryAuthFrom: "spec", rollback: false });
       }
     }
   }
   world.now = 24 * 3_600_000;
   expect(finish(world)).toBeGreaterThan(1);
-  expect(countOf(world, () => true)).toBe(names.length);
+  expect(countAll(world, () => true)).toBe(names.length);
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
@@ -116,9 +116,9 @@ test("creates a service of the maximum size over consecutive cycles", () => {
   const world = cluster(1);
   const most = limits.serviceTasksMax;
   for (const mode of [`replicas=${most}`, `job=${most}:${most}`]) {
-    const before = countOf(world, () => true);
+    const before = countAll(world, () => true);
     world.mustRun({ kind: "createService", spec: serviceSpec(`s${mode.length}`, [mode]) });
-    expect(countOf(world, () => true) - before).toBeGreaterThan(100);
+    expect(countAll(world, () => true) - before).toBeGreaterThan(100);
     expect(world.wakeAt).toBeLessThanOrEqual(world.now);
   }
 });
@@ -154,8 +154,8 @@ test("does not reuse a task's mesh address for its successors while other addres
 /** Returns the mesh addresses on one node after all `replicas` tasks have failed and been replaced `times` times. */
 function addressesAfterRestarts(replicas: number, times: number) {
   const world = cluster(1);
-  const words = [`replicas=${replicas}`, "restart=any:0", "constraint=node.role==worker"];
-  world.mustRun({ kind: "createService", spec: serviceSpec("web", words) });
+  const args = [`replicas=${replicas}`, "restart=any:0", "constraint=node.role==worker"];
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", args) });
   const living = () => [...world.state.tasks()].filter((task) => task.status.state === "assigned");
   for (let life = 0; life < times; life += 1) {
     const reports = living().map(({ id }) => ({ taskId: id, state: "failed", timestamp: 0, message: "" }) as const);
@@ -167,20 +167,20 @@ function addressesAfterRestarts(replicas: number, times: number) {
 
 test("places many simultaneous replacements over several cycles, each on its predecessor's node", () => {
   const world = cluster(200);
-  const words = ["replicas=200", "cpus=3", "constraint=node.role==worker", "parallel=0"];
-  world.mustRun({ kind: "createService", spec: serviceSpec("web", words) });
+  const args = ["replicas=200", "cpus=3", "constraint=node.role==worker", "parallel=0"];
+  world.mustRun({ kind: "createService", spec: serviceSpec("web", args) });
   finish(world);
   report(world, "running");
   updateImage(world);
-  const placed = () => countOf(world, (task) => task.specVersion === 2 && task.status.state === "assigned");
+  const placed = () => countAll(world, (task) => task.specVersion === 2 && task.status.state === "assigned");
   expect(placed()).toBeLessThan(200);
   expect(finish(world)).toBeGreaterThan(0);
   expect(placed()).toBe(200);
   const after = [...world.state.tasks()].filter((task) => task.specVersion === 2);
-  const beside = after.filter(
+  const colocated = after.filter(
     ({ startAfterTask, nodeId }) => world.state.task(startAfterTask ?? asId(""))?.nodeId === nodeId,
   );
-  expect(beside).toHaveLength(200);
+  expect(colocated).toHaveLength(200);
   expect(world.replan()).toEqual([]);
 });
 
@@ -254,6 +254,6 @@ test("does not parse labels again for the tasks of a failed node", () => {
   read.length = 0;
   world.observe(nodeStatus(asId("w1"), "down"));
   finish(world);
-  expect(countOf(world, (task) => task.nodeId === "w2" && isLive(task))).toBe(200);
+  expect(countAll(world, (task) => task.nodeId === "w2" && isLive(task))).toBe(200);
   expect(read.filter((name) => name.startsWith("skein."))).toEqual([]);
 });

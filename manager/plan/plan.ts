@@ -11,10 +11,10 @@ import { enforceReservations } from "./enforce-reservations.ts";
 import { PlanErrors } from "./fault/plan-errors.ts";
 import { createBudget } from "./index/budget.ts";
 import type { ClusterIndex } from "./index/cluster-index.ts";
-import { type DirtySlots, dirtySlotsOf, markReconciled } from "./index/dirty-slots.ts";
+import { type DirtySlots, getDirtySlots, markReconciled } from "./index/dirty-slots.ts";
 import { PlanCache } from "./index/plan-cache.ts";
 import type { PlanContext } from "./index/plan-context.ts";
-import { type SlotKey, slotOf } from "./index/slot-index.ts";
+import { getSlot, type SlotKey } from "./index/slot-index.ts";
 import { allocateEndpoint } from "./place/allocate.ts";
 import { placeWaiting } from "./place/place.ts";
 import { relocateWaiting } from "./place/volume-affinity.ts";
@@ -56,7 +56,7 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   const clusterIndex = cache.begin(draft);
   const errors = new PlanErrors();
   trackVolumes(draft, options.now, errors);
-  const scope = scopeOf(draft, dirty, due, clusterIndex);
+  const scope = getScope(draft, dirty, due, clusterIndex);
   const cycle: PlanContext = { now: options.now, mint: () => options.mint(), budget, clusterIndex, errors };
   if (scope.isAll) clusterIndex.invalidateSlots();
   else touchSlots(draft, clusterIndex, scope.nodes);
@@ -140,7 +140,7 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     const row = draft.service(id);
     if (row === undefined) return { wakeAt: never, isSeen: true, rest: [] };
     const service = row.removedAt === undefined ? allocateEndpoint(draft, row) : row;
-    const dirty = dirtySlotsOf(draft, cycle.clusterIndex, service);
+    const dirty = getDirtySlots(draft, cycle.clusterIndex, service);
     if (pass === 0) cycle.budget.visited(dirty.tasks.length);
     const relocated = relocateWaiting(draft, service, dirty.tasks, cycle);
     if (relocated === undefined) return cut;
@@ -197,7 +197,7 @@ function reap(
 ): void {
   const { clusterIndex, now } = cycle;
   const service = draft.service(id);
-  if (service !== undefined && !reapService(draft, service, dirtySlotsOf(draft, clusterIndex, service).tasks, cycle)) {
+  if (service !== undefined && !reapService(draft, service, getDirtySlots(draft, clusterIndex, service).tasks, cycle)) {
     cache.schedule("service", id, now);
     return;
   }
@@ -215,7 +215,7 @@ function reap(
 function touchSlots(draft: Draft, clusterIndex: ClusterIndex, nodes: readonly NodeId[]): void {
   const everywhere = nodes.length === 0 ? [] : draft.find("service", "trait", "everywhere");
   for (const nodeId of nodes) {
-    for (const task of draft.tasksOfNode(nodeId)) clusterIndex.knownSlotIndex(task.serviceId)?.touch(slotOf(task));
+    for (const task of draft.tasksOfNode(nodeId)) clusterIndex.knownSlotIndex(task.serviceId)?.touch(getSlot(task));
     for (const { id } of everywhere) clusterIndex.knownSlotIndex(id)?.touch(nodeId);
   }
 }
@@ -230,7 +230,7 @@ interface Scope {
  * Returns the services and nodes to reconcile: those affected by this cycle's changes, those that are due, and those in
  * `dirty`.
  */
-function scopeOf(
+function getScope(
   draft: Draft,
   dirty: DirtySet,
   due: ReturnType<PlanCache["dueTimes"]["due"]>,

@@ -6,7 +6,7 @@ import { markOrphaned } from "../../model/task/orphaned-task.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import type { PlanContext } from "./index/plan-context.ts";
-import { placeOf } from "./index/slot.ts";
+import { getSlotKey } from "./index/slot.ts";
 import { getHomesToSave } from "./place/volume-affinity.ts";
 import { isOrphanedAfterTimeout } from "./reconcile/down-node.ts";
 import { releaseStandaloneContainers } from "./standalone-containers.ts";
@@ -19,7 +19,7 @@ import { releaseStandaloneContainers } from "./standalone-containers.ts";
 export function reapService(draft: Draft, service: Service, tasks: readonly Task[], cycle: PlanContext): boolean {
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
   const ended = tasks.filter((task) => task.desiredState === "remove" && isOver(draft, task));
-  const due = [...ended, ...pastHistory(draft, service, tasks)];
+  const due = [...ended, ...findExcessHistory(draft, service, tasks)];
   const gone = due.slice(0, limits.taskDeletionsPerCycleMax);
   const homes = getHomesToSave(gone, { view: draft, service, tasks });
   if (homes !== undefined && !cycle.budget.spendService(service)) return false;
@@ -85,14 +85,14 @@ function isOver(draft: Draft, task: Task): boolean {
   return unplaced || isTerminal(task) || task.nodeId === undefined || draft.node(task.nodeId) === undefined;
 }
 
-function pastHistory(draft: Draft, service: Service, tasks: readonly Task[]): readonly Task[] {
+function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[]): readonly Task[] {
   const retention = draft.cluster()?.spec.Orchestration.TaskHistoryRetentionLimit ?? 5;
   const attempts = service.spec.TaskTemplate.RestartPolicy?.MaxAttempts ?? 0;
   const limit = attempts > 0 ? attempts + 1 : retention;
   if (limit < 0) return [];
   const dead = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
   if (dead.length <= limit) return [];
-  const slotOf = (task: Task) => placeOf(service, task);
+  const slotOf = (task: Task) => getSlotKey(service, task);
   const filled = new Set(tasks.filter(isDesiredAlive).map(slotOf));
   return [...Map.groupBy(dead, slotOf)].flatMap(([slot, history]) => {
     const spare = history.sort(byEnd).slice(0, Math.max(0, history.length - limit));

@@ -27,12 +27,12 @@ beforeEach(() => {
   world.mustRun({ kind: "setManager", nodeId: m2, manager: { raftId: 2, address: "m2" } });
 });
 
-function nodeOf(id: NodeId): Node {
+function getNode(id: NodeId): Node {
   return assertPresent(world.state.node(id), "the node");
 }
 
 function report(nodeId: NodeId, meshReach: MeshReachability): void {
-  const { description, dataPathAddress: address } = nodeOf(nodeId);
+  const { description, dataPathAddress: address } = getNode(nodeId);
   const changed = { ...assertPresent(description, "a description"), meshReach };
   world.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", address, description: changed });
 }

@@ -14,11 +14,11 @@ import {
   assumeUnreportedCopies,
   createUserLookup,
   followsVolumes,
+  getTemplateNode,
+  getVolumeNames,
+  getVolumeStoreBinding,
   isDetached,
   tasksMounting,
-  templateNodeOf,
-  volumeNamesOf,
-  volumeStoreFor,
 } from "../volume/copies.ts";
 import type { PlanErrors } from "./fault/plan-errors.ts";
 
@@ -55,7 +55,7 @@ function trackTask(draft: Draft, task: Task, now: Instant): void {
   if (service === undefined || node === undefined || !followsVolumes(service)) return;
   for (const copy of assumeCopies(draft, task, { node, now })) draft.put("volume", copy);
   if (task.desiredState === "shutdown" || task.desiredState === "remove") return;
-  for (const name of volumeNamesOf(task, templateNodeOf(node.id, node))) {
+  for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
     if (copy === undefined || (copy.isChosen !== true && copy.isStale !== true)) continue;
     const content = copy.content === "empty" ? "mounted" : copy.content;
@@ -151,7 +151,7 @@ function dropUnneeded(draft: Draft, nodeId: NodeId): void {
 function bindTasks(draft: Draft, nodeId: NodeId): void {
   for (const task of draft.tasksOfNode(nodeId)) {
     if (!isAssigned(task) || !isLive(task) || task.volumeStoreId !== undefined) continue;
-    const store = volumeStoreFor(draft, task, nodeId);
+    const store = getVolumeStoreBinding(draft, task, nodeId);
     if (store.volumeStoreId !== undefined) draft.put("task", { ...task, ...store });
   }
 }

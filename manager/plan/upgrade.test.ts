@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { beforeEach, expect, test } from "vitest";
 import type { Change } from "../../model/cluster/view.ts";
 import { decodeEntry } from "../store/codec.ts";
-import { stateOf } from "../store/state.ts";
+import { restoreState } from "../store/state.ts";
 import { ScenarioRunner } from "./scenario/runner.ts";
 
 /**
@@ -21,14 +21,14 @@ beforeEach(() => {
 });
 
 test("changes nothing when taking over from a leader of the previous version", () => {
-  script.world.state = stateOf(changes, 53);
+  script.world.state = restoreState(changes, 53);
   expect(script.run("leader")).toBe("no change");
   expect(script.run("tasks").match(/running on/g)).toHaveLength(11);
 });
 
 test("preserves row fields that a newer version wrote", () => {
   const marked = changes.map((change) => ({ ...change, row: { ...change.row, newer: 1 } }) as unknown as Change);
-  script.world.state = stateOf(marked, 53);
+  script.world.state = restoreState(marked, 53);
   script.run("leader");
   for (const line of [
     "update web image=web:3",

@@ -46,7 +46,7 @@ export class Packer {
   /** Returns false without adding the row if the result would exceed `bytesMax`. The first row is always added. */
   add(change: Change, bytesMax = Number.POSITIVE_INFINITY): boolean {
     const { table, id } = change;
-    const part = change.table === "task" && change.row !== undefined ? this.#partOf(change.row) : nothingShared;
+    const part = change.table === "task" && change.row !== undefined ? this.#getPart(change.row) : nothingShared;
     const row = change.row === undefined ? noRow : encoder.encode(serializeRow(change));
     const bytes = id.length + row.length + headerBytes + (part.position === undefined ? part.text.length : 0);
     if (this.#bytes + bytes > bytesMax && !this.isEmpty) return false;
@@ -60,7 +60,7 @@ export class Packer {
   }
 
   /** Returns the task's shared fields, with their position if they are already in the entry. */
-  #partOf({ spec, serviceLabels }: Task): Part {
+  #getPart({ spec, serviceLabels }: Task): Part {
     const known = this.#parts.get(spec);
     if (known?.position !== undefined && known.labels === serviceLabels) return known;
     const text = JSON.stringify({ spec, serviceLabels } satisfies SharedTaskFields);

@@ -18,7 +18,7 @@ export const indexes = {
   },
   service: {
     name: (service: Service) => (service.removedAt === undefined ? nameKey(service.spec.Name) : undefined),
-    network: (service: Service) => networksOf(service).map(({ Target }) => Target),
+    network: (service: Service) => getNetworks(service).map(({ Target }) => Target),
     /** Virtual IPs stay reserved until the row is deleted. */
     address: (service: Service) => service.endpoint.virtualIps.map((ip) => addressKey(ip.networkId, ip.address)),
     /**
@@ -26,10 +26,10 @@ export const indexes = {
      * removes the service.
      */
     port: (service: Service) => (service.removedAt === undefined ? publishedPorts(service).map(portKey) : undefined),
-    trait: traitsOf,
-    volume: keysInSpec(getNodeVolumeSources),
-    secret: keysInSpec(({ ContainerSpec }) => ContainerSpec.Secrets?.map(({ SecretID }) => SecretID)),
-    config: keysInSpec(({ ContainerSpec }) => ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID)),
+    trait: getTraits,
+    volume: indexBySpec(getNodeVolumeSources),
+    secret: indexBySpec(({ ContainerSpec }) => ContainerSpec.Secrets?.map(({ SecretID }) => SecretID)),
+    config: indexBySpec(({ ContainerSpec }) => ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID)),
   },
   task: {
     service: (task: Task) => task.serviceId,
@@ -82,7 +82,7 @@ export function portKey(port: PortConfig): string {
 }
 
 /** Returns a service's networks, from either the task template or the top level of the spec. */
-export function networksOf(service: Pick<Service, "spec">): NonNullable<Service["spec"]["Networks"]> {
+export function getNetworks(service: Pick<Service, "spec">): NonNullable<Service["spec"]["Networks"]> {
   const { TaskTemplate, Networks = [] } = service.spec;
   const templateNetworks = TaskTemplate.Networks ?? [];
   return templateNetworks.length > 0 ? templateNetworks : Networks;
@@ -94,7 +94,7 @@ function publishedPorts(service: Service): readonly PortConfig[] {
 }
 
 /** Service categories that must be found quickly when a node changes, or that affect every node. */
-function traitsOf(service: Service): readonly ("everywhere" | "balanced" | "ingress" | "removed")[] {
+function getTraits(service: Service): readonly ("everywhere" | "balanced" | "ingress" | "removed")[] {
   if (service.removedAt !== undefined) return ["removed"];
   const { Global, GlobalJob } = service.spec.Mode;
   const published = service.endpoint.ports.some((port) => port.PublishMode === "ingress");
@@ -106,7 +106,7 @@ function traitsOf(service: Service): readonly ("everywhere" | "balanced" | "ingr
 }
 
 /** An older version may have stored an invalid spec, which must not prevent an entry from being applied. */
-function keysInSpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): Keys<Service> {
+function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): Keys<Service> {
   return ({ removedAt, spec }) => {
     try {
       const keys = removedAt === undefined ? keysOf(spec.TaskTemplate) : undefined;

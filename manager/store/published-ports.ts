@@ -42,10 +42,10 @@ export function isPortTaken(view: IndexedView, key: string): boolean {
 }
 
 export function isTunnelPort(view: IndexedView, key: string): boolean {
-  return tunnelPortsOf(view.cluster()).some((port) => key === `udp/${port}`);
+  return getTunnelPorts(view.cluster()).some((port) => key === `udp/${port}`);
 }
 
-function tunnelPortsOf(cluster: Cluster | undefined): readonly (number | undefined)[] {
+function getTunnelPorts(cluster: Cluster | undefined): readonly (number | undefined)[] {
   return [cluster?.dataPathPort, getEncryption(cluster)?.port];
 }
 
@@ -65,7 +65,7 @@ function rejectClusterPort(
   const isOwn =
     Protocol === "tcp"
       ? nodes.some(({ manager }) => manager?.address.endsWith(`:${PublishedPort}`))
-      : Protocol === "udp" && tunnelPortsOf(cluster).includes(PublishedPort);
+      : Protocol === "udp" && getTunnelPorts(cluster).includes(PublishedPort);
   if (isOwn) throw invalid(`port '${PublishedPort}' is reserved for cluster communication: publish a different port`);
 }
 

@@ -42,7 +42,7 @@ function restored(whole: Buffer, sizes: readonly number[]): State {
   return restoring.finish(1);
 }
 
-function imagesOf(of: State): readonly string[] {
+function getImages(of: State): readonly string[] {
   return [...of.all("task")].map(({ id, spec }) => `${id} ${spec.ContainerSpec.Image}`);
 }
 
@@ -51,7 +51,7 @@ test("restores every task with the correct spec when a large snapshot is split a
   const sizes = fc.array(fc.integer({ min: 1, max: 400_000 }), { maxLength: 8 }).map((more) => [50_021, ...more]);
   const property = fc.property(sizes, (cuts) => {
     const copy = restored(bytes, cuts);
-    expect(imagesOf(copy)).toEqual(imagesOf(state));
+    expect(getImages(copy)).toEqual(getImages(state));
     expect([...copy.configs()]).toEqual([...state.configs()]);
   });
   fc.assert(property, { numRuns: 4, examples: [[[256 * 1024]], [[bytes.length]]] });

@@ -4,7 +4,7 @@ import type { Task } from "../../model/task/task.ts";
 import { Packer, serializeRow } from "./codec.ts";
 import type { IndexedView } from "./reads.ts";
 import { SnapshotDecoder } from "./snapshot-decoder.ts";
-import { type State, stateOf } from "./state.ts";
+import { restoreState, type State } from "./state.ts";
 
 const chunkBytesMax = 1_000_000;
 
@@ -23,8 +23,8 @@ export interface CapturedSnapshot extends Iterable<Uint8Array> {
  * references is enough, and encoding can proceed while new entries are applied.
  */
 export function captureSnapshot(state: State): CapturedSnapshot {
-  const captured = state.tableNames.flatMap((table) => changesOf(state, table));
-  return { [Symbol.iterator]: () => chunks(captured), verifier: () => verifierOf(captured) };
+  const captured = state.tableNames.flatMap((table) => getChanges(state, table));
+  return { [Symbol.iterator]: () => chunks(captured), verifier: () => createVerifier(captured) };
 }
 
 /** Rebuilds the state from a snapshot. `index` is the Raft index at which the snapshot was taken. */
@@ -39,13 +39,13 @@ export function restoreSnapshot(): SnapshotSink & { finish(index: number): State
         rows.every((change) => (change.row?.meta.version ?? 0) <= index),
         "a snapshot contains no row newer than its index",
       );
-      return stateOf(rows, index);
+      return restoreState(rows, index);
     },
   };
 }
 
 /** Compares row by row, so that the verification never holds a second copy of the state. */
-function verifierOf(captured: readonly Change[]): SnapshotSink & { finish(): void } {
+function createVerifier(captured: readonly Change[]): SnapshotSink & { finish(): void } {
   let count = 0;
   const equalParts = new WeakMap<object, object>();
   const isSamePart = (decoded: object | undefined, original: object | undefined): boolean => {
@@ -76,7 +76,7 @@ function verifierOf(captured: readonly Change[]): SnapshotSink & { finish(): voi
   };
 }
 
-function changesOf(state: IndexedView, table: TableName): Change[] {
+function getChanges(state: IndexedView, table: TableName): Change[] {
   const rows = [...state.all(table)];
   return rows.map((row) => ({ table, id: row.id, row }) as Change); // The cast is safe because the row comes from this table.
 }

@@ -45,7 +45,7 @@ export function apply(
   assert(entry.index > state.index, `entries are applied in order: ${entry.index} must be greater than ${state.index}`);
   const { index, nowMs: at } = entry;
   const stamp = createStamper(index, at);
-  const authors = authorsIn(entry.changes);
+  const authors = findAuthors(entry.changes);
   const applied = entry.changes.map((change) => {
     const stamped = stamp(change);
     const before = applyChange(state, stamped);
@@ -59,7 +59,7 @@ export function apply(
 }
 
 /** Maps the ID of each changed row to the user who requested the change. Most entries have no such user. */
-function authorsIn(changes: readonly Change[]): ReadonlyMap<string, string> | undefined {
+function findAuthors(changes: readonly Change[]): ReadonlyMap<string, string> | undefined {
   let authors: Map<string, string> | undefined;
   for (const { table, row } of changes) {
     if (table !== "audit" || row === undefined) continue;
@@ -70,7 +70,7 @@ function authorsIn(changes: readonly Change[]): ReadonlyMap<string, string> | un
 }
 
 /** Rebuilds a state from the rows of a snapshot, keeping their versions. */
-export function stateOf(rows: Iterable<Change>, index: number): State {
+export function restoreState(rows: Iterable<Change>, index: number): State {
   const state = new CommittedState();
   for (const change of rows) applyChange(state, change);
   state.index = index;

@@ -77,7 +77,7 @@ export class Table<Row extends { readonly id: string }> {
   find(name: string, key: string): Row[] {
     const found = this.#index(name)?.found.get(key);
     if (found === undefined) return [];
-    return found instanceof Set ? rowsOf(found) : [found.row];
+    return found instanceof Set ? getRows(found) : [found.row];
   }
 
   /** Whether any row under `key` is not hidden by `isHidden`. */
@@ -117,7 +117,7 @@ function toKeyList(keys: ReturnType<Keys<never>>): readonly string[] {
 
 const none: readonly string[] = [];
 
-function rowsOf<Row>(cells: ReadonlySet<Cell<Row>>): Row[] {
+function getRows<Row>(cells: ReadonlySet<Cell<Row>>): Row[] {
   const rows: Row[] = [];
   for (const { row } of cells) rows.push(row);
   return rows;
@@ -129,7 +129,7 @@ function relink<Row>(
   newKeys: readonly string[],
   cell: Cell<Row>,
 ): void {
-  const [wasKey, isKey] = [lookupIn(oldKeys), lookupIn(newKeys)];
+  const [wasKey, isKey] = [createLookup(oldKeys), createLookup(newKeys)];
   for (const key of oldKeys) if (!isKey(key)) unlink(found, key, cell);
   for (const key of newKeys) if (!wasKey(key)) link(found, key, cell);
 }
@@ -138,7 +138,7 @@ function relink<Row>(
  * Most rows have one or two keys. A service with a port range has thousands, which is too many for a quadratic
  * comparison.
  */
-function lookupIn(keys: readonly string[]): (key: string) => boolean {
+function createLookup(keys: readonly string[]): (key: string) => boolean {
   if (keys.length <= 8) return (key) => keys.includes(key);
   const set = new Set(keys);
   return (key) => set.has(key);

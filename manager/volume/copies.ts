@@ -33,20 +33,20 @@ export function expandVolumeName(source: string, task: TemplateTask, node: Templ
 }
 
 /** `hostname` is used if the node was removed. */
-export function templateNodeOf(id: NodeId, node: Node | undefined, hostname = ""): TemplateNode {
+export function getTemplateNode(id: NodeId, node: Node | undefined, hostname = ""): TemplateNode {
   const { architecture = "", os = "" } = node?.description ?? {};
   return { id, hostname: node === undefined ? hostname : getHostname(node), architecture, os };
 }
 
 /** The names of the local volumes that the task mounts on that node. */
-export function volumeNamesOf(task: TemplateTask & Pick<Task, "spec">, node: TemplateNode): readonly string[] {
+export function getVolumeNames(task: TemplateTask & Pick<Task, "spec">, node: TemplateNode): readonly string[] {
   return getNodeVolumeSources(task.spec).flatMap((source) => expandVolumeName(source, task, node) ?? []);
 }
 
 /** Whether the task mounts or has mounted this copy. */
 function mountsCopy(view: View, task: Task, copy: Volume): boolean {
   if (task.nodeId !== copy.nodeId) return false;
-  const node = templateNodeOf(copy.nodeId, view.node(copy.nodeId), copy.hostname);
+  const node = getTemplateNode(copy.nodeId, view.node(copy.nodeId), copy.hostname);
   return (task.spec.ContainerSpec.Mounts ?? []).some(
     ({ Type, Source = "" }) => Type === "volume" && expandVolumeName(Source, task, node) === copy.name,
   );
@@ -80,7 +80,7 @@ export function createUserLookup(view: View): (copy: Volume) => readonly Service
  * `removed`: the node is no longer a member. `missing`: the node has another volume store than the one with the copy, for
  * example after its disk was replaced. `unreachable`: the node is not ready.
  */
-export function availabilityOf(view: View, copy: Volume): "available" | "unreachable" | "missing" | "removed" {
+export function getAvailability(view: View, copy: Volume): "available" | "unreachable" | "missing" | "removed" {
   const node = view.node(copy.nodeId);
   if (node === undefined) return "removed";
   const storeId = view.volumeReport(node.id)?.storeId;
@@ -93,7 +93,7 @@ export function availabilityOf(view: View, copy: Volume): "available" | "unreach
  * disk is restored.
  */
 export function isDetached(view: View, copy: Volume): boolean {
-  const availability = availabilityOf(view, copy);
+  const availability = getAvailability(view, copy);
   return availability === "removed" || availability === "missing";
 }
 
@@ -105,7 +105,7 @@ export function assumeCopies(
 ): readonly Volume[] {
   const storeId = view.volumeReport(node.id)?.storeId;
   const stack = task.serviceLabels[stackLabel];
-  return volumeNamesOf(task, templateNodeOf(node.id, node))
+  return getVolumeNames(task, getTemplateNode(node.id, node))
     .filter((name) => view.volume(volumeId(node.id, name)) === undefined)
     .map((name) => ({
       id: volumeId(node.id, name),
@@ -137,12 +137,12 @@ export function assumeUnreportedCopies(
   }
   return [...homes].flatMap(([slot, nodeId]) => {
     const node = view.volumeReport(nodeId) === undefined ? findNode(nodeId) : undefined;
-    return node === undefined ? [] : assumeCopies(view, nextTaskOf(service, slot), { node, now });
+    return node === undefined ? [] : assumeCopies(view, getNextTask(service, slot), { node, now });
   });
 }
 
 /** Returns the template context of a slot's next task. Volumes are never named after the task ID. */
-export function nextTaskOf({ id, spec }: Service, slot: number): TemplateTask & Pick<Task, "spec"> {
+export function getNextTask({ id, spec }: Service, slot: number): TemplateTask & Pick<Task, "spec"> {
   const taskId = "next" as Task["id"]; // A placeholder.
   return {
     id: taskId,
@@ -170,7 +170,7 @@ export function abandonHint(names: readonly string[], hostname: string): string 
  * Returns the field that binds a task to the node's reported volume store. Empty if placement ignores the task's
  * volumes.
  */
-export function volumeStoreFor(view: View, task: Task, nodeId: NodeId): Pick<Task, "volumeStoreId"> {
+export function getVolumeStoreBinding(view: View, task: Task, nodeId: NodeId): Pick<Task, "volumeStoreId"> {
   const service = hasNodeVolumes(task.spec) ? view.service(task.serviceId) : undefined;
   const report = service !== undefined && followsVolumes(service) ? view.volumeReport(nodeId) : undefined;
   return report === undefined ? {} : { volumeStoreId: report.storeId };

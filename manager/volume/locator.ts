@@ -7,17 +7,17 @@ import { getHostname } from "../../model/node/description.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import type { TaskSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
-import { constraintsOf, satisfiesConstraints } from "../../scheduler/constraint.ts";
+import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
   abandonHint,
-  availabilityOf,
   expandVolumeName,
   followsVolumes,
+  getAvailability,
+  getNextTask,
+  getTemplateNode,
+  getVolumeNames,
   isDetached,
-  nextTaskOf,
   tasksMounting,
-  templateNodeOf,
-  volumeNamesOf,
 } from "./copies.ts";
 
 /** Where a slot's next task has to run because of its volumes. */
@@ -82,7 +82,7 @@ export class VolumeLocator {
 
   /** Returns the copies that the slot ignores because they belong to another service in the stack. */
   foreignCopies(slot: number): readonly Volume[] {
-    const copies = getNodeVolumeSources(this.#spec).flatMap((source) => this.#copiesOf(source, slot));
+    const copies = getNodeVolumeSources(this.#spec).flatMap((source) => this.#getCopies(source, slot));
     return copies.filter((copy) => holdsData(copy) && this.#isForeign(copy));
   }
 
@@ -106,8 +106,8 @@ export class VolumeLocator {
   #mayHoldUnreported(nodeId: NodeId, slot: number): boolean {
     const node = this.#view.node(nodeId);
     if (node === undefined) return false;
-    const task = { ...nextTaskOf(this.#service, slot), spec: this.#spec };
-    const names = volumeNamesOf(task, templateNodeOf(nodeId, node));
+    const task = { ...getNextTask(this.#service, slot), spec: this.#spec };
+    const names = getVolumeNames(task, getTemplateNode(nodeId, node));
     if (names.some((name) => this.#view.volume(volumeId(nodeId, name))?.isStale === true)) return false;
     const report = this.#view.volumeReport(nodeId);
     const isComplete = report !== undefined && report.isPartial !== true && getVolumeStoreId(node) !== undefined;
@@ -193,7 +193,7 @@ export class VolumeLocator {
     const tasks = [...this.#view.tasksOfService(this.#service.id)].filter((task) => task.slot !== slot);
     const claimed = new Set([
       ...homes.map(([, nodeId]) => nodeId),
-      ...tasks.flatMap((task) => claimOf(task, isOtherSlot)),
+      ...tasks.flatMap((task) => getClaim(task, isOtherSlot)),
     ]);
     const unclaimed = copies.filter(
       ({ nodeId, formerNodeIds = [] }) =>
@@ -218,7 +218,7 @@ export class VolumeLocator {
     const names = [...new Set(detached.map(({ name }) => name))];
     const hostname = copy.hostname || copy.nodeId;
     const cause =
-      availabilityOf(this.#view, copy) === "removed"
+      getAvailability(this.#view, copy) === "removed"
         ? `is on ${hostname}, which was removed from the swarm; join that host again`
         : `was on ${hostname}, but that node now has a different host or Docker data directory; restore the volume`;
     return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; or ${abandonHint(names, hostname)}` };
@@ -240,11 +240,11 @@ export class VolumeLocator {
 
   #mountedVolume(source: string, slot: number): MountedVolume {
     const nameFor = (number: number) =>
-      expandVolumeName(source, nextTaskOf(this.#service, number), templateNodeOf(placeholder, undefined));
+      expandVolumeName(source, getNextTask(this.#service, number), getTemplateNode(placeholder, undefined));
     const isPerSlot = source.includes("{{") && nameFor(slot) !== nameFor(slot + 1);
     const known = isPerSlot ? undefined : this.#mounted.get(source);
     if (known !== undefined) return known;
-    const copies = this.#copiesOf(source, slot)
+    const copies = this.#getCopies(source, slot)
       .filter((copy) => copy.isStale !== true && !this.#isForeign(copy))
       .sort((left, right) => (left.id < right.id ? -1 : 1));
     const isExclusive = isPerSlot || this.#slotCount <= 1;
@@ -261,22 +261,22 @@ export class VolumeLocator {
       copy.content === "mounted" &&
       copy.isChosen !== true &&
       copy.storeId !== undefined &&
-      availabilityOf(this.#view, copy) === "available";
+      getAvailability(this.#view, copy) === "available";
     const written = isExclusive ? possible.filter((copy) => !isUnwritten(copy)) : possible;
     if (written.length > 0) return written;
     return possible.length > 0 ? possible : copies.filter(({ content }) => content === "remote");
   }
 
-  #copiesOf(source: string, slot: number): Volume[] {
-    const task = nextTaskOf(this.#service, slot);
+  #getCopies(source: string, slot: number): Volume[] {
+    const task = getNextTask(this.#service, slot);
     if (!/\{\{.*Node/s.test(source)) {
-      const name = expandVolumeName(source, task, templateNodeOf(placeholder, undefined));
+      const name = expandVolumeName(source, task, getTemplateNode(placeholder, undefined));
       return name === undefined ? [] : [...this.#view.volumesNamed(name)];
     }
     const prefix = source.slice(0, source.indexOf("{{")).trimEnd();
     return [...this.#view.volumes()].filter(({ name, nodeId, hostname }) => {
       if (!name.startsWith(prefix)) return false;
-      return expandVolumeName(source, task, templateNodeOf(nodeId, this.#view.node(nodeId), hostname)) === name;
+      return expandVolumeName(source, task, getTemplateNode(nodeId, this.#view.node(nodeId), hostname)) === name;
     });
   }
 
@@ -292,12 +292,12 @@ export class VolumeLocator {
   /** Whether the node meets the constraints. A removed node may have met them. */
   #isAllowed(nodeId: NodeId): boolean {
     const node = this.#view.node(nodeId);
-    return node === undefined || satisfiesConstraints(constraintsOf(this.#spec), node);
+    return node === undefined || satisfiesConstraints(getConstraints(this.#spec), node);
   }
 
   #isUsable(copy: Volume): boolean {
     const isActive = this.#view.node(copy.nodeId)?.spec.Availability === "active";
-    return isActive && availabilityOf(this.#view, copy) === "available";
+    return isActive && getAvailability(this.#view, copy) === "available";
   }
 
   #hostList(copies: readonly Volume[]): string {
@@ -311,7 +311,7 @@ export class VolumeLocator {
 const placeholder = "node" as NodeId;
 
 /** Returns the node whose copy the task's slot has claimed. */
-function claimOf(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
+function getClaim(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
   const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);
   const nodeId = task.nodeId ?? task.homeId;
   return hasClaim && nodeId !== undefined ? [nodeId] : [];

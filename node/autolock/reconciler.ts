@@ -2,7 +2,7 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { CoalescedJob } from "../../base/io/coalesced-job.ts";
 import { wait } from "../../base/io/wait.ts";
 import type { CommittedChange } from "../../manager/api/backend.ts";
-import { managerAddresses } from "../../manager/io/membership/addresses.ts";
+import { getManagerAddresses } from "../../manager/io/membership/addresses.ts";
 import type { Store } from "../../manager/io/store.ts";
 import { getActiveUnlockKeys } from "../../model/cluster/unlock-keys.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -91,7 +91,7 @@ export class Autolock {
     const unlockKeys = getActiveUnlockKeys(cluster);
     const { version } = cluster.meta;
     if (version < lock.version) return;
-    const addresses = managerAddresses(state).map(({ address }) => address);
+    const addresses = getManagerAddresses(state).map(({ address }) => address);
     const isLocked = isSame(lock.unlockKeys, unlockKeys);
     if (isLocked && (unlockKeys.length === 0 || isSame(managers.toSorted(), addresses.toSorted()))) return;
     await this.#member.lockWith(isLocked ? lock : { unlockKeys, version }, addresses);

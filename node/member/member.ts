@@ -3,7 +3,7 @@ import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage } from "../../base/error.ts";
 import type { CommitListener, ForwardedRequest, ForwardedResponse } from "../../manager/api/backend.ts";
 import type { Manager } from "../../manager/io/manager.ts";
-import { managerAddresses } from "../../manager/io/membership/addresses.ts";
+import { getManagerAddresses } from "../../manager/io/membership/addresses.ts";
 import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc/calls.ts";
 import type { Trust } from "../../manager/io/rpc/trust.ts";
 import { managers as managersRpc } from "../../proto/rpc.ts";
@@ -218,7 +218,7 @@ export class Member {
     const { advertiseAddress, managers } = this.identity;
     const state = this.#manager?.store.state;
     const local =
-      state === undefined ? [] : [advertiseAddress, ...managerAddresses(state).map(({ address }) => address)];
+      state === undefined ? [] : [advertiseAddress, ...getManagerAddresses(state).map(({ address }) => address)];
     return [...new Set([...local, ...(this.#worker?.managers() ?? []), ...managers])];
   }
 

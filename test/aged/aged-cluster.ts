@@ -84,7 +84,7 @@ export class AgedCluster {
     const tasks = `/tasks?filters=${JSON.stringify({ service: ["running"] })}`;
     const states = async () => (await leader.request("GET", tasks)).body.map((task: Task) => task.Status.State);
     await expect.poll(states, this.#polling).toEqual(Array(10).fill("running"));
-    this.#expected = digestOf(leader);
+    this.#expected = getDigest(leader);
   }
 
   /** A snapshot is due after 10,000 entries, or after 64 MiB of entries. Both happen here. */
@@ -153,7 +153,7 @@ export class AgedCluster {
     for (const manager of this.#managers.values()) {
       // A follower's read waits for the leader's commit index.
       await expect.poll(async () => (await manager.request("GET", "/swarm")).status, this.#polling).toBe(200);
-      await expect.poll(() => digestOf(manager), { ...this.#polling, interval: 1_000 }).toEqual(this.#expected);
+      await expect.poll(() => getDigest(manager), { ...this.#polling, interval: 1_000 }).toEqual(this.#expected);
     }
     const calls = this.#worker?.engine.calls.filter((call) => /^(start|stop)/.test(call));
     if (calls !== undefined) expect(calls).toHaveLength(10);
@@ -231,6 +231,6 @@ interface Task {
   readonly Status: { readonly State: string };
 }
 
-function digestOf({ node }: TestNode): readonly string[] {
+function getDigest({ node }: TestNode): readonly string[] {
   return digestState(assertPresent(node.appliedRows(), "a manager's state"));
 }

@@ -35,7 +35,7 @@ export async function startSwarm({ images, steps = silentSteps }: Pick<UpOptions
 export async function connectToLeader(cluster: Cluster): Promise<RestClient> {
   const { lab, socketOf } = cluster;
   const found = await until({ what: `a leader of ${cluster.name}`, timeoutMs: 30_000 }, async () => {
-    const nodes = await nodesOf(socketOf(lab.host("m1")));
+    const nodes = await getNodes(socketOf(lab.host("m1")));
     return nodes.find((node) => node.ManagerStatus?.Leader === true);
   });
   return new RestClient(socketOf(lab.host(found.Description.Hostname)), 4);
@@ -56,7 +56,7 @@ async function formSwarm(hosts: readonly HostPlan[]): Promise<void> {
     await once(host, (rest) => rest.requestOk("POST", "/swarm/join", body));
   }
   await until({ what: `${hosts.length} nodes of the swarm to be ready`, timeoutMs: 60_000 }, async () => {
-    const nodes = await nodesOf(first.engineSocket);
+    const nodes = await getNodes(first.engineSocket);
     return nodes.filter((node) => node.Status.State === "ready").length === hosts.length;
   });
 }
@@ -67,7 +67,7 @@ interface NodeResponse {
   readonly ManagerStatus?: { readonly Leader?: boolean };
 }
 
-async function nodesOf(socket: string): Promise<readonly NodeResponse[]> {
+async function getNodes(socket: string): Promise<readonly NodeResponse[]> {
   const rest = new RestClient(socket, 1);
   try {
     const { status, body } = await rest.request("GET", "/nodes");

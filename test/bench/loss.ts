@@ -1,6 +1,6 @@
 import { realClock } from "../../base/io/real.ts";
 import { until } from "../../deploy/tools/until.ts";
-import { docker, lab, leader, linesOf, managerNames, sleeper, waitUntilHealthy } from "../e2e/harness/cluster.ts";
+import { docker, lab, leader, managerNames, sleeper, splitLines, waitUntilHealthy } from "../e2e/harness/cluster.ts";
 import { quantile, RestClient, serviceSpec } from "./rest-client.ts";
 import type { Row } from "./run.ts";
 
@@ -48,7 +48,7 @@ export async function workerLoss(): Promise<readonly Row[]> {
         "--format",
         "{{.Node}} {{.CurrentState}}",
       ];
-      const rows = linesOf(await docker("m1", "service", ...running));
+      const rows = splitLines(await docker("m1", "service", ...running));
       return rows.length === 5 && rows.every((line) => /^(m\d|w2) Running/.test(line));
     });
     times.push((realClock.monotonic() - started) / 1000);

@@ -4,17 +4,17 @@ const ticksPerSecond = 100;
 
 /** Returns the CPU seconds that a process has used. */
 export function cpuSeconds(pid: number): number {
-  const [user = 0, system = 0] = timesOf(pid);
+  const [user = 0, system = 0] = getTimes(pid);
   return (user + system) / ticksPerSecond;
 }
 
 /** Returns the CPU seconds of a process, including its exited child processes. */
 export function cpuSecondsWithChildren(pid: number): number {
-  return timesOf(pid).reduce((sum, ticks) => sum + ticks, 0) / ticksPerSecond;
+  return getTimes(pid).reduce((sum, ticks) => sum + ticks, 0) / ticksPerSecond;
 }
 
 /** Returns the user and system ticks of the process, followed by those of its children. */
-function timesOf(pid: number): readonly number[] {
+function getTimes(pid: number): readonly number[] {
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8")
     .replace(/^.*\) /, "")
     .split(" ");

@@ -22,7 +22,7 @@ const afterwardsMs = 5_000;
  * Counts the processes that a worker starts for one task and while idle, and measures the CPU time of its skeind.
  * Requires strace.
  */
-export async function programs(): Promise<readonly Row[]> {
+export async function countProcesses(): Promise<readonly Row[]> {
   if ((await attempt(["strace", "-V"])).code !== 0)
     throw new Error("strace is required (on Debian: apt-get install strace)");
   return [...(await forOneTask(false)), ...(await forOneTask(true)), ...(await whileIdle())];
@@ -30,7 +30,7 @@ export async function programs(): Promise<readonly Row[]> {
 
 async function forOneTask(isOnOverlay: boolean): Promise<readonly Row[]> {
   const deployment = await Deployment.on(skeinCluster, "bench");
-  const traces = await Promise.all(daemons().map(({ name, pid }) => traceOf(name, pid)));
+  const traces = await Promise.all(daemons().map(({ name, pid }) => startTrace(name, pid)));
   if (isOnOverlay) await deployment.createNetwork();
   await deployment.createService({ name: "sleeper", replicas: 1, host });
   await deployment.running(1);
@@ -53,7 +53,7 @@ async function whileIdle(): Promise<readonly Row[]> {
   const percent = (seconds: number): string => `${((seconds / idleSeconds) * 100).toFixed(2)} %`;
   const own = percent(cpuSeconds(pid) - before.own);
   const all = percent(cpuSecondsWithChildren(pid) - before.all);
-  const trace = await traceOf("skeind", pid);
+  const trace = await startTrace("skeind", pid);
   await pause(idleSeconds * 1_000);
   const started = trace.end(`processes started by skeind in ${idleSeconds} idle seconds, ${idleTasks} tasks`);
   await deployment.remove();
@@ -73,7 +73,7 @@ interface Trace {
 }
 
 /** Traces a lab process and all its children. */
-async function traceOf(name: string, pid: number): Promise<Trace> {
+async function startTrace(name: string, pid: number): Promise<Trace> {
   const file = `${lab.host(host).stateDirectory}/strace-${name}`;
   const flags = ["-f", "-z", "-s", "200", "-e", "trace=execve", "-o", file, "-p", String(pid)];
   const child = spawn("strace", flags, { stdio: ["ignore", "ignore", "pipe"] });

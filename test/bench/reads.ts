@@ -1,4 +1,4 @@
-import { lab, leader, managerNames, secondsOf } from "../e2e/harness/cluster.ts";
+import { lab, leader, managerNames, measureSeconds } from "../e2e/harness/cluster.ts";
 import { quantile, RestClient, serviceSpec } from "./rest-client.ts";
 import type { Row } from "./run.ts";
 
@@ -33,7 +33,7 @@ async function rate(host: string, clients: number): Promise<number> {
   const client = async (): Promise<void> => {
     for (let read = 0; read < readsPerClient; read += 1) await rest.requestOk("GET", "/services/read");
   };
-  const seconds = await secondsOf(() => Promise.all(Array.from({ length: clients }, client)));
+  const seconds = await measureSeconds(() => Promise.all(Array.from({ length: clients }, client)));
   await rest.close();
   return (clients * readsPerClient) / seconds;
 }

@@ -9,7 +9,7 @@ import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
 import { idleCost } from "./idle.ts";
 import { leaderLoss, workerLoss } from "./loss.ts";
-import { programs } from "./processes.ts";
+import { countProcesses } from "./processes.ts";
 import { readsPerSecond } from "./reads.ts";
 import { swarmComparisons } from "./swarm-comparison.ts";
 import { throughput } from "./throughput.ts";
@@ -43,7 +43,7 @@ const own: Benchmarks = [
   ["time to running", timeToRunning],
   ["leader loss", leaderLoss],
   ["worker loss", workerLoss],
-  ["programs", programs],
+  ["programs", countProcesses],
 ];
 const comparisonBenchmarks: Benchmarks = [...swarmComparisons(rounds), ["swarm: throughput", throughput(rounds)]];
 if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a positive integer, for example rounds=3");

@@ -88,7 +88,7 @@ for (const [reason, count] of failures) process.stdout.write(`  ${count} × ${re
 process.exit();
 
 function summarize(): string {
-  const lines = managers.flatMap(({ logFile }) => linesOf(logFile)).filter(({ time }) => time >= from);
+  const lines = managers.flatMap(({ logFile }) => getLines(logFile)).filter(({ time }) => time >= from);
   const elections = lines.filter(
     ({ message, role }) => message === "role or leader changed" && role === "leader",
   ).length;
@@ -190,7 +190,7 @@ function count(reason: string): void {
   failures.set(reason, (failures.get(reason) ?? 0) + 1);
 }
 
-function linesOf(file: string): readonly LogLine[] {
+function getLines(file: string): readonly LogLine[] {
   // The cast follows the logger's output format.
   return readFileSync(file, "utf8")
     .split("\n")

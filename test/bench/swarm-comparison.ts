@@ -1,7 +1,7 @@
 import { wait } from "../../base/io/wait.ts";
 import type { Lab } from "../../deploy/lab/lab.ts";
 import { findHostProcesses, readProcesses } from "../../deploy/lab/processes.ts";
-import { secondsOf } from "../e2e/harness/cluster.ts";
+import { measureSeconds } from "../e2e/harness/cluster.ts";
 import { runOnBareEngines } from "./bare-engines.ts";
 import { type Cluster, skeinCluster, swarmCluster } from "./cluster.ts";
 import { Deployment } from "./deployment.ts";
@@ -25,7 +25,7 @@ interface Scenario {
 }
 
 const scenarios: readonly Scenario[] = [
-  ...[10, 50].flatMap((tasks) => [toRunning(tasks, false), toRunning(tasks, true)]),
+  ...[10, 50].flatMap((tasks) => [startupScenario(tasks, false), startupScenario(tasks, true)]),
   stack(),
   update(10),
 ];
@@ -35,7 +35,7 @@ const scenarios: readonly Scenario[] = [
  */
 export function swarmComparisons(rounds: number): Benchmarks {
   return [
-    ["swarm: at rest", async () => [await atRest()]],
+    ["swarm: at rest", async () => [await measureIdle()]],
     ...scenarios.map((scenario): Benchmarks[number] => {
       return [
         `swarm: ${scenario.name}`,
@@ -49,7 +49,7 @@ export function swarmComparisons(rounds: number): Benchmarks {
  * Measures the idle CPU usage of each cluster's hosts, which is the overhead that one cluster adds while the other is
  * measured.
  */
-async function atRest(): Promise<Row> {
+async function measureIdle(): Promise<Row> {
   const clusters = [skeinCluster, swarmCluster];
   const before = clusters.map(({ lab }) => secondsOfAll(lab));
   await wait(restSeconds * 1_000, new AbortController().signal);
@@ -111,13 +111,13 @@ async function timeOn(cluster: Cluster, { time }: Scenario): Promise<number> {
   }
 }
 
-function toRunning(tasks: number, isOnOverlay: boolean): Scenario {
+function startupScenario(tasks: number, isOnOverlay: boolean): Scenario {
   return {
     name: `${tasks} tasks ${isOnOverlay ? "on a new overlay" : "without a network"}`,
     bare: { tasks, isOnOverlay },
     async time(deployment) {
       if (isOnOverlay) await deployment.createNetwork();
-      return secondsOf(async () => {
+      return measureSeconds(async () => {
         await deployment.createService({ name: "sleeper", replicas: tasks });
         await deployment.running(tasks);
       });
@@ -139,7 +139,7 @@ function stack(): Scenario {
     name: `stack of ${services.length} services (${tasks} tasks, 2 published ports)`,
     bare: { tasks, isOnOverlay: true },
     time: (deployment) =>
-      secondsOf(async () => {
+      measureSeconds(async () => {
         await deployment.createNetwork();
         for (const service of services) await deployment.createService(service);
         await deployment.running(tasks);
@@ -156,7 +156,7 @@ function update(replicas: number): Scenario {
       const service = { name: "sleeper", replicas };
       const id = await deployment.createService(service);
       await deployment.running(replicas);
-      return secondsOf(async () => {
+      return measureSeconds(async () => {
         await deployment.updateService(id, { ...service, version: 1 });
         await deployment.updated(id, { replicas, version: 1 });
       });

@@ -38,10 +38,10 @@ export function throughput(rounds: number): Benchmark {
     }
     const wireguard = existsSync("/sys/module/wireguard") ? "the kernel's WireGuard" : "wireguard-go";
     return [
-      rowOf("a bare VXLAN", bare, {}),
-      rowOf("Swarm's overlay", swarm, { "bare VXLAN": bare }),
-      rowOf("an unencrypted overlay", plain, { "bare VXLAN": bare, Swarm: swarm }),
-      rowOf(`an encrypted overlay (${wireguard})`, encrypted, { plain, Swarm: swarm }),
+      getRow("a bare VXLAN", bare, {}),
+      getRow("Swarm's overlay", swarm, { "bare VXLAN": bare }),
+      getRow("an unencrypted overlay", plain, { "bare VXLAN": bare, Swarm: swarm }),
+      getRow(`an encrypted overlay (${wireguard})`, encrypted, { plain, Swarm: swarm }),
     ];
   };
 }
@@ -50,7 +50,7 @@ type Reports = readonly StreamReport[];
 const gigabits = ({ bytes, seconds }: StreamReport): number => (bytes * 8) / 1e9 / seconds;
 const cost = ({ bytes, cpuSeconds }: StreamReport): number => cpuSeconds / (bytes / 1e9);
 
-function rowOf(what: string, own: Reports, rest: Readonly<Record<string, Reports>>): Row {
+function getRow(what: string, own: Reports, rest: Readonly<Record<string, Reports>>): Row {
   const median = (values: readonly number[]): string => quantile(values, 0.5).toPrecision(3);
   const ratios = Object.entries(rest).map(([name, reports]) => {
     const ratio = (figure: typeof cost): string =>

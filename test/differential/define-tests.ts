@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, test } from "vitest";
 import { Lab } from "../../deploy/lab/lab.ts";
 import { labName } from "../e2e/harness/cluster.ts";
-import { startTwinLab, twinsOf } from "./lab/twin-lab.ts";
+import { createTwins, startTwinLab } from "./lab/twin-lab.ts";
 import { runSequence } from "./run-sequence.ts";
 
 const sequenceTimeoutMs = 900_000;
@@ -16,7 +16,7 @@ export function defineDifferentialTests(seeds: readonly number[]): void {
   afterAll(() => lab.down());
   test.concurrent.each(seeds)(
     "Skein behaves like Docker Swarm for seed %i",
-    (seed) => runSequence(twinsOf(lab), seed),
+    (seed) => runSequence(createTwins(lab), seed),
     sequenceTimeoutMs,
   );
 }

@@ -23,31 +23,31 @@ function failuresIn(module: TestModule): readonly Failure[] {
   const hooks = [...module.children.allSuites()].filter((suite) => suite.errors().length > 0);
   return [
     ...(isOver ? [] : [{ title: `${name} did not finish`, details: [] }]),
-    ...(module.errors().length === 0 ? [] : [{ title: name, details: module.errors().flatMap(detailsOf) }]),
-    ...hooks.map((suite) => ({ title: `${name} > ${suite.fullName}`, details: suite.errors().flatMap(detailsOf) })),
+    ...(module.errors().length === 0 ? [] : [{ title: name, details: module.errors().flatMap(getDetails) }]),
+    ...hooks.map((suite) => ({ title: `${name} > ${suite.fullName}`, details: suite.errors().flatMap(getDetails) })),
     ...[...module.children.allTests("failed")].map((test) => ({
       title: `${name} > ${test.fullName}`,
-      details: (test.result().errors ?? []).flatMap(detailsOf),
+      details: (test.result().errors ?? []).flatMap(getDetails),
     })),
   ];
 }
 
 function unhandledError(error: SerializedError): Failure {
   const { type, VITEST_TEST_PATH: file, VITEST_TEST_NAME: test } = error;
-  const during = [typeof file === "string" ? nameOf(file) : "", typeof test === "string" ? test : ""]
+  const during = [typeof file === "string" ? getName(file) : "", typeof test === "string" ? test : ""]
     .filter((name) => name !== "")
     .join(" > ");
-  return { title: `${String(type ?? "Unhandled Error")}${during && ` during ${during}`}`, details: detailsOf(error) };
+  return { title: `${String(type ?? "Unhandled Error")}${during && ` during ${during}`}`, details: getDetails(error) };
 }
 
-function detailsOf(error: SerializedError): readonly string[] {
+function getDetails(error: SerializedError): readonly string[] {
   const { name = "Error", message, stacks = [], cause, diff } = error;
   const place = stacks.find(({ file }) => !file.includes("/node_modules/"));
   return [
     ...linesIn(`${name}: ${message}`),
-    ...(place === undefined ? [] : [`at ${nameOf(place.file)}:${place.line}`]),
+    ...(place === undefined ? [] : [`at ${getName(place.file)}:${place.line}`]),
     ...(typeof diff === "string" ? linesIn(diff) : []),
-    ...(cause === undefined ? [] : detailsOf(cause)),
+    ...(cause === undefined ? [] : getDetails(cause)),
   ];
 }
 
@@ -57,6 +57,6 @@ function linesIn(text: string): readonly string[] {
     .filter((line) => line.trim() !== "");
 }
 
-function nameOf(file: string): string {
+function getName(file: string): string {
   return relative(process.cwd(), file);
 }

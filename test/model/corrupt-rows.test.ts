@@ -8,7 +8,7 @@ import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { Random } from "../../raft/test/random.ts";
 import { soakSize } from "../../raft/test/soak.ts";
 import { corruptRows } from "./corrupt-rows.ts";
-import { Leader, rowsOf } from "./leader.ts";
+import { getRows, Leader } from "./leader.ts";
 
 /*
  * A leader takes over a state with corrupt rows. It must keep running, and all unrelated objects must work normally.
@@ -46,11 +46,13 @@ for (const line of [
 ]) {
   script.run(line);
 }
-const rows = rowsOf(script.world);
-const calm = script.world.state.serviceByName("calm")?.id ?? asId("");
+const rows = getRows(script.world);
+const healthyService = script.world.state.serviceByName("calm")?.id ?? asId("");
 /** Returns false for the rows of the service that must keep working, and of the node that can always run it. */
 const mayBeCorrupted = (change: (typeof rows)[number]): boolean =>
-  change.id !== "m1" && change.id !== calm && (change.table !== "task" || change.row?.serviceId !== calm);
+  change.id !== "m1" &&
+  change.id !== healthyService &&
+  (change.table !== "task" || change.row?.serviceId !== healthyService);
 
 test.each(starts)("keeps planning healthy objects despite corrupt rows, from seed %i", (start) => {
   for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkOthers(item);
@@ -59,12 +61,12 @@ test.each(starts)("keeps planning healthy objects despite corrupt rows, from see
 function checkOthers(item: number): void {
   const random = new Random(item);
   const { rows: stored, corruptions: spoilt } = corruptRows(rows, random, mayBeCorrupted);
-  const story = `SEED=${item}\n${spoilt.join("\n")}`;
+  const simulation = `SEED=${item}\n${spoilt.join("\n")}`;
   const leader = new Leader(stored, script.world.now);
   try {
     live(leader, random);
   } catch (error) {
-    throw new Error(story, { cause: error });
+    throw new Error(simulation, { cause: error });
   }
   const { state, log, assigner } = leader;
   const isServed = (task: Task): boolean => {
@@ -76,15 +78,15 @@ function checkOthers(item: number): void {
     const tasks = state.tasksOfService(state.serviceByName(name)?.id ?? asId(""));
     return tasks.filter(isServed).length;
   });
-  expect(served, `${story}\n${log.join("\n")}`).toEqual([4, 2]);
+  expect(served, `${simulation}\n${log.join("\n")}`).toEqual([4, 2]);
   expect(
     log.filter((line) => line.includes("scheduling is suspended")),
-    story,
+    simulation,
   ).toEqual([]);
 }
 
 /** The maximum number of cycles per hour, even if the leader keeps retrying something that never succeeds. */
-const turnsMax = 300;
+const cyclesMax = 300;
 
 /** Simulates an ordinary hour: a service and a network are created, a service is updated, and a node fails. */
 function live(leader: Leader, random: Random): void {
@@ -96,11 +98,11 @@ function live(leader: Leader, random: Random): void {
     spec: serviceSpec("asking", ["constraint=node.hostname==w1", "network=front"]),
   });
   work(leader);
-  const { spec, meta } = leader.state.service(calm) ?? expect.fail("it is there");
+  const { spec, meta } = leader.state.service(healthyService) ?? expect.fail("it is there");
   const next = serviceSpec("calm", ["replicas=4"], spec);
   leader.mustRun({
     kind: "updateService",
-    id: calm,
+    id: healthyService,
     version: meta.version,
     spec: next,
     registryAuthFrom: "spec",
@@ -109,7 +111,7 @@ function live(leader: Leader, random: Random): void {
   const lost = random.pick(["w1", "w2", "w3", "w4"]) ?? "w1";
   leader.observe(nodeStatus(asId(lost), "down"));
   work(leader);
-  expect(leader.runUntilIdle(3_600_000)).toBeLessThan(turnsMax);
+  expect(leader.runUntilIdle(3_600_000)).toBeLessThan(cyclesMax);
   work(leader);
   for (const service of leader.state.services()) explainService(leader.state, service);
 }

@@ -1,4 +1,4 @@
-import { stateOf } from "../../manager/store/state.ts";
+import { restoreState } from "../../manager/store/state.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import type { Random } from "../../raft/test/random.ts";
 
@@ -68,7 +68,7 @@ const values: readonly unknown[] = [
  */
 function canBeStored(rows: readonly Change[]): boolean {
   try {
-    stateOf(rows, 1);
+    restoreState(rows, 1);
     return true;
   } catch {
     return false;

@@ -21,8 +21,8 @@ import {
 } from "../../model/task/task.ts";
 import { parseConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../scheduler/filter.ts";
-import { countGeneric, nameOf } from "../../scheduler/generic-resources.ts";
-import { demandOf, hostPortsOf, Load } from "../../scheduler/load.ts";
+import { countGeneric, getName } from "../../scheduler/generic-resources.ts";
+import { getDemand, getHostPorts, Load } from "../../scheduler/load.ts";
 import { assertDistinct, assertInvariant } from "./invariant.ts";
 
 /** Checks the invariants that must hold after every entry. */
@@ -112,7 +112,7 @@ function checkPlacement(state: State, task: Task): void {
     const predecessor = findColocatedPredecessor(state, other);
     if (predecessor !== undefined) load.pair(predecessor, other, 1);
   }
-  const demand = demandOf(task.spec, []);
+  const demand = getDemand(task.spec, []);
   const { nanoCpus = 0, genericResources = [] } = node.description ?? {};
   assertInvariant(demand.nanoCpus === 0 || load.nanoCpus <= nanoCpus, `${node.id} has no CPU left for ${task.id}`);
   const offered = countGeneric(genericResources);
@@ -155,15 +155,15 @@ function checkUniqueAllocations(state: State): void {
   const placed = living.filter((task) => isPlaced(task) && task.neverStarted !== true);
   assertDistinct(
     placed.flatMap((task) => {
-      const shared = hostPortsOf(findColocatedPredecessor(state, task)?.ports ?? []);
-      return hostPortsOf(task.ports).flatMap((port) => (shared.includes(port) ? [] : [`${task.nodeId} ${port}`]));
+      const shared = getHostPorts(findColocatedPredecessor(state, task)?.ports ?? []);
+      return getHostPorts(task.ports).flatMap((port) => (shared.includes(port) ? [] : [`${task.nodeId} ${port}`]));
     }),
     "host port",
   );
   assertDistinct(
     placed.flatMap((task) => {
-      const shared = namesOf(findColocatedPredecessor(state, task));
-      return namesOf(task).flatMap((name) => (shared.includes(name) ? [] : [`${task.nodeId} ${name}`]));
+      const shared = getNames(findColocatedPredecessor(state, task));
+      return getNames(task).flatMap((name) => (shared.includes(name) ? [] : [`${task.nodeId} ${name}`]));
     }),
     "resource",
   );
@@ -176,8 +176,8 @@ function checkUniqueAllocations(state: State): void {
   );
 }
 
-function namesOf(task: Task | undefined): readonly string[] {
-  return (task?.genericResources ?? []).flatMap((item) => nameOf(item) ?? []);
+function getNames(task: Task | undefined): readonly string[] {
+  return (task?.genericResources ?? []).flatMap((item) => getName(item) ?? []);
 }
 
 function checkTaskCounts(state: State, service: Service): void {
@@ -200,7 +200,7 @@ function checkTaskCounts(state: State, service: Service): void {
   const isAtMinimum = needed > 0 && tasks.filter(isAvailable).length <= needed;
   for (const [slot, all] of slots) {
     const live = all.filter((task) => task.away === undefined);
-    const more = isAtMinimum ? 2 : moreIn(live);
+    const more = isAtMinimum ? 2 : countExtraTasks(live);
     const current = live.filter((task) => !isOutdated(task, service, state)).length;
     const running = live.filter(({ desiredState }) => desiredState !== "ready").length;
     const moved = live.filter((task) => isMoving(state, task, live)).length;
@@ -232,7 +232,7 @@ function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
  * Returns how many extra tasks a slot may have. When failed nodes return, their tasks coexist with the replacements
  * until one is running.
  */
-function moreIn(live: readonly Task[]): number {
+function countExtraTasks(live: readonly Task[]): number {
   return live.some((task) => task.status.state === "running") ? 0 : 2;
 }
 
@@ -244,7 +244,7 @@ function checkJobLimits(service: Service, tasks: readonly Task[]): void {
   const { CompletedTasks } = countTasks(service, tasks);
   for (const [slot, live] of Map.groupBy(atWork, (task) => slotName(service, task))) {
     const here = live.filter((task) => task.away === undefined);
-    assertInvariant(here.length <= 1 + moreIn(here), `${name} slot ${slot} has ${here.length} live tasks`);
+    assertInvariant(here.length <= 1 + countExtraTasks(here), `${name} slot ${slot} has ${here.length} live tasks`);
   }
   if (mode.kind === "replicated-job") {
     const places = new Set(atWork.map((task) => slotName(service, task))).size;

@@ -105,7 +105,7 @@ function checkAffinity(state: State, service: Service, task: Task, node: NodeId)
   // The task that it replaces will not run at the same time.
   const staying = otherTasks.filter(({ id }) => id !== task.startAfterTask);
   const isFree = (id: ServiceId): boolean => !staying.some(({ serviceId }) => serviceId === id);
-  for (const term of needsOf(service)) {
+  for (const term of getNeeds(service)) {
     const found = resolveService(state, term);
     const isMet = term.isTogether ? exists(found?.id) : found === undefined || isFree(found.id);
     assertInvariant(isMet, `${task.id} of ${service.spec.Name} violates its affinity rule on ${node}`);
@@ -113,14 +113,14 @@ function checkAffinity(state: State, service: Service, task: Task, node: NodeId)
   for (const other of staying) {
     const neighbour = state.service(other.serviceId);
     if (neighbour === undefined || neighbour.removedAt !== undefined) continue;
-    const isRepelled = needsOf(neighbour).some(
+    const isRepelled = getNeeds(neighbour).some(
       (term) => !term.isTogether && resolveService(state, term)?.id === service.id,
     );
     assertInvariant(!isRepelled, `${task.id} violates the anti-affinity rule of ${neighbour.spec.Name}`);
   }
 }
 
-function needsOf({ spec }: Service): readonly AffinityTerm[] {
+function getNeeds({ spec }: Service): readonly AffinityTerm[] {
   return parseAffinity(spec.Labels)?.needs ?? [];
 }
 
@@ -151,14 +151,14 @@ function checkDueTimeHandled(
     after.due === getNextRun(schedule, now),
     `${name} is due at ${after.due}, not at the next time after ${now}`,
   );
-  const last = lastOf(schedule, first, now);
+  const last = getLastDueTime(schedule, first, now);
   const isLate = now - last > (schedule.misfire === "skip" ? times.misfireMs : times.misfireMaxMs);
   const isMissed = after.history.some((run) => run.due === last && run.outcome === "missed");
   assertInvariant(isLate || (has(last) && !isMissed), `${name} missed the run of ${last} at ${now}`);
 }
 
 /** Returns the latest due time between `first` and now. */
-function lastOf(schedule: Schedule, first: number, now: number): number {
+function getLastDueTime(schedule: Schedule, first: number, now: number): number {
   let last = first;
   for (let next = getNextRun(schedule, last); next !== undefined && next <= now; next = getNextRun(schedule, last))
     last = next;

@@ -1,12 +1,12 @@
 import { ClusterIndex } from "../../manager/plan/index/cluster-index.ts";
-import { slotOf } from "../../manager/plan/index/slot-index.ts";
+import { getSlot } from "../../manager/plan/index/slot-index.ts";
 import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
 import type { State } from "../../manager/store/state.ts";
 import { assertInvariant } from "./invariant.ts";
 
 /** Checks that the leader's incrementally maintained index matches a freshly built index. */
 export function checkCounts({ clusterIndex, state }: TestLeader): void {
-  const [kept, recomputed] = [countOf(clusterIndex, state), countOf(new ClusterIndex(state), state)];
+  const [kept, recomputed] = [countAll(clusterIndex, state), countAll(new ClusterIndex(state), state)];
   for (const [what, value] of Object.entries(kept)) {
     const other = Object.entries(recomputed).find(([name]) => name === what)?.[1];
     assertInvariant(
@@ -16,7 +16,7 @@ export function checkCounts({ clusterIndex, state }: TestLeader): void {
   }
 }
 
-function countOf(clusterIndex: ClusterIndex, state: State) {
+function countAll(clusterIndex: ClusterIndex, state: State) {
   const hosts = [...state.nodes()].map(({ id }) => clusterIndex.fleet.get(id));
   const services = [...state.services()];
   return {
@@ -39,7 +39,7 @@ function countOf(clusterIndex: ClusterIndex, state: State) {
     unaddressed: clusterIndex.missingVirtualIps.inOrder(),
     rosters: services.map(({ id }) => {
       const slotIndex = clusterIndex.slotIndex(state, id);
-      return [...state.tasksOfService(id)].map((task) => [slotIndex.has(slotOf(task)), slotIndex.size]);
+      return [...state.tasksOfService(id)].map((task) => [slotIndex.has(getSlot(task)), slotIndex.size]);
     }),
   };
 }

@@ -5,13 +5,13 @@ import { Assigner } from "../../manager/assign/assigner.ts";
 import { IncrementalPlanner } from "../../manager/io/leader/planning.ts";
 import { type Input, runPlanningCycle } from "../../manager/io/leader/planning-cycle.ts";
 import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
-import { type AppliedChange, apply, type State, stateOf } from "../../manager/store/state.ts";
+import { type AppliedChange, apply, restoreState, type State } from "../../manager/store/state.ts";
 import type { Command } from "../../model/cluster/command.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change, TableName } from "../../model/cluster/view.ts";
 
 /** Returns all rows of a test cluster, as an older version might have left them. */
-export function rowsOf({ state }: Pick<TestLeader, "state">): Change[] {
+export function getRows({ state }: Pick<TestLeader, "state">): Change[] {
   return state.tableNames.flatMap((table) =>
     [...state.all(table)].map((row) => ({ table, id: row.id, row }) as Change),
   ); // The cast is safe because the row comes from this table.
@@ -42,7 +42,7 @@ export class Leader {
   #minted = 0;
 
   constructor(rows: readonly Change[], now: Instant) {
-    this.state = stateOf(rows, 1_000_000);
+    this.state = restoreState(rows, 1_000_000);
     this.now = now;
     this.assigner = new Assigner(
       () => this.state,

@@ -110,7 +110,7 @@ const kinds: readonly (readonly [number, Line])[] = [
 const line = kinds.flatMap(([weight, make]) => Array.from({ length: weight }, () => make));
 
 /** Generates one history: a few nodes join, followed by random operations. */
-export function operationsOf(random: Random): readonly string[] {
+export function generateOperations(random: Random): readonly string[] {
   const nodes = Array.from({ length: nodesCount(random) }, (_, index) => `w${index + 1}`);
   const known = ["m1", ...nodes, "w50"];
   const joins = nodes.map((name) => `join ${name}`);

@@ -5,7 +5,7 @@ import { explainService } from "../../manager/plan/explain.ts";
 import { joinCommand, nodeStatus, TestLeader } from "../../manager/plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../manager/plan/scenario/spec.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
-import { Leader, rowsOf, withCorruptRow } from "./leader.ts";
+import { getRows, Leader, withCorruptRow } from "./leader.ts";
 
 /*
  * Rows stored by older versions may not match the current types. They must neither crash the leader nor block other
@@ -23,10 +23,10 @@ function cluster(): TestLeader {
 }
 
 function leaderWith(description: object, world = cluster()): Leader {
-  return new Leader(withCorruptRow(rowsOf(world), "node", "w1", { description }), world.now);
+  return new Leader(withCorruptRow(getRows(world), "node", "w1", { description }), world.now);
 }
 
-function placesOf({ state }: Leader, name: string): readonly string[] {
+function getPlaces({ state }: Leader, name: string): readonly string[] {
   const tasks = state.tasksOfService(state.serviceByName(name)?.id ?? asId(""));
   return tasks
     .map(({ nodeId, status }) => `${nodeId} ${status.state}${status.error ? ` (${status.error})` : ""}`)
@@ -39,12 +39,12 @@ test("quarantines a node with unreadable resources, keeps its tasks and reports 
   const world = cluster();
   world.mustRun({ kind: "createService", spec: serviceSpec("old", ["global", ...onWorkers]) });
   const leader = leaderWith({ genericResources: 5 }, world);
-  const before = placesOf(leader, "old");
+  const before = getPlaces(leader, "old");
   leader.runUntilIdle();
   leader.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=4", ...onWorkers]) });
   leader.mustRun({ kind: "createService", spec: serviceSpec("gpu", ["generic=gpu:1", ...onWorkers]) });
-  expect(placesOf(leader, "old")).toEqual(before);
-  expect(placesOf(leader, "web")).toEqual(["w2 assigned", "w2 assigned", "w3 assigned", "w3 assigned"]);
+  expect(getPlaces(leader, "old")).toEqual(before);
+  expect(getPlaces(leader, "web")).toEqual(["w2 assigned", "w2 assigned", "w3 assigned", "w3 assigned"]);
   const reason = "node w1 is set aside: description.genericResources is not a list";
   expect(leader.state.node(asId("w1"))?.status).toMatchObject({ state: "ready", message: reason });
   expect(explainService(leader.state, assertPresent(leader.state.serviceByName("web"), "web"))).toMatchObject([
@@ -62,9 +62,9 @@ test("quarantines a node with an unreadable hostname, and places hostname-constr
   expect(leader.log).toEqual([]);
   leader.mustRun({ kind: "createService", spec: serviceSpec("named", ["constraint=node.hostname==w3"]) });
   leader.mustRun({ kind: "createService", spec: serviceSpec("lost", ["constraint=node.hostname==w1"]) });
-  expect(placesOf(leader, "named")).toEqual(["w3 assigned"]);
+  expect(getPlaces(leader, "named")).toEqual(["w3 assigned"]);
   const otherTasks = "scheduling constraints not satisfied on 3 nodes";
-  expect(placesOf(leader, "lost")).toEqual([
+  expect(getPlaces(leader, "lost")).toEqual([
     `undefined pending (no suitable node (${otherTasks}; 1 node not available for new tasks))`,
   ]);
   expect(leader.log).toEqual(["node w1 is set aside: description.hostname is not a string"]);
@@ -75,7 +75,7 @@ test("uses a quarantined node again as soon as it sends a new description", () =
   leader.mustRun({ kind: "createService", spec: serviceSpec("lost", ["constraint=node.hostname==w1"]) });
   const { description } = joinCommand("w1", "worker");
   leader.observe({ ...nodeStatus(asId("w1"), "ready"), description } as Observation);
-  expect(placesOf(leader, "lost")).toEqual(["w1 assigned"]);
+  expect(getPlaces(leader, "lost")).toEqual(["w1 assigned"]);
   leader.runUntilIdle(3_600_000);
   expect(leader.state.node(asId("w1"))?.status.message).toBe("");
 });
@@ -90,7 +90,7 @@ test("creates networks despite a node's corrupt network list, and honors its rea
 test("publishes ports despite a node's corrupt port list", () => {
   const leader = leaderWith({ listening: 7 });
   leader.mustRun({ kind: "createService", spec: serviceSpec("web", ["port=8080:80"]) });
-  expect(placesOf(leader, "web")).toHaveLength(1);
+  expect(getPlaces(leader, "web")).toHaveLength(1);
   expect(leader.log).toEqual([]);
 });
 
@@ -99,13 +99,13 @@ test("leaves a quarantined service unchanged and reports the reason until the se
   for (const name of ["bad", "good"]) world.mustRun({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
   const { id } = assertPresent(world.state.serviceByName("bad"), "bad");
   const spec = { TaskTemplate: { Placement: { Constraints: 5 } } };
-  const leader = new Leader(withCorruptRow(rowsOf(world), "service", id, { spec, specVersion: 2 }), world.now);
-  const before = placesOf(leader, "bad");
+  const leader = new Leader(withCorruptRow(getRows(world), "service", id, { spec, specVersion: 2 }), world.now);
+  const before = getPlaces(leader, "bad");
   leader.runUntilIdle(3_600_000);
   expect(leader.log).toHaveLength(1);
   const [reason = ""] = leader.log;
   expect(reason).toMatch(/^service bad is set aside: /);
-  expect(placesOf(leader, "bad")).toEqual(before.map((place) => `${place} (${reason})`));
+  expect(getPlaces(leader, "bad")).toEqual(before.map((place) => `${place} (${reason})`));
   const service = assertPresent(leader.state.service(id), "bad");
   expect(explainService(leader.state, service).map(({ reasons }) => reasons)).toEqual([
     [reason],
@@ -114,7 +114,7 @@ test("leaves a quarantined service unchanged and reports the reason until the se
     [reason],
   ]);
   leader.mustRun({ kind: "createService", spec: serviceSpec("another", ["replicas=2"]) });
-  expect(placesOf(leader, "another")).toHaveLength(2);
+  expect(getPlaces(leader, "another")).toHaveLength(2);
   const { version } = service.meta;
   leader.mustRun({
     kind: "updateService",
@@ -124,5 +124,5 @@ test("leaves a quarantined service unchanged and reports the reason until the se
     registryAuthFrom: "spec",
     rollback: false,
   });
-  expect(placesOf(leader, "bad").filter((place) => / assigned$/.test(place))).toHaveLength(3);
+  expect(getPlaces(leader, "bad").filter((place) => / assigned$/.test(place))).toHaveLength(3);
 });

@@ -1,7 +1,7 @@
 import type { TestLeaderOptions } from "../../manager/plan/scenario/leader.ts";
 import { Random } from "../../raft/test/random.ts";
 import { InvariantViolation } from "./invariant.ts";
-import { operationsOf } from "./operation.ts";
+import { generateOperations } from "./operation.ts";
 import { ClusterSimulation } from "./simulation.ts";
 
 /** The planning modes: normal, per slot, and per slot with a discarded plan before each cycle. */
@@ -11,7 +11,7 @@ const planningModes: readonly TestLeaderOptions[] = [{}, { wholeMax: 0 }, { whol
  * Runs a seed and describes any invariant violation, with a shrunk history. Returns undefined if all invariants held.
  */
 export function runSeed(seed: number): string | undefined {
-  const lines = operationsOf(new Random(seed));
+  const lines = generateOperations(new Random(seed));
   const mode = planningModes[seed % planningModes.length] ?? {};
   const rule = findViolation(lines, mode);
   if (rule === undefined) return undefined;
@@ -42,7 +42,7 @@ function shrink(lines: readonly string[], mode: TestLeaderOptions, rule: string)
     for (let at = 0; at < short.length && left > 0; left -= 1) {
       const fewer = short.toSpliced(at, size);
       const other = findViolation(fewer, mode);
-      if (other !== undefined && kindOf(other) === kindOf(rule)) short = fewer;
+      if (other !== undefined && getKind(other) === getKind(rule)) short = fewer;
       else at += size;
     }
   }
@@ -52,6 +52,6 @@ function shrink(lines: readonly string[], mode: TestLeaderOptions, rule: string)
 const triesMax = 400;
 
 /** Strips names and numbers from a violation message, because they change when lines are removed. */
-function kindOf(rule: string): string {
+function getKind(rule: string): string {
   return (rule.split("\n")[0] ?? "").replace(/\b\w*\d\w*\b/g, "").replace(/\b[abcd]\b/g, "");
 }

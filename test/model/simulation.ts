@@ -1,6 +1,6 @@
 import { asId, type NodeId } from "../../base/id.ts";
 import { Assigner } from "../../manager/assign/assigner.ts";
-import { flattenAssignments, itemsFor } from "../../manager/plan/scenario/items.ts";
+import { computeItems, flattenAssignments } from "../../manager/plan/scenario/items.ts";
 import { nodeStatus, type TestLeader, type TestLeaderOptions } from "../../manager/plan/scenario/leader.ts";
 import { ScenarioRunner } from "../../manager/plan/scenario/runner.ts";
 import type { AppliedChange } from "../../manager/store/state.ts";
@@ -13,7 +13,7 @@ import { checkWriters } from "./fencing-invariant.ts";
 import { checkCounts } from "./index-invariants.ts";
 import { assertInvariant } from "./invariant.ts";
 import { checkAvailable } from "./min-available-invariant.ts";
-import { textOf, Worker } from "./worker.ts";
+import { toText, Worker } from "./worker.ts";
 
 /**
  * Simulates a cluster from its first node until it converges, with real planning cycles and workers without engines.
@@ -182,7 +182,7 @@ export class ClusterSimulation {
     const desired = this.#assigner.getAssignments(worker.id);
     if (desired === undefined) return;
     worker.take(desired);
-    assertInvariant(worker.text === textOf(flattenAssignments(desired)), `${worker.id} has the wrong assignments`);
+    assertInvariant(worker.text === toText(flattenAssignments(desired)), `${worker.id} has the wrong assignments`);
   }
 
   #reports(worker: Worker, random: Random | undefined): Observation & { kind: "reports" } {
@@ -201,7 +201,7 @@ export class ClusterSimulation {
     if (this.#world.state.node(worker.id)?.status.state !== "ready") return;
     this.#sync(worker);
     assertInvariant(
-      worker.text === textOf(itemsFor(this.#world.state, worker.id)),
+      worker.text === toText(computeItems(this.#world.state, worker.id)),
       `the assignments of ${worker.id} differ from a full recomputation`,
     );
   }

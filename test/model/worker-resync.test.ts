@@ -9,7 +9,7 @@ import { Random } from "../../raft/test/random.ts";
 import { AssignmentReader } from "../../worker/assignment-set.ts";
 import { parseAssignmentPart } from "../../worker/io/session/assignment-part.ts";
 import { buildInventory } from "../../worker/io/session/bucket-digests.ts";
-import { textOf } from "./worker.ts";
+import { toText } from "./worker.ts";
 
 /*
  * Tests one worker under changing leaders. There are few items and states, so changes made while the worker is
@@ -22,10 +22,10 @@ const seeds = seed === undefined ? Array.from({ length: 1_500 }, (_, at) => at) 
 test("converges a worker to exactly its assignments despite dropped, lost or duplicated messages", () => {
   for (const item of seeds) {
     const random = new Random(item);
-    const story = new SyncSimulation(random);
+    const simulation = new SyncSimulation(random);
     for (let steps = 0; steps < 60; steps += 1) {
-      story.step();
-      if (random.chance(0.2)) expect(story.settled(), `SEED=${item}, step ${steps}`).toBe(story.desired());
+      simulation.step();
+      if (random.chance(0.2)) expect(simulation.settled(), `SEED=${item}, step ${steps}`).toBe(simulation.desired());
     }
   }
 });
@@ -54,7 +54,7 @@ class SyncSimulation {
   constructor(random: Random) {
     this.#random = random;
     this.#changeLeader();
-    this.#connection = this.#greet();
+    this.#connection = this.#sendHello();
   }
 
   step(): void {
@@ -74,11 +74,11 @@ class SyncSimulation {
   settled(): string {
     this.#updateAssignments();
     while (this.#deliver());
-    return textOf(this.#held);
+    return toText(this.#held);
   }
 
   desired(): string {
-    return textOf(flattenAssignments(this.#wanted()));
+    return toText(flattenAssignments(this.#desired()));
   }
 
   #change(): void {
@@ -90,7 +90,7 @@ class SyncSimulation {
     const items = random.pick([peersIn, portsIn, () => endpointsIn("n1"), () => endpointsIn("n2"), ownIn])?.() ?? [];
     const item = random.pick(items);
     if (item === undefined) return;
-    const [key, name] = [getItemKey(item), partNameOf(item)];
+    const [key, name] = [getItemKey(item), getPartName(item)];
     const rows = name === undefined ? this.#own : this.#rows.get(name);
     const before = rows?.get(key);
     const set = (now: AssignmentItem | undefined): void => {
@@ -116,10 +116,10 @@ class SyncSimulation {
       for (const item of [...rows.values()].reverse()) this.#parts.get(name)?.put(item);
     if (this.#connection === undefined) return;
     this.#previous = this.#connection;
-    this.#connection = this.#greet();
+    this.#connection = this.#sendHello();
   }
 
-  #greet({ isRestart = false } = {}): Connection {
+  #sendHello({ isRestart = false } = {}): Connection {
     // A restart discards the items of an incomplete set.
     const held = (isRestart ? undefined : this.#connection?.reader.withPartialSet(this.#held)) ?? this.#held;
     const stream = new AssignmentStream(buildInventory(held), { isIncremental: this.#random.chance(0.8) });
@@ -128,7 +128,7 @@ class SyncSimulation {
 
   #cut(): void {
     this.#previous = undefined;
-    this.#connection = this.#greet();
+    this.#connection = this.#sendHello();
   }
 
   #restart(): void {
@@ -139,13 +139,13 @@ class SyncSimulation {
       ][],
     ); // The cast is safe because the items survive the JSON round trip unchanged.
     this.#previous = undefined;
-    this.#connection = this.#greet({ isRestart: true });
+    this.#connection = this.#sendHello({ isRestart: true });
   }
 
   #updateAssignments(): void {
     const { stream, messages } = this.#connection;
     // Split each message in two, as a large message would be.
-    for (const { put, drop, ...shared } of stream.next(this.#wanted())) {
+    for (const { put, drop, ...shared } of stream.next(this.#desired())) {
       messages.push({ ...shared, put: [], drop: [], last: false }, { ...shared, put, drop, shared: [], kept: [] });
     }
   }
@@ -156,14 +156,15 @@ class SyncSimulation {
    */
   #deliver(): boolean {
     const previous = this.#random.chance(0.7) ? this.#previous : undefined;
-    const talk = (previous?.messages.length ?? 0) > 0 && previous !== undefined ? previous : this.#connection;
-    if (talk === this.#connection && talk.messages.length > 0) this.#previous = undefined;
-    const message = talk.messages.shift();
-    if (message !== undefined) this.#held = talk.reader.read(this.#held, parseAssignmentPart(message)) ?? this.#held;
+    const connection = (previous?.messages.length ?? 0) > 0 && previous !== undefined ? previous : this.#connection;
+    if (connection === this.#connection && connection.messages.length > 0) this.#previous = undefined;
+    const message = connection.messages.shift();
+    if (message !== undefined)
+      this.#held = connection.reader.read(this.#held, parseAssignmentPart(message)) ?? this.#held;
     return message !== undefined;
   }
 
-  #wanted(): DesiredAssignments {
+  #desired(): DesiredAssignments {
     const names = ["peer", "port", ...this.#networks];
     return { own: new Map(this.#own), shared: names.flatMap((name) => this.#parts.get(name) ?? []) };
   }
@@ -171,7 +172,7 @@ class SyncSimulation {
 
 const partNames = ["peer", "port", "n1", "n2"];
 
-function partNameOf(item: AssignmentItem): string | undefined {
+function getPartName(item: AssignmentItem): string | undefined {
   if (item.kind === "port") return item.mode === "ingress" ? "port" : undefined;
   if (item.kind === "endpoint") return item.networkId;
   return item.kind === "peer" ? "peer" : undefined;

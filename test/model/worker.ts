@@ -52,7 +52,7 @@ export class Worker {
 
   /** All of the worker's assignments as a sorted string. */
   get text(): string {
-    return textOf(this.#items);
+    return toText(this.#items);
   }
 
   /** Returns the tasks with starting or running containers, whether or not they have been reported. */
@@ -105,7 +105,7 @@ export class Worker {
   }
 
   #step(id: TaskId, desired: DesiredState, faultSource: Random | undefined): boolean {
-    const next = nextOf(this.#containers.get(id) ?? "assigned", desired, faultSource);
+    const next = getNextState(this.#containers.get(id) ?? "assigned", desired, faultSource);
     if (next !== undefined) this.#report(id, next);
     return next !== undefined;
   }
@@ -117,7 +117,7 @@ export class Worker {
 }
 
 /** Serializes the items in sorted order, so that equal sets give equal strings. */
-export function textOf(items: ReadonlyMap<string, unknown>): string {
+export function toText(items: ReadonlyMap<string, unknown>): string {
   return JSON.stringify([...items].sort(([left], [right]) => (left < right ? -1 : 1)));
 }
 
@@ -129,7 +129,7 @@ function fromDisk(items: Assignments): Assignments {
 
 const path: readonly TaskState[] = ["assigned", "accepted", "preparing", "ready", "starting", "running"];
 
-function nextOf(state: TaskState, desired: DesiredState, faultSource: Random | undefined): TaskState | undefined {
+function getNextState(state: TaskState, desired: DesiredState, faultSource: Random | undefined): TaskState | undefined {
   if (!isAlive(state)) return undefined;
   if (desired === "shutdown" || desired === "remove") return faultSource === undefined ? "shutdown" : undefined;
   if (faultSource !== undefined && state !== "assigned") return pickFailure(state, faultSource);

@@ -101,7 +101,7 @@ const responseParsers: Rows = {
   "a table": (given) => alignColumns(given.split("\n")),
 };
 
-function rowsOf(parsers: Rows, length: number): readonly StressCase[] {
+function getRows(parsers: Rows, length: number): readonly StressCase[] {
   return Object.entries(parsers).map(([name, parse]) => ({ name, length, parse, refusal: CliError }));
 }
 
@@ -180,9 +180,9 @@ const few: readonly StressCase[] = [
 
 /** The CLI's parsers for untrusted or oversized input. */
 export const stressCases: readonly StressCase[] = [
-  ...rowsOf(argumentsOf, argumentLength),
-  ...rowsOf(files, 100_000),
-  ...rowsOf(responseParsers, 100_000),
+  ...getRows(argumentsOf, argumentLength),
+  ...getRows(files, 100_000),
+  ...getRows(responseParsers, 100_000),
   // Ten times this length is a tenth of the size limit. The YAML parser needs seconds for a million of certain
   // characters.
   { name: "a compose file", length: 10_000, parse: (given) => compose(given), expectedError: CliError },

@@ -150,7 +150,7 @@ export const stressCases: readonly StressCase[] = [
   },
   { name: "init", length: limits.stringLengthMax, parse: (text) => parseInitRequest({ DefaultAddrPool: [text] }) },
   { name: "join", length: limits.stringLengthMax, parse: (JoinToken) => parseJoinRequest({ JoinToken }) },
-  { name: "body", length: longLength, parse: bodyOf },
+  { name: "body", length: longLength, parse: readBody },
   {
     name: "standalone container",
     length: limits.networksMax,
@@ -200,7 +200,7 @@ export const stressCases: readonly StressCase[] = [
     parse(text) {
       for (const isTerminal of [true, false]) {
         const frames = new LogFrames(isTerminal);
-        for (const chunk of chunksOf(text)) frames.push(chunk);
+        for (const chunk of getChunks(text)) frames.push(chunk);
       }
     },
   },
@@ -244,7 +244,7 @@ function ofContainer(label: string): StressCase {
   return { name: `container label ${label}`, length: limits.labelLengthMax, parse };
 }
 
-function bodyOf(text: string): unknown {
+function readBody(text: string): unknown {
   const nothing = { params: {}, query: new URLSearchParams(), headers: { "content-type": "application/json" } };
   const { signal } = new AbortController();
   const caller = { name: "root", role: "admin" } as const;
@@ -261,14 +261,14 @@ function bodyOf(text: string): unknown {
 }
 
 async function countLines(text: string): Promise<number> {
-  const chunks = chunksOf(text);
+  const chunks = getChunks(text);
   const stream = { [Symbol.asyncIterator]: () => ({ next: () => Promise.resolve(chunks.next()) }) };
   let lines = 0;
   for await (const _ of jsonLines(stream)) lines += 1;
   return lines;
 }
 
-function* chunksOf(text: string): Generator<Uint8Array> {
+function* getChunks(text: string): Generator<Uint8Array> {
   const bytes = Buffer.from(text);
   for (let at = 0; at < bytes.length; at += 50) yield bytes.subarray(at, at + 50);
 }

@@ -48,7 +48,7 @@ export async function runStressCase(
       onAttempt(attempt);
       const { expectedError = SkeinError } = stressCase;
       try {
-        await stressCase.parse(textOf(pattern, length));
+        await stressCase.parse(toText(pattern, length));
       } catch (error) {
         if (!(error instanceof expectedError)) wrong.push(`${attempt} throws ${String(error).slice(0, 200)}`);
       }
@@ -57,7 +57,7 @@ export async function runStressCase(
   return wrong;
 }
 
-function textOf([start, middle, end]: InputPattern, length: number): string {
+function toText([start, middle, end]: InputPattern, length: number): string {
   const count = Math.ceil((length - start.length - end.length) / middle.length);
   return start + middle.repeat(Math.max(1, count)) + end;
 }

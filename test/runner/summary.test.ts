@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Outcome } from "./step.ts";
-import { summarise } from "./summary.ts";
+import { summarize } from "./summary.ts";
 
 function outcome(name: string, fields: Partial<Outcome> = {}): Outcome {
   const step = { name, what: "", command: [] };
@@ -14,14 +14,14 @@ const skips = [
 ];
 
 test("lists skipped tests and steps, and passes outside CI", () => {
-  const { text, exitCode } = summarise(skips, { isCi: false, seconds: 60 });
+  const { text, exitCode } = summarize(skips, { isCi: false, seconds: 60 });
   expect(text).toContain("── skipped tests\na.test.ts > needs root\n");
   expect(text).toMatch(/\n2 passed, 0 failed, 1 skipped$/);
   expect(exitCode).toBe(0);
 });
 
 test("fails in CI when a test or a step is skipped", () => {
-  const { text, exitCode } = summarise(skips, { isCi: true, seconds: 60 });
+  const { text, exitCode } = summarize(skips, { isCi: true, seconds: 60 });
   expect(text).toContain("\n1 passed, 2 failed, 0 skipped\n");
   expect(text).toContain("── what failed\na.test.ts > needs root\n");
   expect(text).toContain("not run: needs Linux");
@@ -30,5 +30,5 @@ test("fails in CI when a test or a step is skipped", () => {
 
 test("lists the slowest files of all steps first", () => {
   const outcomes = [2, 30].map((seconds) => outcome("", { files: [{ file: `${seconds}.ts`, seconds, skipped: [] }] }));
-  expect(summarise(outcomes, { isCi: true, seconds: 60 }).text).toContain("files\n  30.0 s  30.ts\n   2.0 s  2.ts\n");
+  expect(summarize(outcomes, { isCi: true, seconds: 60 }).text).toContain("files\n  30.0 s  30.ts\n   2.0 s  2.ts\n");
 });

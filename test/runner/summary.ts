@@ -11,13 +11,13 @@ const failureLinesMax = 36; // Together with the table of steps, the failures fi
 
 /** Prints the summary of this process's run and exits. */
 export function exitWithSummary(outcomes: readonly Outcome[]): void {
-  const { text, exitCode } = summarise(outcomes, { isCi: process.env["CI"] === "true", seconds: process.uptime() });
+  const { text, exitCode } = summarize(outcomes, { isCi: process.env["CI"] === "true", seconds: process.uptime() });
   console.log(text);
   process.exitCode = exitCode;
 }
 
 /** In CI, a step that did not run or that skipped a test counts as failed. Elsewhere it is only listed. */
-export function summarise(all: readonly Outcome[], run: { readonly isCi: boolean; readonly seconds: number }): Summary {
+export function summarize(all: readonly Outcome[], run: { readonly isCi: boolean; readonly seconds: number }): Summary {
   const outcomes = run.isCi ? all.map(failIfSkipped) : all;
   const count = (kind: Outcome["kind"]): number => outcomes.filter((outcome) => outcome.kind === kind).length;
   const files = outcomes.flatMap((outcome) => outcome.files);

@@ -16,12 +16,12 @@ const integration = /^(daemon|node|deploy|raft|test|web)\/|(^|\/)io\/|docker-/;
 export function unitFiles(): Record<Project, string[]> {
   const files: Record<Project, string[]> = { sync: [], component: [], integration: [], mocked: [] };
   for (const file of globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] })) {
-    files[projectOf(file, readFileSync(`${root}${file}`, "utf8"))].push(file);
+    files[getProject(file, readFileSync(`${root}${file}`, "utf8"))].push(file);
   }
   return files;
 }
 
-function projectOf(file: string, source: string): Project {
+function getProject(file: string, source: string): Project {
   if (/\bvi\.(mock|doMock|resetModules)\(/.test(source)) return "mocked";
   if (!/\b(async|await|resolves|rejects)\b|\bvi\.|Contract\(/.test(source)) return "sync";
   return integration.test(file) ? "integration" : "component";

@@ -4,7 +4,7 @@ import { limits } from "../../../base/limit.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import { getActiveUnlockKeys } from "../../../model/cluster/unlock-keys.ts";
 import { defaultSwarmSpec } from "../../../model/parse/swarm-spec.ts";
-import { joinCommand, TestLeader, versionOf } from "../../plan/scenario/leader.ts";
+import { getVersion, joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 
 let harness: TestLeader;
 beforeEach(() => {
@@ -74,10 +74,10 @@ test("does not allow autolock together with managers that do not support it", ()
   expect(keys()).toEqual([]);
   const spec = { Labels: {}, Role: "worker", Availability: "active" } as const;
   const demoted = { kind: "updateNode", id: asId<"node">("m2"), spec } as const;
-  harness.mustRun({ ...demoted, version: versionOf(harness.state, "node", "m2") });
+  harness.mustRun({ ...demoted, version: getVersion(harness.state, "node", "m2") });
   harness.mustRun(update(true, "a"));
   const promoted = { ...demoted, spec: { ...spec, Role: "manager" } } as const;
-  expect(() => harness.mustRun({ ...promoted, version: versionOf(harness.state, "node", "m2") })).toThrow(older);
+  expect(() => harness.mustRun({ ...promoted, version: getVersion(harness.state, "node", "m2") })).toThrow(older);
   expect(() => harness.mustRun(joinCommand("m3", "manager"))).toThrow(older);
   harness.mustRun(joinCommand("w1", "worker"));
 });

@@ -4,7 +4,7 @@ import type { Command } from "../../../model/cluster/command.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
-import { networksOf } from "../../store/index.ts";
+import { getNetworks } from "../../store/index.ts";
 
 test("updates, removes and rolls back service-level networks stored by older versions", () => {
   const harness = new TestLeader();
@@ -16,7 +16,7 @@ test("updates, removes and rolls back service-level networks stored by older ver
     return { kind: "updateService", id, version: meta.version, spec, registryAuthFrom: "spec", rollback };
   };
   const networks = () =>
-    networksOf(assertPresent(harness.state.serviceByName("web"), "web")).map(({ Target }) => Target);
+    getNetworks(assertPresent(harness.state.serviceByName("web"), "web")).map(({ Target }) => Target);
   const idOf = (name: string) => assertPresent(harness.state.networkByName(name), name).id;
   expect(networks()).toEqual([idOf("one")]);
   harness.mustRun(update(serviceSpec("web", [])));

@@ -7,7 +7,7 @@ import type { TaskReport } from "../../../model/task/assignment.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import { dynamicPorts } from "../../../overlay-net/ipam/published-port.ts";
-import { hostPortsOf } from "../../../scheduler/load.ts";
+import { getHostPorts } from "../../../scheduler/load.ts";
 import type { Draft } from "../../store/draft.ts";
 import { portKey } from "../../store/index.ts";
 import { isPortTaken, isTunnelPort } from "../../store/published-ports.ts";
@@ -58,7 +58,7 @@ function bindPorts(draft: Draft, task: Task, bindings: readonly PortBinding[]): 
   if (bindings.length === 0 || task.nodeId === undefined) return [];
   const node = draft.node(task.nodeId);
   const otherTasks = [...draft.tasksOfNode(task.nodeId)].filter((other) => other.id !== task.id && !isTerminal(other));
-  const used = new Set(otherTasks.flatMap(({ ports }) => hostPortsOf(ports)));
+  const used = new Set(otherTasks.flatMap(({ ports }) => getHostPorts(ports)));
   const fixed = new Set(bindings.map(({ Protocol, PublishedPort }) => `${Protocol}/${PublishedPort}`));
   return bindings.map((binding) => {
     const { Protocol, TargetPort, PublishedPort, LastPublishedPort, HostIps } = binding;

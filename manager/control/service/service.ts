@@ -22,7 +22,7 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { parseConstraints } from "../../../scheduler/constraint.ts";
 import type { Draft } from "../../store/draft.ts";
-import { nameKey, networksOf } from "../../store/index.ts";
+import { getNetworks, nameKey } from "../../store/index.ts";
 import { resolveSpec } from "../../store/references.ts";
 import { done, isInSequence, notImplemented, precondition, requireInSequence, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -196,7 +196,7 @@ export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service:
 
 /** The engine cannot connect a container on `host` or `none` to any other network, including the routing mesh. */
 function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void {
-  const networks = networksOf({ spec }).map(({ Target }) => draft.get("network", Target));
+  const networks = getNetworks({ spec }).map(({ Target }) => draft.get("network", Target));
   const name = networks.find(isExclusive)?.spec.Name;
   if (name === undefined) return;
   if (networks.length > 1) throw notImplemented(`Networks: ${name} cannot be combined with other networks`);
@@ -207,7 +207,7 @@ function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void 
 
 /** Older versions can run a task on `bridge` but do not route published ports to it. */
 function rejectBridgePortsOnOlderNodes(draft: Draft, spec: ServiceSpec): void {
-  const isOnBridge = networksOf({ spec }).some(({ Target }) => draft.get("network", Target)?.spec.Name === "bridge");
+  const isOnBridge = getNetworks({ spec }).some(({ Target }) => draft.get("network", Target)?.spec.Name === "bridge");
   if (!isOnBridge || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
   const previous = [...draft.nodes()].find(lacksLocalNetworks);
   if (previous !== undefined)

@@ -14,14 +14,14 @@ import { getApiChain } from "../../ca/api-chain.ts";
 import type { Identity } from "../../ca/identity.ts";
 import { createUnauthenticatedError, decideIssue, type IssueDecision, requireNotRemoved } from "../../ca/issue.ts";
 import { getNodeValidity } from "../../ca/renewal.ts";
-import { addressOf } from "../dispatcher/session.ts";
+import { getAddress } from "../dispatcher/session.ts";
 import type { Leader } from "../leader/leader.ts";
 import { type LeaderlessContext, reissueCertificate } from "./reissue.ts";
 
 export interface AuthorityPort {
   readonly self: NodeId;
   /** Throws NotLeaderError. */
-  readonly leading: () => Leader;
+  readonly leader: () => Leader;
   /** Returns undefined while the cluster has a known leader. */
   readonly leaderless: () => LeaderlessContext | undefined;
   readonly clock: Clock;
@@ -43,23 +43,23 @@ export async function issueCertificate(
 ): Promise<IssueResponse> {
   const reissued = await issueWithoutLeader(port, request, call);
   if (reissued !== undefined) return reissued;
-  const leading = port.leading();
-  const cluster = leading.view().cluster();
+  const leader = port.leader();
+  const cluster = leader.view().cluster();
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
   const context = { cluster, request, call };
   // Checked first, so that a caller with neither a token nor a certificate causes no further work.
-  const known = request.expiredCertificate ? undefined : decide(port, context, callerOf(context));
+  const known = request.expiredCertificate ? undefined : decide(port, context, getCaller(context));
   // Imported lazily, because a node that is only restarting does not need it.
   const { readRequestKey } = await import("../../ca/io/request.ts");
   const publicKey = readRequestKey(request.request ?? "");
-  const decision = known ?? decide(port, context, await identifyByExpiredCertificate(context, publicKey, leading));
-  const nodeId = decision.kind === "join" ? idOfKey(publicKey) : decision.nodeId;
+  const decision = known ?? decide(port, context, await identifyByExpiredCertificate(context, publicKey, leader));
+  const nodeId = decision.kind === "join" ? deriveNodeId(publicKey) : decision.nodeId;
   const { role } = decision;
   const now = port.clock.now();
   requireNotRemoved(cluster, nodeId, now);
-  if (decision.kind === "renew") requireOutOfRaft(leading, { nodeId, role });
+  if (decision.kind === "renew") requireOutOfRaft(leader, { nodeId, role });
   const validity = getNodeValidity(now, cluster.spec.CAConfig.NodeCertExpiry);
-  const signer = await leading.signer(cluster);
+  const signer = await leader.signer(cluster);
   // Sign before storing anything, because an external CA may reject the request.
   const certificate = await signer.sign({
     nodeId,
@@ -71,8 +71,8 @@ export async function issueCertificate(
   const roots = getTrustedRoots(cluster);
   const issued = await buildCertificateRecord({ call, publicKey, roots, now });
   if (decision.kind === "join")
-    await registerNode(leading, request, { nodeId, role, issued, peer: call.getPeer() }, signal);
-  else await leading.submit({ kind: "setRole", nodeId, role, issued }, signal);
+    await registerNode(leader, request, { nodeId, role, issued, peer: call.getPeer() }, signal);
+  else await leader.submit({ kind: "setRole", nodeId, role, issued }, signal);
   return {
     nodeId,
     clusterId: cluster.id,
@@ -80,7 +80,7 @@ export async function issueCertificate(
     certificate: `${certificate.trimEnd()}\n${getApiChain(cluster)}`,
     rootCertificate: roots,
     // The leader comes first, so that the new node connects to it.
-    managers: [...leading.managers].sort(
+    managers: [...leader.managers].sort(
       (left, grant) => Number(grant.nodeId === port.self) - Number(left.nodeId === port.self),
     ),
   };
@@ -110,7 +110,7 @@ interface IssueContext {
 }
 
 /** Identifies the caller from its TLS-verified certificate. */
-function callerOf({ cluster, call }: IssueContext): Identity | undefined {
+function getCaller({ cluster, call }: IssueContext): Identity | undefined {
   const caller = getCallerIdentity(call);
   return caller?.clusterId === cluster.id ? caller : undefined;
 }
@@ -119,7 +119,7 @@ function callerOf({ cluster, call }: IssueContext): Identity | undefined {
 async function identifyByExpiredCertificate(
   { cluster, request }: IssueContext,
   publicKey: Buffer,
-  leading: Leader,
+  leader: Leader,
 ): Promise<Identity> {
   const { verifyPresentedCertificate } = await import("../../ca/io/presented-certificate.ts");
   const shown = verifyPresentedCertificate(request.expiredCertificate ?? "", publicKey, cluster);
@@ -127,12 +127,12 @@ async function identifyByExpiredCertificate(
   if (identity.clusterId !== cluster.id) {
     throw new SkeinError("FORBIDDEN", { reason: "the certificate belongs to another swarm" });
   }
-  shown.requireLatest(leading.view().node(identity.nodeId)?.certificate);
+  shown.requireLatest(leader.view().node(identity.nodeId)?.certificate);
   return identity;
 }
 
 function decide(port: AuthorityPort, { cluster, request }: IssueContext, caller: Identity | undefined): IssueDecision {
-  const node = caller === undefined ? undefined : port.leading().view().node(caller.nodeId);
+  const node = caller === undefined ? undefined : port.leader().view().node(caller.nodeId);
   return decideIssue({
     cluster,
     token: request.expiredCertificate ? "" : (request.token ?? ""),
@@ -168,7 +168,7 @@ interface IssuedCertificateInfo {
 }
 
 /** The ID is derived from the key, so that a node does not join twice if it retries after a lost response. */
-function idOfKey(publicKey: Buffer): NodeId {
+function deriveNodeId(publicKey: Buffer): NodeId {
   return idFromBytes<"node">(createHash("sha256").update(publicKey).digest());
 }
 
@@ -178,7 +178,7 @@ interface CertificateSubject {
 }
 
 async function registerNode(
-  leading: Leader,
+  leader: Leader,
   request: IssueRequest,
   { nodeId, role, issued, peer }: CertificateSubject & { readonly issued: IssuedCertificate; readonly peer: string },
   signal: AbortSignal,
@@ -188,12 +188,12 @@ async function registerNode(
   const dataPathAddress = parseDataPathAddress(request.dataPathAddress ?? "");
   const described = description === undefined ? {} : { description: { ...description, tls: issued.tls } };
   const node = { nodeId, role, availability, dataPathAddress, issued, ...described };
-  await leading.submit({ kind: "joinNode", ...node, by: `the ${role} token`, askedFrom: addressOf(peer) }, signal);
+  await leader.submit({ kind: "joinNode", ...node, by: `the ${role} token`, askedFrom: getAddress(peer) }, signal);
 }
 
 /** A manager is issued a worker certificate only after it has left the Raft cluster. */
-function requireOutOfRaft(leading: Leader, { nodeId, role }: CertificateSubject): void {
-  const node = leading.view().node(nodeId);
+function requireOutOfRaft(leader: Leader, { nodeId, role }: CertificateSubject): void {
+  const node = leader.view().node(nodeId);
   if (node === undefined || node.role === role || role === "manager" || node.manager === undefined) return;
   throw new SkeinError("UNAVAILABLE", { reason: `node ${nodeId} is still a member of the raft cluster` });
 }

@@ -78,8 +78,8 @@ export class JoinConnection {
   ): Promise<Response> {
     wait.signal.throwIfAborted();
     const stream = this.#session.request({ ":method": "POST", ":path": path, ...callHeaders });
-    const status = metadataOf(stream);
-    const body = bodyOf(stream);
+    const status = collectMetadata(stream);
+    const body = readBody(stream);
     const late = (): Error => serviceError(grpc.status.DEADLINE_EXCEEDED, `request to ${path} timed out`);
     await waitOrDestroy(stream, { ...wait, late }, (resolve, reject) => {
       stream.once("end", resolve);
@@ -89,7 +89,7 @@ export class JoinConnection {
     });
     const time = Date.parse(String(status()["date"]));
     if (!Number.isNaN(time)) this.#peerTime = time;
-    const failure = failureOf(status());
+    const failure = findFailure(status());
     if (failure !== undefined) throw failure;
     return responseDeserialize(decodeFrame(body()));
   }
@@ -150,7 +150,7 @@ async function waitOrDestroy(
 }
 
 /** Collects the response headers and trailers. Trailers take precedence. An error-only response has no trailers. */
-function metadataOf(stream: http2.ClientHttp2Stream): () => http2.IncomingHttpHeaders {
+function collectMetadata(stream: http2.ClientHttp2Stream): () => http2.IncomingHttpHeaders {
   let all: http2.IncomingHttpHeaders = {};
   for (const event of ["response", "trailers"] as const) {
     stream.on(event, (headers: http2.IncomingHttpHeaders) => {
@@ -160,7 +160,7 @@ function metadataOf(stream: http2.ClientHttp2Stream): () => http2.IncomingHttpHe
   return () => all;
 }
 
-function bodyOf(stream: http2.ClientHttp2Stream): () => Buffer {
+function readBody(stream: http2.ClientHttp2Stream): () => Buffer {
   const parts: Buffer[] = [];
   let bytes = 0;
   stream.on("data", (part: Buffer) => {
@@ -184,7 +184,7 @@ function decodeFrame(body: Buffer): Buffer {
   return body.subarray(prefixBytes);
 }
 
-function failureOf(headers: http2.IncomingHttpHeaders): Error | undefined {
+function findFailure(headers: http2.IncomingHttpHeaders): Error | undefined {
   const code = Number(headers["grpc-status"] ?? Number.NaN);
   if (code === grpc.status.OK) return undefined;
   if (Number.isNaN(code)) return serviceError(grpc.status.UNAVAILABLE, "the response has no gRPC status");

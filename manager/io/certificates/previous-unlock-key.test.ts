@@ -4,7 +4,7 @@ import { createProof, fingerprintUnlockKey, seal, unseal } from "../../ca/io/sea
 import { formatUnlockKey } from "../../ca/unlock-key.ts";
 import { PreviousKeyHandler } from "./previous-unlock-key.ts";
 
-const [current, former, foreign] = [newKey(), newKey(), newKey()];
+const [current, previous, foreign] = [newKey(), newKey(), newKey()];
 const from = (peer: string) => ({ getPeer: () => peer });
 const here = from("10.0.0.3:41000");
 
@@ -12,48 +12,48 @@ function newKey(): string {
   return formatUnlockKey(randomBytes(32));
 }
 
-function asked(by: string, lockedBy = fingerprintUnlockKey(former), nodeId = "m3") {
+function requested(by: string, lockedBy = fingerprintUnlockKey(previous), nodeId = "m3") {
   const question = { nodeId, lockedBy, nonce: randomBytes(32) };
   return { ...question, proof: createProof(by, question) };
 }
 
-function keeper(keys: readonly string[] = [current, former], pauseMs = 5): PreviousKeyHandler {
+function handler(keys: readonly string[] = [current, previous], pauseMs = 5): PreviousKeyHandler {
   return new PreviousKeyHandler({ keys: () => keys, isRemoved: (id) => id === "gone", delayMs: pauseMs });
 }
 
 test("returns a previous unlock key, encrypted, to a caller that has the current key", async () => {
-  const { sealed } = await keeper().handle(asked(current), here);
+  const { sealed } = await handler().handle(requested(current), here);
   const text = Buffer.from(sealed ?? []).toString();
-  expect(unseal(text, current, "a former unlock key")).toBe(former);
+  expect(unseal(text, current, "a former unlock key")).toBe(previous);
   expect(unseal(text, foreign, "a former unlock key")).toBeUndefined();
   expect(unseal(text, current, "a manager's disk")).toBeUndefined();
-  expect(text).not.toContain(former);
+  expect(text).not.toContain(previous);
 });
 
 test.each([
-  ["a previous key", asked(former), "incorrect unlock key for this swarm"],
-  ["another swarm's key", asked(foreign), "incorrect unlock key for this swarm"],
-  ["a proof for another node", { ...asked(current), nodeId: "m4" }, "incorrect unlock key for this swarm"],
-  ["a proof for another key", { ...asked(current), lockedBy: "x" }, "incorrect unlock key for this swarm"],
-  ["a disk locked with an unknown key", asked(current, fingerprintUnlockKey(foreign)), "unlock key"],
-  ["a removed node", asked(current, undefined, "gone"), "node gone was removed from this swarm"],
-  ["no proof", { ...asked(current), proof: null }, "are required"],
-  ["a short nonce", { ...asked(current), nonce: new Uint8Array(3) }, "are required"],
+  ["a previous key", requested(previous), "incorrect unlock key for this swarm"],
+  ["another swarm's key", requested(foreign), "incorrect unlock key for this swarm"],
+  ["a proof for another node", { ...requested(current), nodeId: "m4" }, "incorrect unlock key for this swarm"],
+  ["a proof for another key", { ...requested(current), lockedBy: "x" }, "incorrect unlock key for this swarm"],
+  ["a disk locked with an unknown key", requested(current, fingerprintUnlockKey(foreign)), "unlock key"],
+  ["a removed node", requested(current, undefined, "gone"), "node gone was removed from this swarm"],
+  ["no proof", { ...requested(current), proof: null }, "are required"],
+  ["a short nonce", { ...requested(current), nonce: new Uint8Array(3) }, "are required"],
 ])("rejects %s", async (_, request, reason) => {
-  await expect(keeper().handle(request, here)).rejects.toThrow(reason);
+  await expect(handler().handle(request, here)).rejects.toThrow(reason);
 });
 
 test("rejects the request when autolock is off", async () => {
-  await expect(keeper([]).handle(asked(current), here)).rejects.toThrow("incorrect unlock key for this swarm");
+  await expect(handler([]).handle(requested(current), here)).rejects.toThrow("incorrect unlock key for this swarm");
 });
 
 test("delays the response to a wrong key and blocks further attempts by that caller only", async () => {
-  const keys = keeper([current, former], 100);
-  const wrong = expect(keys.handle(asked(foreign), here)).rejects.toThrow("incorrect unlock key for this swarm");
-  await expect(keys.handle(asked(foreign), from("10.0.0.3:41001"))).rejects.toThrow("retry in a moment");
-  await keys.handle(asked(current), from("10.0.0.4:41000"));
+  const keys = handler([current, previous], 100);
+  const wrong = expect(keys.handle(requested(foreign), here)).rejects.toThrow("incorrect unlock key for this swarm");
+  await expect(keys.handle(requested(foreign), from("10.0.0.3:41001"))).rejects.toThrow("retry in a moment");
+  await keys.handle(requested(current), from("10.0.0.4:41000"));
   await wrong;
-  await keys.handle(asked(current), here);
+  await keys.handle(requested(current), here);
 });
 
 test("fails to decrypt a ciphertext that was tampered with", () => {

@@ -18,28 +18,28 @@ import { reissueCertificate } from "./reissue.ts";
 /* Tests a manager with a certificate from a previous root CA while there is no leader. */
 
 const now = Math.floor(realClock.now() / 1_000) * 1_000;
-const [former, current] = [createRoot(now - 50 * dayMs, realRandom), createRoot(now, realRandom)];
-const successor = new Issuer(former).signRoot(current.certificate, realRandom);
+const [previous, current] = [createRoot(now - 50 * dayMs, realRandom), createRoot(now, realRandom)];
+const successor = new Issuer(previous).signRoot(current.certificate, realRandom);
 const key = generateKey();
 const own = hashPublicKey(getPublicKey(key));
 const identity = { nodeId: asId<"node">("m3"), clusterId: asId<"cluster">("c1"), role: "manager" } as const;
 const valid = { notBefore: now - 40 * dayMs, notAfter: now + 50 * dayMs };
 
 interface Case {
-  readonly by?: typeof former;
+  readonly by?: typeof previous;
   readonly validity?: typeof valid;
   readonly role?: "manager" | "worker";
   readonly keys?: readonly string[];
   readonly removed?: boolean;
 }
 
-async function reissue({ by = former, validity = valid, role = "manager", keys = [own], removed = false }: Case) {
+async function reissue({ by = previous, validity = valid, role = "manager", keys = [own], removed = false }: Case) {
   // The casts are safe because no other fields are read.
   const cluster = {
     id: identity.clusterId,
     spec: defaultSwarmSpec,
     rootCa: current,
-    formerRoots: [{ certificate: former.certificate, successor }],
+    formerRoots: [{ certificate: previous.certificate, successor }],
     removedNodes: removed ? [{ id: identity.nodeId, until: now + dayMs }] : [],
   } as unknown as Cluster;
   const node = {

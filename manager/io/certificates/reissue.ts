@@ -7,7 +7,7 @@ import type { skein } from "../../../proto/gen/skein.js";
 import { getApiChain } from "../../ca/api-chain.ts";
 import type { Signer } from "../../ca/io/signer.ts";
 import { requireNotRemoved } from "../../ca/issue.ts";
-import { managerAddresses } from "../membership/addresses.ts";
+import { getManagerAddresses } from "../membership/addresses.ts";
 
 /** The context of a manager that has no leader. */
 export interface LeaderlessContext {
@@ -51,6 +51,6 @@ export async function reissueCertificate(
     ...identity,
     certificate: `${certificate.trimEnd()}\n${getApiChain(cluster)}`,
     rootCertificate: getTrustedRoots(cluster),
-    managers: [...managerAddresses(view)],
+    managers: [...getManagerAddresses(view)],
   };
 }

@@ -79,7 +79,7 @@ export class AssignmentStream {
     const put: Put[] = [];
     const drop: string[] = [];
     for (const key of keys) {
-      const item = bytesOf(desired, key);
+      const item = getBytes(desired, key);
       if (item === undefined) drop.push(key);
       else put.push({ key, item });
     }
@@ -181,7 +181,7 @@ function isShallowCopy(before: AssignmentItem, after: AssignmentItem): boolean {
   return fields.every((field) => before[field] === after[field]);
 }
 
-function bytesOf({ own, shared }: DesiredAssignments, key: string): Uint8Array | undefined {
+function getBytes({ own, shared }: DesiredAssignments, key: string): Uint8Array | undefined {
   const item = own.get(key);
   if (item !== undefined) return Buffer.from(JSON.stringify(item));
   for (const part of shared) {

@@ -40,9 +40,9 @@ class BucketIndex {
       return;
     }
     const name = assertPresent(getSharedBucket(item), "the bucket of a shared item");
-    const shelf = this.#buckets.get(name) ?? new SharedBucket(name, this.#part);
-    shelf.put(key);
-    this.#buckets.set(name, shelf);
+    const entry = this.#buckets.get(name) ?? new SharedBucket(name, this.#part);
+    entry.put(key);
+    this.#buckets.set(name, entry);
   }
 }
 

@@ -65,7 +65,7 @@ export class DrainCoordinator {
   }
 
   #retry(): void {
-    for (const pending of this.#pending) if (ageOf(pending) >= drainTimeoutMs) this.#end(pending);
+    for (const pending of this.#pending) if (getAge(pending) >= drainTimeoutMs) this.#end(pending);
     if (this.#pending.size > 0) this.#rounds.request("soon");
     else {
       clearInterval(this.#timer);
@@ -117,12 +117,12 @@ export class DrainCoordinator {
   }
 }
 
-function ageOf({ startedAt }: PendingDrain): number {
+function getAge({ startedAt }: PendingDrain): number {
   return performance.now() - startedAt;
 }
 
 function hasLegacyDelayElapsed(pending: PendingDrain): boolean {
-  return ageOf(pending) >= drainOlderNodeMs;
+  return getAge(pending) >= drainOlderNodeMs;
 }
 
 function firstBatch(waiting: readonly PendingDrain[]): readonly PendingDrain[] {

@@ -29,9 +29,9 @@ test("rejects a query when the node returns an error, is too old or disconnects"
   });
   await expect(questions.ask("broken", {}, signal)).rejects.toThrow("no disk");
   await expect(questions.ask("news", {}, signal)).rejects.toThrow("upgrade skeind on that node");
-  const asked = questions.ask("silent", {}, signal);
+  const requested = questions.ask("silent", {}, signal);
   questions.close();
-  await expect(asked).rejects.toThrow("no longer reachable");
+  await expect(requested).rejects.toThrow("no longer reachable");
 });
 
 test("returns an error for a reply that exceeds the message size limit", async () => {

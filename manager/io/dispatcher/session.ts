@@ -178,7 +178,7 @@ export class Session {
     }
     const dataPathAddress = parseDataPathAddress(hello.dataPathAddress ?? "");
     const description = hello.description ?? undefined;
-    const address = addressOf(this.#call.getPeer());
+    const address = getAddress(this.#call.getPeer());
     this.#observe(this.#nodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
     const spreadMs = this.#port.spreadMs();
     this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs, acceptsFragments: true } });
@@ -251,7 +251,7 @@ export class LockedManagerSession extends Session {
 }
 
 /** Extracts the IP address from a grpc-js peer string ("address:port"). */
-export function addressOf(peer: string): string {
+export function getAddress(peer: string): string {
   return peer
     .replace(/:\d+$/, "")
     .replace(/^\[|\]$/g, "")

@@ -30,7 +30,7 @@ test("broadcasts the first join immediately and delays the next, but never delay
   for (const name of ["w4", "w5"]) join(world, name);
   await pass(1_900);
   expect(takeSent()).toEqual([]);
-  world.mustRun({ kind: "updateNode", id: asId("w1"), version: versionOf(world, "w1"), spec: managerSpec });
+  world.mustRun({ kind: "updateNode", id: asId("w1"), version: getVersion(world, "w1"), spec: managerSpec });
   await pass(0);
   expect(takeSent()).toEqual(["w1 peer/w4,peer/w5,self"]);
   await pass(100);
@@ -75,7 +75,7 @@ async function pass(ms: number): Promise<void> {
 
 const managerSpec = { Labels: {}, Role: "manager", Availability: "active" } as const;
 
-function versionOf(world: TestLeader, name: string): number {
+function getVersion(world: TestLeader, name: string): number {
   return world.state.node(asId(name))?.meta.version ?? 0;
 }
 
@@ -120,17 +120,17 @@ function leader(
 }
 
 class FakeStream extends EventEmitter {
-  readonly #told: (keys: string) => void;
+  readonly #sent: (keys: string) => void;
 
   constructor(takeSent: (keys: string) => void) {
     super();
-    this.#told = takeSent;
+    this.#sent = takeSent;
   }
 
   write({ assignments }: { assignments?: AssignmentPart }): boolean {
     if (assignments === undefined) return true;
     const groups = assignments.shared.map((bytes) => v1.AssignmentGroup.decode(bytes).put);
-    this.#told([...groups.flat(), ...assignments.put].map(({ key }) => key).join());
+    this.#sent([...groups.flat(), ...assignments.put].map(({ key }) => key).join());
     return true;
   }
 

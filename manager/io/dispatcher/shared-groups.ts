@@ -38,11 +38,11 @@ export function sharedDelta(part: SharedPart, since: number): SharedDelta | unde
   const known = caches.get(part);
   const current: DeltaCache = known?.version === part.version ? known : { version: part.version, deltas: new Map() };
   if (current !== known) caches.set(part, current);
-  if (!current.deltas.has(since)) current.deltas.set(since, deltaOf(part, since));
+  if (!current.deltas.has(since)) current.deltas.set(since, computeDelta(part, since));
   return current.deltas.get(since);
 }
 
-function deltaOf(part: SharedPart, since: number): SharedDelta | undefined {
+function computeDelta(part: SharedPart, since: number): SharedDelta | undefined {
   const keys = part.changedSince(since);
   return keys && { keys, groups: encodeGroups(part, keys) };
 }

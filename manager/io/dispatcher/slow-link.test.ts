@@ -11,7 +11,7 @@ import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 import { buildInventory } from "../../../worker/io/session/bucket-digests.ts";
 import { Session, type SessionOptions } from "../../../worker/io/session/session.ts";
 import { Trust } from "../rpc/trust.ts";
-import { credentialsOf, startManager } from "../test/single-manager.ts";
+import { createCredentials, startManager } from "../test/single-manager.ts";
 
 /* Runs the real leader and a real worker session, with large messages from the worker over a 1 Mbit/s link. */
 
@@ -22,7 +22,7 @@ async function connect(more: Partial<SessionOptions>) {
   const { manager, address, close } = await startManager();
   const link = await SlowLink.to(address);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };
-  const trust = new Trust(credentialsOf(nodeId, "worker"));
+  const trust = new Trust(createCredentials(nodeId, "worker"));
   const stop = new AbortController();
   const warnings: string[] = [];
   let assignments: Assignments = new Map();
@@ -69,11 +69,11 @@ test("keeps the session open during a large reply, and sends a new description a
 });
 
 test("keeps the session open while a large inventory is sent", async () => {
-  const shelves: AssignmentBucket[] = Array.from({ length: 15_000 }, (_, at) => ({
+  const buckets: AssignmentBucket[] = Array.from({ length: 15_000 }, (_, at) => ({
     name: `task/${at}`,
     digest: "d".repeat(22),
   }));
-  const { leader, link, warnings } = await connect({ bucketDigests: () => shelves });
+  const { leader, link, warnings } = await connect({ bucketDigests: () => buckets });
   expect(link.inward.deliveredBytes).toBeGreaterThan(500_000);
   expect(leader.view().node(nodeId)?.status.state).toBe("ready");
   expect(warnings).toEqual([]);

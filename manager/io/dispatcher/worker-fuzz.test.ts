@@ -128,7 +128,7 @@ class MessageFuzzer {
         hello: {
           description: this.#json(description("w9")),
           dataPathAddress: this.#address(),
-          shelves: this.#shelves(),
+          shelves: this.#buckets(),
         },
       }),
       () => ({ describe: { description: this.#json(description("w9")) } }),
@@ -156,20 +156,20 @@ class MessageFuzzer {
   /** Most fields are valid, because a message that is rejected immediately exercises little code. */
   #json(value: object): Buffer {
     if (this.#random.chance(0.02)) return Buffer.from(this.#text());
-    return bytes(this.#random.chance(0.5) ? value : this.#spoiled(value));
+    return bytes(this.#random.chance(0.5) ? value : this.#corrupt(value));
   }
 
-  #spoiled(value: unknown): unknown {
-    if (typeof value !== "object" || value === null || this.#random.chance(0.2)) return this.#anything();
+  #corrupt(value: unknown): unknown {
+    if (typeof value !== "object" || value === null || this.#random.chance(0.2)) return this.#randomValue();
     const key = this.#random.pick(Object.keys(value));
-    if (key === undefined) return this.#anything();
+    if (key === undefined) return this.#randomValue();
     const copy = Array.isArray(value) ? [...value] : { ...value };
     if (this.#random.chance(0.1)) delete copy[key];
-    else copy[key] = this.#spoiled(copy[key]);
+    else copy[key] = this.#corrupt(copy[key]);
     return copy;
   }
 
-  #anything(): unknown {
+  #randomValue(): unknown {
     return this.#random.pick([
       null,
       true,
@@ -198,7 +198,7 @@ class MessageFuzzer {
     return this.#random.pick(["", "192.0.2.9", "192.0.2.9", "192.0.2.9\nadd rule", "10.0.0.1/8"]) ?? "";
   }
 
-  #shelves(): object[] {
+  #buckets(): object[] {
     return Array.from({ length: this.#random.below(3) }, () => ({ name: this.#text(), digest: this.#text() }));
   }
 }
@@ -220,11 +220,11 @@ async function swarm(): Promise<void> {
     leader.send(name, { hello: { description: bytes(description(name)), dataPathAddress: "192.0.2.1" } });
   }
   await leader.waitUntilApplied();
-  for (const [name, ...words] of [
+  for (const [name, ...args] of [
     ["web", "replicas=4", "constraint=node.id!=w9", "port=8080:80"],
     ["pinned", "replicas=3", "constraint=node.id==w9"],
   ]) {
-    await leading.submit({ kind: "createService", spec: serviceSpec(name, words) }, signal);
+    await leading.submit({ kind: "createService", spec: serviceSpec(name, args) }, signal);
   }
   for (const { id, nodeId } of leader.store.state.tasks()) {
     leader.send(nodeId ?? "", { reports: { reports: [bytes({ taskId: id, state: "running", message: "started" })] } });
@@ -245,10 +245,10 @@ test(`survives ${messages} random messages from a worker, and changes only that 
   await swarm();
   const before = otherRows();
   const tasks = () => [...leader.store.state.tasks()].map(({ id }) => id);
-  const babble = new MessageFuzzer(new Random(seed), tasks);
-  const perTurn = 50;
-  for (let said = 0; said < messages; said += perTurn) {
-    for (let count = 0; count < perTurn; count += 1) leader.send("w9", babble.message());
+  const fuzzer = new MessageFuzzer(new Random(seed), tasks);
+  const perCycle = 50;
+  for (let logged = 0; logged < messages; logged += perCycle) {
+    for (let count = 0; count < perCycle; count += 1) leader.send("w9", fuzzer.message());
     leader.now += 200;
     for (const name of honest) leader.send(name, { heartbeat: {} });
     await leader.waitUntilApplied();

@@ -26,52 +26,52 @@ function follower(applied = 5) {
     },
     stopped: signal,
   });
-  const asked = (count: number) => expect.poll(() => questions.length).toBe(count);
-  return { reads, questions, state, asked };
+  const requested = (count: number) => expect.poll(() => questions.length).toBe(count);
+  return { reads, questions, state, asked: requested };
 }
 
 test("shares a read index request between reads, unless it was sent before the read arrived", async () => {
-  const { reads, questions, asked } = follower();
+  const { reads, questions, asked: requested } = follower();
   const first = [reads.rows(signal), reads.rows(signal)];
-  await asked(1);
+  await requested(1);
   const later = [reads.rows(signal), reads.rows(signal)];
   questions[0]?.resolve({ index: 4, nowMs: 7, managers: [{ nodeId: "n1", leader: true, reachable: true }] });
   const [rows] = await Promise.all(first);
   expect(rows?.now()).toBe(7);
   expect(rows?.managerStates().get(asId("n1"))).toEqual({ leader: true, reachable: true });
-  await asked(2);
+  await requested(2);
   questions[1]?.resolve({ index: 5, nowMs: 8 });
   expect((await Promise.all(later)).map((each) => each?.now())).toEqual([8, 8]);
   expect(questions).toHaveLength(2);
 });
 
 test("falls back to the leader when there is no read index, as with an older leader", async () => {
-  const { reads, questions, asked } = follower();
+  const { reads, questions, asked: requested } = follower();
   const read = reads.rows(signal);
-  await asked(1);
+  await requested(1);
   questions[0]?.resolve(undefined);
   expect(await read).toBeUndefined();
 });
 
 test("forwards reads without waiting until a lagging follower has caught up", async () => {
-  const { reads, questions, state, asked } = follower();
+  const { reads, questions, state, asked: requested } = follower();
   const read = reads.rows(signal);
-  await asked(1);
+  await requested(1);
   questions[0]?.resolve({ index: 9 });
   expect(await read).toBeUndefined();
   expect(await reads.rows(signal)).toBeUndefined();
   expect([questions.length, state.waits]).toEqual([1, 1]);
   state.applied = 9;
   const again = reads.rows(signal);
-  await asked(2);
+  await requested(2);
   questions[1]?.resolve({ index: 9 });
   expect(await again).toBeDefined();
 });
 
 test("defers to the leader for the previous spec of a service that received an identical update", async () => {
-  const { reads, questions, asked } = follower();
+  const { reads, questions, asked: requested } = follower();
   const read = reads.rows(signal);
-  await asked(1);
+  await requested(1);
   questions[0]?.resolve({ index: 1, askedAgain: ["s1"] });
   const rows = await read;
   expect(rows?.wasLastUpdateNoOp({ id: "s2" })).toBe(false);

@@ -108,7 +108,7 @@ export async function forwardOnce(
     if (first.done === true) throw new SkeinError("OUTCOME_UNKNOWN", {});
     const { status, headers: responseHeaders } = first.value;
     const named = (responseHeaders ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
-    const body = bodyOf(parts, () => {
+    const body = readBody(parts, () => {
       signal.removeEventListener("abort", abort);
       call.cancel();
     });
@@ -126,7 +126,7 @@ export async function forwardOnce(
   }
 }
 
-async function* bodyOf(
+async function* readBody(
   parts: AsyncIterator<skein.v1.ForwardResponse.$Properties>,
   finish: () => void,
 ): AsyncGenerator<Uint8Array> {

@@ -54,10 +54,10 @@ const createSecret = (name: string, by: string): Command => ({
 const remove = (id: string, by: string): Command => ({ kind: "removeSecret", id: asId(id), by });
 
 test("records a rejected change with its reason, and still returns the error", () => {
-  const turns = new TestLeader();
+  const cycles = new TestLeader();
   const spec = serviceSpec("web", ["constraint=nonsense"]);
-  expect(turns.run({ kind: "createService", spec, by: "alice", askedFrom: "10.0.0.7" })).toEqual(["UNKNOWN"]);
-  expect(turns.audited).toMatchObject([
+  expect(cycles.run({ kind: "createService", spec, by: "alice", askedFrom: "10.0.0.7" })).toEqual(["UNKNOWN"]);
+  expect(cycles.audited).toMatchObject([
     {
       by: "alice",
       from: "10.0.0.7",
@@ -70,11 +70,11 @@ test("records a rejected change with its reason, and still returns the error", (
 });
 
 test("merges a repeated rejection into one entry with the latest time, separately for each user", () => {
-  const turns = new TestLeader();
-  expect(turns.run(createSecret("key", "alice"), createSecret("key", "bob"))).toEqual(["done", "PAYLOAD_EXISTS"]);
-  turns.run(createSecret("key", "bob"), createSecret("key", "bob"));
-  turns.run(createSecret("key", "alice"));
-  const refused = turns.audited.filter((row) => row.refused !== undefined);
+  const cycles = new TestLeader();
+  expect(cycles.run(createSecret("key", "alice"), createSecret("key", "bob"))).toEqual(["done", "PAYLOAD_EXISTS"]);
+  cycles.run(createSecret("key", "bob"), createSecret("key", "bob"));
+  cycles.run(createSecret("key", "alice"));
+  const refused = cycles.audited.filter((row) => row.refused !== undefined);
   expect(refused.map(({ by, refused: { count } = { count: 0 }, meta }) => [by, count, meta])).toMatchObject([
     ["bob", 3, { createdAt: 32, updatedAt: 64 }],
     ["alice", 1, { createdAt: 96, updatedAt: 96 }],
@@ -82,7 +82,7 @@ test("merges a repeated rejection into one entry with the latest time, separatel
 });
 
 test("does not store a rejection as the result for an Idempotency-Key", () => {
-  const turns = new TestLeader();
+  const cycles = new TestLeader();
   const keyed: Command = { ...createSecret("key", "alice"), key: { id: "k", digest: "d" } };
   const noted: Command = {
     kind: "noteRefusal",
@@ -91,33 +91,33 @@ test("does not store a rejection as the result for an Idempotency-Key", () => {
     by: "alice",
     key: { id: "k", digest: "d" },
   };
-  expect(turns.run(noted, keyed)).toEqual(["done", "done"]);
-  expect([...turns.state.secrets()]).toHaveLength(1);
+  expect(cycles.run(noted, keyed)).toEqual(["done", "done"]);
+  expect([...cycles.state.secrets()]).toHaveLength(1);
 });
 
 test("does not evict other users' entries when one user floods the log with rejected changes", () => {
-  const turns = new TestLeader();
-  turns.run(createSecret("key", "alice"), remove("nothing", "alice"));
+  const cycles = new TestLeader();
+  cycles.run(createSecret("key", "alice"), remove("nothing", "alice"));
   const size = limits.auditedChangesMax;
   for (const turn of [1, 2, 3])
-    turns.run(...Array.from({ length: size }, (_, at) => remove(`${turn}-${at}`, "mallory")));
-  const of = (name: string) => turns.audited.filter(({ by }) => by === name).map(({ asked }) => asked);
+    cycles.run(...Array.from({ length: size }, (_, at) => remove(`${turn}-${at}`, "mallory")));
+  const of = (name: string) => cycles.audited.filter(({ by }) => by === name).map(({ asked: requested }) => requested);
   expect(of("alice")).toEqual(["secret create key", "secret rm nothing"]);
   expect(of("mallory")).toHaveLength(limits.auditedDenialsMax - 1);
   expect(of("mallory").at(-1)).toBe(`secret rm 3-${size - 1}`);
 });
 
 test("keeps at least the latest 1,000 entries, and all entries of the current cycle so that events can name their authors", () => {
-  const turns = new TestLeader();
+  const cycles = new TestLeader();
   const size = limits.auditedChangesMax;
   const create = (name: string, count: number) =>
-    turns.run(...Array.from({ length: count }, (_, at) => createSecret(`${name}${at}`, "alice")));
+    cycles.run(...Array.from({ length: count }, (_, at) => createSecret(`${name}${at}`, "alice")));
   create("first", 2 * size);
   create("second", size - 1);
-  expect(turns.audited).toHaveLength(3 * size - 1);
+  expect(cycles.audited).toHaveLength(3 * size - 1);
   create("third", 1);
-  expect(turns.audited).toHaveLength(size);
-  expect(turns.audited.map(({ asked }) => asked).slice(-2)).toEqual([
+  expect(cycles.audited).toHaveLength(size);
+  expect(cycles.audited.map(({ asked: requested }) => requested).slice(-2)).toEqual([
     `secret create second${size - 2}`,
     "secret create third0",
   ]);

@@ -40,8 +40,8 @@ class Leader {
   run(inputs: readonly Input[]): void {
     const { now, mint } = this.#world;
     const outcomes: Outcome[] = [];
-    for (let turns = 0, wakeAt = now; outcomes.length < inputs.length || wakeAt <= now; turns += 1) {
-      expect(turns).toBeLessThan(500);
+    for (let cycles = 0, wakeAt = now; outcomes.length < inputs.length || wakeAt <= now; cycles += 1) {
+      expect(cycles).toBeLessThan(500);
       const turn = runPlanningCycle(this.state, inputs.slice(outcomes.length), {
         context: { now, mint, voters: [] },
         plan: (draft) => this.#planning.plan(draft, { now, mint }),

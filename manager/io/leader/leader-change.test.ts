@@ -66,8 +66,8 @@ describe("without a quorum", () => {
 
 describe("the skein command", () => {
   const create = ["service", "create", "--no-resolve-image", "--name", "web", "--update-monitor", "1s", "busybox"];
-  const runOn = ({ socket }: TestNode, words: readonly string[]) =>
-    skein(words, { host: `unix://${socket}`, now: () => performance.now() });
+  const runOn = ({ socket }: TestNode, args: readonly string[]) =>
+    skein(args, { host: `unix://${socket}`, now: () => performance.now() });
 
   test("keeps waiting while its manager restarts and there is no leader", async () => {
     const [first, second, third] = await threeManagers();
@@ -87,8 +87,8 @@ describe("the skein command", () => {
 
   test("times out and reports that the managers are unavailable", async () => {
     const [first, second, third] = await threeManagers();
-    const words = ["service", "create", "--no-resolve-image", "--timeout", "4s", "nowhere/nothing"];
-    const created = runOn(first, words);
+    const args = ["service", "create", "--no-resolve-image", "--timeout", "4s", "nowhere/nothing"];
+    const created = runOn(first, args);
     await until("the service to exist", async () => (await namesAt(first)).length === 1);
     await second.stop();
     await third.stop();

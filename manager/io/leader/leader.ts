@@ -38,7 +38,7 @@ import { nextCaRotationStep } from "../certificates/ca-rotation.ts";
 import { Sessions } from "../dispatcher/sessions.ts";
 import { Tunnels } from "../dispatcher/tunnels.ts";
 import { LogRelay } from "../logs/relay.ts";
-import { type ManagerAddresses, managerAddresses } from "../membership/addresses.ts";
+import { getManagerAddresses, type ManagerAddresses } from "../membership/addresses.ts";
 import { FullDiskGuard, isHealthy, logDiskChanges } from "../membership/full-disks.ts";
 import { type MembershipAction, nextMembershipAction, UnknownMembers } from "../membership/reconcile.ts";
 import { AlertNotifier } from "../monitoring/alerts.ts";
@@ -127,7 +127,7 @@ export class Leader implements ManagerBackend {
       () => store.state,
       (error) => log(error.message, { stack: error.stack }, "error"),
     );
-    this.#managers = managerAddresses(store.state);
+    this.#managers = getManagerAddresses(store.state);
     const volumes = new VolumeCollector(this, { log, signal: this.#shutdown.signal });
     const port = {
       heartbeatMs: () => loop.heartbeatMs,
@@ -350,7 +350,7 @@ export class Leader implements ManagerBackend {
   }
 
   #refreshManagers(): void {
-    const managers = managerAddresses(this.#options.store.state);
+    const managers = getManagerAddresses(this.#options.store.state);
     if (JSON.stringify(managers) === JSON.stringify(this.#managers)) return;
     this.#managers = managers;
     // Send the new list to all workers, even if nothing else changed. A worker with an outdated manager list could not
@@ -388,8 +388,8 @@ export class Leader implements ManagerBackend {
       const { id: raftId, members, role } = raft.status();
       if (role !== "leader" || store.state.cluster() === undefined) return;
       const nodes = [...store.state.nodes()];
-      const forgotten = this.#unknown.forgotten({ nodes, members }, this.joining, clock.monotonic());
-      const action = nextMembershipAction({ self, raftId, nodes, members, forgotten });
+      const expiredIds = this.#unknown.forgotten({ nodes, members }, this.joining, clock.monotonic());
+      const action = nextMembershipAction({ self, raftId, nodes, members, forgotten: expiredIds });
       if (action === undefined) return;
       this.#options.log("changing Raft membership", { ...action });
       await this.#applyMembershipAction(action);

@@ -65,7 +65,7 @@ const { signal } = new AbortController();
 
 beforeEach(async () => {
   quorum = new FakeRaft();
-  loop = loopOf({});
+  loop = getLoop({});
   run = loop.run();
   await loop.submit(seed(), signal);
 });
@@ -112,18 +112,18 @@ describe("a planning cycle", () => {
 
 test("retries marking a node as down when Raft rejects the entry", async () => {
   let time = 0;
-  let refusals = 0;
+  let rejections = 0;
   const propose = (data: Uint8Array): Promise<number> => {
     const isLoss = decodeEntry(data).changes.some(({ table, row }) => table === "node" && row?.status.state === "down");
-    if (!isLoss || refusals > 0) return quorum.port.propose(data);
-    refusals += 1;
+    if (!isLoss || rejections > 0) return quorum.port.propose(data);
+    rejections += 1;
     return Promise.reject(new QueueFullError("of this test"));
   };
   loop.stop();
   await run;
-  loop = loopOf({ clock: { now: realClock.now, monotonic: () => time }, raft: { ...quorum.port, propose } });
+  loop = getLoop({ clock: { now: realClock.now, monotonic: () => time }, raft: { ...quorum.port, propose } });
   run = loop.run();
-  await loop.submit(joinOf("w1"), signal);
+  await loop.submit(getJoin("w1"), signal);
   await loop.observe({ kind: "nodeStatus", nodeId: asId("w1"), state: "ready", message: "" });
   loop.recordHeartbeat(asId("w1"), 1_000);
   const refused: unknown[] = [];
@@ -142,21 +142,21 @@ test("suggests unlocking when a manager misses heartbeats and autolock is on", a
   loop.stop();
   await run;
   let time = 0;
-  loop = loopOf({ clock: { now: realClock.now, monotonic: () => time } });
+  loop = getLoop({ clock: { now: realClock.now, monotonic: () => time } });
   run = loop.run();
   for (const name of ["m1", "w1"]) {
-    if (name === "w1") await loop.submit(joinOf(name), signal);
+    if (name === "w1") await loop.submit(getJoin(name), signal);
     await loop.observe({ kind: "nodeStatus", nodeId: asId(name), state: "ready", message: "" });
     loop.recordHeartbeat(asId(name), 1_000);
   }
   for (; time < 3_200; time += 100) await loop.submit(secret(`at${time}`), signal);
-  const said = [...quorum.store.state.nodes()].map(({ status }) => status.message);
+  const logged = [...quorum.store.state.nodes()].map(({ status }) => status.message);
   const hint = ": if this manager was restarted, run `docker swarm unlock` on it";
-  expect(said).toEqual([`heartbeat failure${hint}`, "heartbeat failure"]);
+  expect(logged).toEqual([`heartbeat failure${hint}`, "heartbeat failure"]);
 });
 
 test("skips unreadable rows after an election, and logs that once", async () => {
-  await loop.submit(joinOf("w1"), signal);
+  await loop.submit(getJoin("w1"), signal);
   loop.stop();
   await run;
   const node = quorum.store.state.node(asId("w1"));
@@ -166,7 +166,7 @@ test("skips unreadable rows after an election, and logs that once", async () => 
   const changes = [row, lacking].map((one) => ({ table: "node", id: one.id, row: one }) as Change); // Simulates corrupt rows left by an older version.
   await quorum.port.propose(encodeEntry(0, changes));
   const logged: string[] = [];
-  loop = loopOf({ log: (message) => logged.push(message) });
+  loop = getLoop({ log: (message) => logged.push(message) });
   run = loop.run();
   for (const name of ["s1", "s2"]) await loop.submit(secret(name), signal);
   expect([...quorum.store.state.secrets()]).toHaveLength(2);
@@ -179,13 +179,13 @@ test("skips unreadable rows after an election, and logs that once", async () => 
 describe("loss of leadership", () => {
   test("reports an unknown outcome for an unresolved proposal, and rejects queued inputs", async () => {
     quorum.automatic = false;
-    const flying = loop.submit(secret("s1"), signal);
+    const inFlight = loop.submit(secret("s1"), signal);
     await quorum.arrival();
     const waiting = loop.submit(secret("s2"), signal);
     loop.stop();
     quorum.fail(new OutcomeUnknownError("leadership was lost"));
     quorum.store.close();
-    await expect(flying).rejects.toMatchObject({ code: "OUTCOME_UNKNOWN" });
+    await expect(inFlight).rejects.toMatchObject({ code: "OUTCOME_UNKNOWN" });
     await expect(waiting).rejects.toMatchObject({ code: "NO_LEADER" });
     await expect(loop.submit(secret("s3"), signal)).rejects.toMatchObject({ code: "NO_LEADER" });
     expect([...quorum.store.state.secrets()]).toEqual([]);
@@ -193,23 +193,23 @@ describe("loss of leadership", () => {
 
   test("reports success when the next leader commits the proposal", async () => {
     quorum.automatic = false;
-    const flying = loop.submit(secret("s1"), signal);
+    const inFlight = loop.submit(secret("s1"), signal);
     await quorum.arrival();
     loop.stop();
     quorum.fail(new OutcomeUnknownError("leadership was lost"));
     quorum.store.apply([{ index: 100, term: 2, data: quorum.proposed.at(-1) ?? new Uint8Array() }]);
-    const { id } = await flying;
+    const { id } = await inFlight;
     expect([...quorum.store.state.secrets()].map((row) => row.id)).toEqual([id]);
   });
 
   test("reports that nothing was changed when the next leader commits a different entry", async () => {
     quorum.automatic = false;
-    const flying = loop.submit(secret("s1"), signal);
+    const inFlight = loop.submit(secret("s1"), signal);
     await quorum.arrival();
     loop.stop();
     quorum.fail(new OutcomeUnknownError("leadership was lost"));
     quorum.store.apply([{ index: 100, term: 2, data: encodeEntry(1, []) }]);
-    await expect(flying).rejects.toMatchObject({ code: "NO_LEADER" });
+    await expect(inFlight).rejects.toMatchObject({ code: "NO_LEADER" });
   });
 
   test("reports NO_LEADER when nothing was written yet", async () => {
@@ -228,11 +228,11 @@ describe("a new leader", () => {
     await run;
     const applied = Promise.withResolvers<void>();
     const readIndex = () => applied.promise.then(() => quorum.store.state.index);
-    loop = loopOf({ raft: { ...quorum.port, readIndex } });
+    loop = getLoop({ raft: { ...quorum.port, readIndex } });
     run = loop.run();
-    const came = loop.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "" });
+    const reconnected = loop.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "" });
     applied.resolve();
-    await came;
+    await reconnected;
     await loop.submit(secret("after"), signal);
     expect([...quorum.store.state.nodes()].map(({ status }) => status.state)).toEqual(["ready"]);
   });
@@ -252,13 +252,13 @@ describe("a new leader", () => {
       loop.stop();
       await run;
       time = 0;
-      loop = loopOf({ clock: { now: realClock.now, monotonic: () => time }, ...options });
+      loop = getLoop({ clock: { now: realClock.now, monotonic: () => time }, ...options });
       run = loop.run();
       await seen("m1");
     };
     const seen = async (id: string): Promise<void> => {
       const nodeId = asId<"node">(id);
-      if (quorum.store.state.node(nodeId) === undefined) await loop.submit(joinOf(id), signal);
+      if (quorum.store.state.node(nodeId) === undefined) await loop.submit(getJoin(id), signal);
       loop.recordHeartbeat(nodeId, 1_000);
       await loop.observe({ kind: "nodeStatus", nodeId, state: "ready", message: "", address: "127.0.0.1" });
     };
@@ -286,7 +286,7 @@ describe("a new leader", () => {
       loop.stop();
       await run;
       time = 0;
-      loop = loopOf({ clock: { now: realClock.now, monotonic: () => time } });
+      loop = getLoop({ clock: { now: realClock.now, monotonic: () => time } });
       run = loop.run();
       await seen("m1");
       await states(2_900);
@@ -319,7 +319,7 @@ describe("heartbeats", () => {
   test("use the period from the spec, and a longer period with more than 1,000 nodes", async () => {
     expect(loop.heartbeatMs).toBe(times.heartbeatMs);
     const names = Array.from({ length: 1_499 }, (_, at) => `w${at}`);
-    await Promise.all(names.map((name) => loop.submit(joinOf(name), signal)));
+    await Promise.all(names.map((name) => loop.submit(getJoin(name), signal)));
     expect(loop.heartbeatMs).toBe(1_500);
     expect(loop.spreadMs).toBe(9_000);
   });
@@ -343,9 +343,9 @@ describe("the input queue", () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();
-    const impatient = new AbortController();
-    const gone = loop.submit(secret("gone"), impatient.signal);
-    impatient.abort(new Error("enough"));
+    const controller = new AbortController();
+    const gone = loop.submit(secret("gone"), controller.signal);
+    controller.abort(new Error("enough"));
     await expect(gone).rejects.toThrow("enough");
     quorum.automatic = true;
     quorum.commit();
@@ -355,7 +355,7 @@ describe("the input queue", () => {
   });
 });
 
-function loopOf(options: Partial<LoopOptions>): LeaderLoop {
+function getLoop(options: Partial<LoopOptions>): LeaderLoop {
   return new LeaderLoop({
     store: quorum.store,
     raft: quorum.port,
@@ -369,7 +369,7 @@ function loopOf(options: Partial<LoopOptions>): LeaderLoop {
   });
 }
 
-function joinOf(id: string): Command {
+function getJoin(id: string): Command {
   return { kind: "joinNode", nodeId: asId(id), role: "worker", availability: "active", dataPathAddress: "127.0.0.1" };
 }
 

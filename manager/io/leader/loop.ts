@@ -13,7 +13,7 @@ import { RaftError } from "../../../raft/io/errors.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { State } from "../../store/state.ts";
-import { votersOf } from "../membership/reconcile.ts";
+import { getVoters } from "../membership/reconcile.ts";
 import type { Store } from "../store.ts";
 import { LeaderClock } from "./clock.ts";
 import { Leases } from "./leases.ts";
@@ -82,7 +82,7 @@ export class LeaderLoop {
       throw error;
     }
     if (this.#shutdown.signal.aborted) return;
-    this.#time = this.#createClock(lastWriteOf(this.#options.store.state));
+    this.#time = this.#createClock(getLastWriteTime(this.#options.store.state));
     this.#takeOver();
     this.#isCaughtUp = true;
     this.#options.onCaughtUp?.();
@@ -225,14 +225,14 @@ export class LeaderLoop {
     const now = this.#time.now();
     const inputs = taken.map(({ input }) => input);
     const plan = (draft: Draft): Instant => this.#planning.plan(draft, { now, mint: this.#mint });
-    const context = { now, mint: this.#mint, voters: votersOf(this.#options.raft.status()) };
+    const context = { now, mint: this.#mint, voters: getVoters(this.#options.raft.status()) };
     const cycle = runPlanningCycle(store.state, inputs, {
       context,
       plan,
       quarantine: (error) => {
-        for (const message of this.#planning.quarantine(error, now)) log(message, { stack: stackOf(error) }, "error");
+        for (const message of this.#planning.quarantine(error, now)) log(message, { stack: getStack(error) }, "error");
       },
-      onInternalError: (error) => log(error.message, { stack: stackOf(error) }, "error"),
+      onInternalError: (error) => log(error.message, { stack: getStack(error) }, "error"),
     });
     const decided = taken.slice(0, cycle.outcomes.length);
     this.#queue.unshift(...taken.slice(decided.length));
@@ -332,7 +332,7 @@ const busyThreshold = 0.9;
 const firstSessionMs = 30_000;
 
 /** Returns the latest update time of any node, service or task. */
-function lastWriteOf(state: State): Instant {
+function getLastWriteTime(state: State): Instant {
   let last = 0;
   for (const rows of [state.nodes(), state.services(), state.tasks()]) {
     for (const { meta } of rows) last = Math.max(last, meta.updatedAt);
@@ -341,7 +341,7 @@ function lastWriteOf(state: State): Instant {
 }
 
 /** Returns the stack trace of the underlying error. */
-function stackOf({ cause, stack }: Error): string | undefined {
+function getStack({ cause, stack }: Error): string | undefined {
   return cause instanceof Error ? cause.stack : stack;
 }
 

@@ -10,7 +10,7 @@ import type { Context } from "../../control/context.ts";
 import { UnplannableError } from "../../plan/fault/unplannable.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import type { Draft } from "../../store/draft.ts";
-import { createState, stateOf } from "../../store/state.ts";
+import { createState, restoreState } from "../../store/state.ts";
 import { type Input, runPlanningCycle } from "./planning-cycle.ts";
 
 const onInternalError = (error: unknown): never => {
@@ -46,7 +46,7 @@ test("defers reports that do not fit into one entry to the next cycle, before pl
 });
 
 describe("an internal error", () => {
-  const service = (id: string): Change => ({ table: "service", id, row: rowOf(id) });
+  const service = (id: string): Change => ({ table: "service", id, row: getRow(id) });
   const secret: Input = {
     kind: "command",
     command: { kind: "createSecret", spec: { Name: "s", Labels: {}, Data: "" } },
@@ -55,24 +55,24 @@ describe("an internal error", () => {
 
   /** Runs a planning cycle over these services. Planning fails whenever it includes a faulty service. */
   function decide(committed: readonly string[], inputs: readonly Input[]) {
-    const aside: string[] = [];
+    const quarantine: string[] = [];
     const internalErrors: string[] = [];
     const cause = new Error("cannot");
-    const state = stateOf(committed.map(service), 1);
+    const state = restoreState(committed.map(service), 1);
     const plan = (draft: Draft): number => {
-      const bad = [...draft.services()].find(({ id, spec }) => spec.Name.startsWith("bad") && !aside.includes(id));
+      const bad = [...draft.services()].find(({ id, spec }) => spec.Name.startsWith("bad") && !quarantine.includes(id));
       if (bad !== undefined) throw new UnplannableError([{ table: "service", id: bad.id, cause }], { cause });
       return never;
     };
     const turn = runPlanningCycle(state, inputs, {
       context,
       plan,
-      quarantine: ({ faultyRows: culprits }) => aside.push(...culprits.map(({ id }) => id)),
+      quarantine: ({ faultyRows: culprits }) => quarantine.push(...culprits.map(({ id }) => id)),
       onInternalError: ({ message }) => internalErrors.push(message),
     });
     return {
       outcomes: turn.outcomes.map((one) => (one.kind === "done" ? "done" : one.error.code)),
-      aside,
+      aside: quarantine,
       mistakes: internalErrors,
     };
   }
@@ -94,7 +94,7 @@ describe("an internal error", () => {
   });
 });
 
-function rowOf(id: string): Service {
+function getRow(id: string): Service {
   const meta = { version: 1, createdAt: 0, updatedAt: 0 };
   return { id: asId(id), meta, spec: serviceSpec(id, []), specVersion: 1, endpoint: { ports: [], virtualIps: [] } };
 }
@@ -116,12 +116,12 @@ test("evicts old idempotency keys by age and by count when a new key is stored",
   };
   const now = 10 * times.idempotencyKeyTtlMs;
   const old = row("old", now - times.idempotencyKeyTtlMs);
-  const young = Array.from({ length: limits.idempotencyKeysMax }, (_, at) => row(`k${at}`, now - 1));
+  const recent = Array.from({ length: limits.idempotencyKeysMax }, (_, at) => row(`k${at}`, now - 1));
   const spec = { Name: "s", Labels: {}, Data: "" };
   const changed = (committed: readonly Change[], key: object) => {
     const inputs: readonly Input[] = [{ kind: "command", command: { kind: "createSecret", spec, ...key } }];
     const options = { context: { ...context, now }, plan: () => never, quarantine: onInternalError, onInternalError };
-    const { entry } = runPlanningCycle(stateOf(committed, 1), inputs, options);
+    const { entry } = runPlanningCycle(restoreState(committed, 1), inputs, options);
     return entry?.changes
       .map(({ table, id, row: put }) => `${put === undefined ? "drop" : "put"} ${table} ${id}`)
       .sort();
@@ -132,6 +132,6 @@ test("evicts old idempotency keys by age and by count when a new key is stored",
     "put keyedChange new",
     "put secret new",
   ]);
-  expect(changed(young, key)).toEqual(["drop keyedChange k0", "put keyedChange new", "put secret new"]);
+  expect(changed(recent, key)).toEqual(["drop keyedChange k0", "put keyedChange new", "put secret new"]);
   expect(changed([old], {})).toEqual(["put secret new"]);
 });

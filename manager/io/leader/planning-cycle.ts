@@ -54,12 +54,12 @@ export interface CycleOptions {
  * inputs and continues an unfinished plan.
  */
 export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
-  for (let take = countFittingInputs(inputs); ; take = Math.ceil(take / 2)) {
-    const cycle = attemptPlannable(state, inputs.slice(0, take), options);
+  for (let applyInput = countFittingInputs(inputs); ; applyInput = Math.ceil(applyInput / 2)) {
+    const cycle = attemptPlannable(state, inputs.slice(0, applyInput), options);
     if (cycle === undefined) continue;
     const bytes = cycle.entry?.bytes.byteLength ?? 0;
-    if (take <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return cycle;
-    take = cycle.outcomes.length;
+    if (applyInput <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return cycle;
+    applyInput = cycle.outcomes.length;
   }
 }
 
@@ -96,7 +96,7 @@ function attemptPlannable(state: State, inputs: readonly Input[], options: Cycle
 
 function tryAttempt(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle | UnplannableError {
   try {
-    return attempt(state, inputs, options);
+    return attemptCycle(state, inputs, options);
   } catch (error) {
     if (error instanceof UnplannableError) return error;
     throw error;
@@ -114,7 +114,7 @@ function countFittingInputs(inputs: readonly Input[]): number {
   return tooMany < 0 ? inputs.length : Math.max(1, tooMany);
 }
 
-function attempt(
+function attemptCycle(
   state: State,
   inputs: readonly Input[],
   { context, plan, onInternalError }: CycleOptions,

@@ -4,7 +4,7 @@ import { asId } from "../../../base/id.ts";
 import type { Task, TaskState } from "../../../model/task/task.ts";
 import { sampleNode, sampleTask } from "../../../scheduler/test/sample.ts";
 import type { CommittedChange, LogsRequest } from "../../api/backend.ts";
-import { stateOf } from "../../store/state.ts";
+import { restoreState } from "../../store/state.ts";
 import type { Session } from "../dispatcher/session.ts";
 import { followTickMs, LogFollower } from "./log-follower.ts";
 import { LogReader, type LogSource, type RelayPort } from "./log-source.ts";
@@ -33,7 +33,7 @@ function setUp(more: Partial<LogsRequest> = {}) {
   const port: RelayPort = {
     now: () => startedAt,
     view: () =>
-      stateOf(
+      restoreState(
         [
           ...[...tasks.values()].map((row) => ({ table: "task", id: row.id, row }) as const),
           ...(node.exists ? [{ table: "node", id: asId<"node">("w1"), row: sampleNode("w1") } as const] : []),

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { sampleNode, sampleTask } from "../../../scheduler/test/sample.ts";
-import { createState, stateOf } from "../../store/state.ts";
+import { createState, restoreState } from "../../store/state.ts";
 import type { Session } from "../dispatcher/session.ts";
 import { LogRelay } from "./relay.ts";
 
@@ -49,7 +49,7 @@ test("reports no error for a task that was abandoned before it had a container",
   const rejected = sampleTask("t1", { state: "rejected", node: "w1" });
   const relay = new LogRelay({
     now: () => 0,
-    view: () => stateOf([{ table: "task", id: rejected.id, row: rejected }], 1),
+    view: () => restoreState([{ table: "task", id: rejected.id, row: rejected }], 1),
     sessionOf: () => undefined,
     onCommit: () => () => undefined,
     mint: () => "id",
@@ -65,14 +65,16 @@ test("streams lines while another node is slow, and names that node at the end i
     const task = sampleTask(`t-${node}`, { state: "running", node });
     return { ...task, status: { ...task.status, containerId: `c-${node}` } };
   });
-  const asked: skein.v1.ManagerMessage.$Properties[] = [];
+  const requested: skein.v1.ManagerMessage.$Properties[] = [];
   // The cast is safe because the relay uses only these members.
-  const session = { send: (message: skein.v1.ManagerMessage.$Properties) => asked.push(message) } as unknown as Session;
+  const session = {
+    send: (message: skein.v1.ManagerMessage.$Properties) => requested.push(message),
+  } as unknown as Session;
   let minted = 0;
   const relay = new LogRelay({
     now: () => 0,
     view: () =>
-      stateOf(
+      restoreState(
         [
           ...tasks.map((row) => ({ table: "task", id: row.id, row }) as const),
           { table: "node", id: asId("w2"), row: sampleNode("w2", {}, { hostname: "shop" }) },
@@ -89,7 +91,7 @@ test("streams lines while another node is slow, and names that node at the end i
   const target = { kind: "service", id: tasks[0]?.serviceId ?? asId<"service">("") } as const;
   const request = { target, follow: false, stdout: true, stderr: true, tail: "all", since: "" };
   const lines = relay.read(request, new AbortController().signal)[Symbol.asyncIterator]();
-  const first = asked.find(({ logRequest }) => logRequest?.taskId === "t-w1")?.logRequest?.id ?? "";
+  const first = requested.find(({ logRequest }) => logRequest?.taskId === "t-w1")?.logRequest?.id ?? "";
   const call = Object.assign(new EventEmitter(), { sendMetadata: () => undefined });
   // The cast is safe because the relay uses only these members.
   relay.publish(asId("w1"), call as unknown as Parameters<LogRelay["publish"]>[1], () => undefined);

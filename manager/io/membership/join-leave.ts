@@ -12,7 +12,7 @@ import { callOnce, InProgressError } from "../rpc/calls.ts";
 
 export interface MemberChangePort {
   /** Throws NotLeaderError. */
-  readonly leading: () => Leader;
+  readonly leader: () => Leader;
   readonly raft: () => RaftNode;
   readonly self: NodeId;
   readonly credentials: () => grpc.ChannelCredentials;
@@ -40,12 +40,12 @@ export async function addManager(
       reason: `invalid manager address: expected an IP address and port, such as 192.0.2.7:2377`,
     });
   }
-  const leading = port.leading();
-  const row = leading.view().node(nodeId);
+  const leader = port.leader();
+  const row = leader.view().node(nodeId);
   if (row?.spec.Role !== "manager") {
     throw new SkeinError("PRECONDITION", { reason: `node ${nodeId} does not have the manager role` });
   }
-  requireRaftIdAvailable(leading, { nodeId, raftId });
+  requireRaftIdAvailable(leader, { nodeId, raftId });
   const raft = port.raft();
   // A new leader's member list may be stale until it has applied all earlier entries.
   if (request.returns) await raft.readIndex({ signal });
@@ -58,7 +58,7 @@ export async function addManager(
   if (nodeId === port.self || (isRegistered && member?.learner === false && member.address === address)) return {};
   // An earlier call already verified a learner's address, and its link may now be saturated by the state transfer.
   if (!(member?.learner === true && member.address === address)) await dialBack(port, { nodeId, address }, signal);
-  leading.joining.add(raftId);
+  leader.joining.add(raftId);
   try {
     const before = row.manager;
     // The manager lost its disk, so its old Raft member will never respond again.
@@ -66,10 +66,10 @@ export async function addManager(
     if (member !== undefined && member.address !== address)
       await raft.updateMember({ id: raftId, address }, { signal });
     await addVoter(raft, { id: raftId, address }, signal);
-    await leading.submit({ kind: "setManager", nodeId, manager: { raftId, address } }, signal);
+    await leader.submit({ kind: "setManager", nodeId, manager: { raftId, address } }, signal);
     return {};
   } finally {
-    leading.joining.delete(raftId);
+    leader.joining.delete(raftId);
   }
 }
 
@@ -102,8 +102,8 @@ export async function removeManager(
   signal: AbortSignal,
 ): Promise<void> {
   const { nodeId } = requireIdentity(call);
-  const leading = port.leading();
-  const registeredRaftId = leading.view().node(nodeId)?.manager?.raftId;
+  const leader = port.leader();
+  const registeredRaftId = leader.view().node(nodeId)?.manager?.raftId;
   const raft = port.raft();
   if (nodeId === port.self) {
     // The next leader removes this manager. A leader that removed itself would leave the swarm leaderless for a while.
@@ -111,9 +111,9 @@ export async function removeManager(
     throw new NotLeaderError(raft.status().leaderAddress);
   }
   const raftId = parseRaftId(request.raftId);
-  requireRaftIdAvailable(leading, { nodeId, raftId });
+  requireRaftIdAvailable(leader, { nodeId, raftId });
   for (const id of new Set([registeredRaftId ?? raftId, raftId])) await raft.removeMember(id, { signal });
-  if (registeredRaftId !== undefined) await leading.submit({ kind: "setManager", nodeId }, signal);
+  if (registeredRaftId !== undefined) await leader.submit({ kind: "setManager", nodeId }, signal);
 }
 
 /** Throws SkeinError BAD_REQUEST if the value is not a valid Raft ID. */
@@ -132,10 +132,10 @@ function isAddressWithPort(text: string): boolean {
 
 /** Throws SkeinError if the Raft id belongs to another node. */
 function requireRaftIdAvailable(
-  leading: Leader,
+  leader: Leader,
   { nodeId, raftId }: { readonly nodeId: NodeId; readonly raftId: number },
 ): void {
-  const taken = [...leading.view().nodes()].some((node) => node.id !== nodeId && node.manager?.raftId === raftId);
+  const taken = [...leader.view().nodes()].some((node) => node.id !== nodeId && node.manager?.raftId === raftId);
   if (taken) throw new SkeinError("PRECONDITION", { reason: `Raft ID ${raftId} belongs to another node` });
 }
 

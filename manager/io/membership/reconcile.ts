@@ -38,7 +38,7 @@ export function nextMembershipAction(state: MembershipState): MembershipAction |
   const { self, raftId, members, forgotten } = state;
   const nodes = [...state.nodes];
   const managers = nodes.filter((node) => node.manager !== undefined);
-  const canRemove = (id: number): boolean => keepsQuorum(votersOf(state), new Set([id]));
+  const canRemove = (id: number): boolean => keepsQuorum(getVoters(state), new Set([id]));
   const isMember = (id: number | undefined): boolean => members.some((member) => member.id === id);
   const own = members.find((member) => member.id === raftId);
   const registeredRaftId = managers.find((node) => node.id === self)?.manager?.raftId;
@@ -63,7 +63,7 @@ export function nextMembershipAction(state: MembershipState): MembershipAction |
 }
 
 /** Returns the voting members as seen by the leader. A member with a full disk is treated as unreachable. */
-export function votersOf({ members }: Pick<RaftStatus, "members">): readonly Voter[] {
+export function getVoters({ members }: Pick<RaftStatus, "members">): readonly Voter[] {
   return members.filter(({ learner }) => !learner).map((member) => ({ id: member.id, reachable: isHealthy(member) }));
 }
 

@@ -7,14 +7,14 @@ import { AlertNotifier } from "./alerts.ts";
 let manager: FakeManager;
 let sent: WebhookRequest[];
 let now: number;
-let refusal: Error | undefined;
+let rejection: Error | undefined;
 const signal = new AbortController().signal;
 
 const port = {
   view: () => manager.view(),
   clock: { now: () => now },
   post: async (request: WebhookRequest) => {
-    if (refusal !== undefined) throw refusal;
+    if (rejection !== undefined) throw rejection;
     sent.push(request);
   },
   submit: async (command) => {
@@ -38,7 +38,7 @@ function texts() {
 
 beforeEach(() => {
   manager = new FakeManager();
-  [sent, now, refusal] = [[], sample.at, undefined];
+  [sent, now, rejection] = [[], sample.at, undefined];
   const meta = { version: 1, createdAt: 0, updatedAt: 0 };
   const url = "https://example.com/hook";
   manager.put("alert", { id: asId("a"), meta, url, format: "json", told: [], isGreeted: false });
@@ -75,13 +75,13 @@ test("sends no alert for a problem that is resolved within 30 seconds", async ()
 
 test("retries an unresponsive webhook with backoff, and shows the error in the webhook list", async () => {
   const alerts = new AlertNotifier(port);
-  refusal = new Error("the webhook returned HTTP status 500");
+  rejection = new Error("the webhook returned HTTP status 500");
   await watch(alerts, 300);
   expect(manager.tables.alert.get("a")).toMatchObject({
     isGreeted: false,
     failure: "the webhook returned HTTP status 500",
   });
-  refusal = undefined;
+  rejection = undefined;
   await watch(alerts, 600);
   expect(texts()).toHaveLength(1);
   expect(manager.tables.alert.get("a")?.failure).toBeUndefined();

@@ -74,7 +74,7 @@ export class ApiRelayHandler {
     // the cluster state.
     const isAuthenticated =
       socket.authorized && parseWorkerIdentity(socket.getPeerCertificate().subject)?.nodeId === node.id;
-    const subject = isAuthenticated ? { names: request.names, addresses: request.addresses } : storedNamesOf(node);
+    const subject = isAuthenticated ? { names: request.names, addresses: request.addresses } : getStoredNames(node);
     const server = await this.#serverFor(`${node.id}/${request.reason}/${isAuthenticated}`, {
       cluster,
       subject,
@@ -145,7 +145,7 @@ function parseRequest(line: string): ApiRelayRequest {
   return { nodeId: asId(nodeId), reason, ...splitNames([...names, ...addresses].map(String)) };
 }
 
-function storedNamesOf(node: Node): ServerNames {
+function getStoredNames(node: Node): ServerNames {
   const advertised = node.manager === undefined ? [] : [getHost(node.manager.address)];
   const loopback = ["localhost", "127.0.0.1", "::1"];
   return splitNames([getHostname(node), node.status.address, node.dataPathAddress, ...advertised, ...loopback]);

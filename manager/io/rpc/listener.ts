@@ -47,11 +47,15 @@ export class ManagerListener {
   static async open(
     address: string,
     trust: Trust,
-    serverFor: (kind: CallerKind) => grpc.Server,
+    createServer: (kind: CallerKind) => grpc.Server,
     onApiRelay: (socket: TLSSocket) => void = (socket) => socket.destroy(),
   ): Promise<ManagerListener> {
     enableWindowScaling();
-    const servers = { manager: serverFor("manager"), worker: serverFor("worker"), anonymous: serverFor("anonymous") };
+    const servers = {
+      manager: createServer("manager"),
+      worker: createServer("worker"),
+      anonymous: createServer("anonymous"),
+    };
     const listener = new ManagerListener(trust, servers, onApiRelay);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const at = address.lastIndexOf(":");
@@ -75,23 +79,27 @@ export class ManagerListener {
   ) {
     this.#servers = servers;
     const { manager, worker, anonymous } = servers;
-    const injectors = { manager: injectorOf(manager), worker: injectorOf(worker), anonymous: injectorOf(anonymous) };
+    const injectors = {
+      manager: createInjector(manager),
+      worker: createInjector(worker),
+      anonymous: createInjector(anonymous),
+    };
     this.#server = tls.createServer({
-      ...contextOf(trust.credentials),
+      ...toTlsContext(trust.credentials),
       ALPNProtocols: ["h2", apiRelayProtocol],
       requestCert: true,
       // A joining node has no certificate yet.
       rejectUnauthorized: false,
       handshakeTimeout: handshakeMs,
     });
-    this.#stopUpdates = trust.onRenewed((credentials) => this.#server.setSecureContext(contextOf(credentials)));
+    this.#stopUpdates = trust.onRenewed((credentials) => this.#server.setSecureContext(toTlsContext(credentials)));
     this.#server.on("secureConnection", (socket) => {
       socket.on("error", () => undefined); // The caller disconnected. Its calls fail with their own errors.
       if (socket.alpnProtocol === apiRelayProtocol) {
         if (admit(socket, this.#relays, apiRelaysMax)) onApiRelay(socket);
         return;
       }
-      const kind = callerKindOf(socket);
+      const kind = getCallerKind(socket);
       if (kind !== "anonymous" || admit(socket, this.#anonymous, limits.anonymousConnectionsMax))
         injectors[kind].injectConnection(socket);
     });
@@ -120,16 +128,16 @@ function admit(socket: TLSSocket, open: Set<TLSSocket>, max: number): boolean {
   return true;
 }
 
-function callerKindOf(socket: TLSSocket): CallerKind {
+function getCallerKind(socket: TLSSocket): CallerKind {
   const role = socket.authorized ? parseWorkerIdentity(socket.getPeerCertificate().subject)?.role : undefined;
   return role === "locked" ? "worker" : (role ?? "anonymous");
 }
 
 /** Returns an injector for connections on which TLS is already established. gRPC reads the peer's certificate from the socket. */
-function injectorOf(server: grpc.Server): grpc.ConnectionInjector {
+function createInjector(server: grpc.Server): grpc.ConnectionInjector {
   return server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
 }
 
-function contextOf({ certificate, key, root }: Credentials): tls.SecureContextOptions {
+function toTlsContext({ certificate, key, root }: Credentials): tls.SecureContextOptions {
   return { cert: certificate, key, ca: root, minVersion: tlsVersion };
 }

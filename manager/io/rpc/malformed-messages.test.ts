@@ -63,18 +63,18 @@ const wrong = [Buffer.alloc(0), Buffer.from([0x0a, 0x7f]), ...plain];
 const nested = places.flatMap((place) => plain.map((part) => field(place, 2, part)));
 const hello = field(1, 2, Buffer.alloc(0));
 
-let lone: SingleManager;
+let single: SingleManager;
 beforeAll(async () => {
-  lone = await startManager();
+  single = await startManager();
 });
-afterAll(() => lone.close());
+afterAll(() => single.close());
 
 const callerOf = { anybody: "nobody", node: "worker", manager: "manager", peer: "manager" } as const;
 
 test.each(methods.map((method) => ({ path: method.path, method })))("$path", async ({ path, method }) => {
   const kind = callerOf[allowedCallers[path] ?? "anybody"];
-  const client = new grpc.Client(lone.address, callerKinds[kind](), { ...channelNames });
-  const before = rowsOf(lone.manager.store.state);
+  const client = new grpc.Client(single.address, callerKinds[kind](), { ...channelNames });
+  const before = getRows(single.manager.store.state);
   const say = (...messages: readonly Buffer[]): Promise<grpc.status> => {
     const same = (bytes: Buffer): Buffer => bytes;
     const metadata = new grpc.Metadata();
@@ -94,8 +94,8 @@ test.each(methods.map((method) => ({ path: method.path, method })))("$path", asy
     expect(code, `a response to ${message.subarray(0, 40).toString("hex")}`).not.toBe(grpc.status.DEADLINE_EXCEEDED);
   }
   client.close();
-  expect(lone.fatal).toEqual([]);
-  expect(rowsOf(lone.manager.store.state)).toEqual(before);
+  expect(single.fatal).toEqual([]);
+  expect(getRows(single.manager.store.state)).toEqual(before);
   await runAdminCommand(path.replaceAll(/\W/g, "-").slice(1));
 });
 
@@ -105,25 +105,25 @@ test.each([
   ["dataPathAddress", "10.0.0.1\nadd rule ip skein", "data path address must be an IPv4 address"],
   ["availability", "always", 'invalid Availability: "always"'],
 ])("creates no node when a join with a valid token has an invalid %s", async (name, value, why) => {
-  const before = lone.manager.store.state.count("node");
-  const settings = { address: lone.address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
+  const before = single.manager.store.state.count("node");
+  const settings = { address: single.address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
   const question = { token: "w", request: createRequest(generateKey()), [name]: value };
   await expect(callOnce(authority.issue, question, settings)).rejects.toThrow(why);
-  expect(lone.manager.store.state.count("node")).toBe(before);
+  expect(single.manager.store.state.count("node")).toBe(before);
 });
 
 /** Runs an admin command that reads the hostnames, networks and ports that nodes reported. */
 async function runAdminCommand(name: string): Promise<void> {
-  const leading = lone.manager.leading();
+  const leader = single.manager.leading();
   const signal = AbortSignal.timeout(10_000);
   const service = serviceSpec(name, ["constraint=node.hostname==w9", "port=8080:80"]);
-  const made = await leading.submit({ kind: "createService", spec: service }, signal);
-  await leading.submit({ kind: "removeService", id: asId(made.id ?? "") }, signal);
-  await leading.submit({ kind: "createNetwork", spec: networkSpec(name, []) }, signal);
+  const made = await leader.submit({ kind: "createService", spec: service }, signal);
+  await leader.submit({ kind: "removeService", id: asId(made.id ?? "") }, signal);
+  await leader.submit({ kind: "createNetwork", spec: networkSpec(name, []) }, signal);
 }
 
 /** Returns all rows except the callers' own, ignoring the status of nodes that never started. */
-function rowsOf(state: State): readonly string[] {
+function getRows(state: State): readonly string[] {
   const nodes = [...state.nodes()].filter(({ id }) => id !== asId("w1") && id !== asId("m2"));
   const still = nodes.map(({ meta, status, ...row }) => row);
   return [state.cluster(), ...still, ...state.services(), ...state.networks()].map((row) => JSON.stringify(row));

@@ -36,7 +36,7 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
         ?.removedNodes.some(({ id }) => id === nodeId) === true,
   });
   server.addService(authority, {
-    getRoot: unary(() => Promise.resolve({ certificate: rootOf(manager()) })),
+    getRoot: unary(() => Promise.resolve({ certificate: getRootCertificate(manager()) })),
     issue: unary((request: Parameters<typeof issueCertificate>[1], call, signal) =>
       issueCertificate(authorityPort(manager()), request, call, signal),
     ),
@@ -52,7 +52,7 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
       await removeManager(memberChangePort(manager()), request, call, signal);
       return {};
     }),
-    ping: unary(() => Promise.resolve(pong(manager()))),
+    ping: unary(() => Promise.resolve(buildPingResponse(manager()))),
     forward: (call: Parameters<typeof serveForward>[0]) => {
       serveForward(call, (request, signal) => {
         const current = manager();
@@ -96,8 +96,8 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
  * Returns the leader once it has applied all earlier entries. Until then, throws an error that makes the caller retry.
  */
 function requireCaughtUpLeader(manager: Manager): Leader {
-  const leading = manager.leading();
-  if (leading.loop.isCaughtUp) return leading;
+  const leader = manager.leading();
+  if (leader.loop.isCaughtUp) return leader;
   throw new SkeinError("UNAVAILABLE", { reason: "a new leader was just elected and is not ready yet" });
 }
 
@@ -110,7 +110,7 @@ function startStream(call: SessionCall | TunnelCall, start: () => void): void {
   }
 }
 
-function pong(manager: Manager): { nodeId: string; leaderAddress: string } {
+function buildPingResponse(manager: Manager): { nodeId: string; leaderAddress: string } {
   return { nodeId: manager.self, leaderAddress: manager.raft.status().leaderAddress ?? "" };
 }
 
@@ -118,7 +118,7 @@ function pong(manager: Manager): { nodeId: string; leaderAddress: string } {
  * Returns the root CA certificate whose digest is in the join tokens. During a CA rotation, managers trust both root
  * CAs.
  */
-function rootOf({ store, options }: Manager): string {
+function getRootCertificate({ store, options }: Manager): string {
   return store.state.cluster()?.rootCa.certificate ?? options.trust.credentials.root;
 }
 
@@ -129,11 +129,11 @@ function authorityPort(manager: Manager): Parameters<typeof issueCertificate>[0]
     return createSigner(cluster, { clock, random, credentials: () => trust.credentials });
   };
   const leaderless = () => (manager.hasLeader ? undefined : { view: manager.store.state, clock, signer });
-  return { self: manager.self, leading: () => manager.leading(), leaderless, clock };
+  return { self: manager.self, leader: () => manager.leading(), leaderless, clock };
 }
 
 function memberChangePort(manager: Manager): Parameters<typeof addManager>[0] {
   const { trust } = manager.options;
   const { self, raft } = manager;
-  return { leading: () => manager.leading(), raft: () => raft, self, credentials: () => trust.channel() };
+  return { leader: () => manager.leading(), raft: () => raft, self, credentials: () => trust.channel() };
 }

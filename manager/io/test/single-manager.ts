@@ -26,7 +26,7 @@ const longAgo = getNodeValidity(realClock.now() - 3_600_000, 0);
 /** Every RPC of every service. */
 export const methods = [authority, managers, dispatcher, raftService].flatMap((service) => Object.values(service));
 
-export function credentialsOf(
+export function createCredentials(
   nodeId: string,
   role: CertificateRole,
   by = root,
@@ -47,21 +47,21 @@ export function credentialsOf(
 /**
  * Creates a caller's channel. It trusts the server's root CA, regardless of which CA signed the caller's certificate.
  */
-function channelOf({ certificate: cert, key }: Credentials): grpc.ChannelCredentials {
+function createChannel({ certificate: cert, key }: Credentials): grpc.ChannelCredentials {
   return grpc.ChannelCredentials.createFromSecureContext(tls.createSecureContext({ ca: root.certificate, cert, key }));
 }
 
 export const callerKinds = {
   nobody: () => grpc.ChannelCredentials.createFromSecureContext(tls.createSecureContext({ ca: root.certificate })),
-  foreigner: () => channelOf(credentialsOf("n1", "manager", foreignRoot)),
-  neighbour: () => channelOf(credentialsOf("n1", "manager", root, asId("c2"))),
-  removed: () => channelOf(credentialsOf("gone", "manager")),
-  unheard: () => channelOf(credentialsOf("unheard", "manager")),
-  worker: () => channelOf(credentialsOf("w1", "worker")),
-  locked: () => channelOf(credentialsOf("m2", "locked")),
-  lockedAndRemoved: () => channelOf(credentialsOf("gone", "locked")),
-  demoted: () => channelOf(credentialsOf("demoted", "manager", root, clusterId, longAgo)),
-  manager: () => channelOf(credentialsOf("m2", "manager")),
+  foreigner: () => createChannel(createCredentials("n1", "manager", foreignRoot)),
+  neighbour: () => createChannel(createCredentials("n1", "manager", root, asId("c2"))),
+  removed: () => createChannel(createCredentials("gone", "manager")),
+  unheard: () => createChannel(createCredentials("unheard", "manager")),
+  worker: () => createChannel(createCredentials("w1", "worker")),
+  locked: () => createChannel(createCredentials("m2", "locked")),
+  lockedAndRemoved: () => createChannel(createCredentials("gone", "locked")),
+  demoted: () => createChannel(createCredentials("demoted", "manager", root, clusterId, longAgo)),
+  manager: () => createChannel(createCredentials("m2", "manager")),
 } as const;
 export type CallerKind = keyof typeof callerKinds;
 
@@ -88,7 +88,7 @@ export async function startManager(log: ManagerOptions["log"] = () => undefined)
     address,
     directory,
     bootstrap: true,
-    trust: new Trust(credentialsOf("m1", "manager")),
+    trust: new Trust(createCredentials("m1", "manager")),
     clock: realClock,
     random: realRandom,
     log,

@@ -33,7 +33,7 @@ export function createBudget(written: readonly Change[]): Budget {
   const rows = new Set<string>();
   /** Returns undefined if the budget is exhausted. */
   const unlessFull = (): EntrySize | undefined => {
-    size ??= sizeOf(written);
+    size ??= getSize(written);
     return size.bytes < limits.entryBytesMax * share ? size : undefined;
   };
   const spendRows = (candidates: readonly (Service | Network)[]): boolean => {
@@ -65,7 +65,7 @@ export function createBudget(written: readonly Change[]): Budget {
   };
 }
 
-function sizeOf(changes: readonly Change[]): EntrySize {
+function getSize(changes: readonly Change[]): EntrySize {
   const size = new EntrySize();
   for (const change of changes) size.add(change);
   return size;

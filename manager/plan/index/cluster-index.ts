@@ -8,7 +8,7 @@ import { Fleet } from "../../../scheduler/fleet.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import { holdsResources } from "../../../scheduler/load.ts";
 import { ServiceLoad, type SuccessorPair } from "../../../scheduler/service-load.ts";
-import { networksOf } from "../../store/index.ts";
+import { getNetworks } from "../../store/index.ts";
 import { PlanErrors } from "../fault/plan-errors.ts";
 import { AffinityIndex } from "./affinity-index.ts";
 import type { AffinityLookup } from "./affinity-rules.ts";
@@ -255,5 +255,5 @@ function freesVirtualIp(before: Service, after: Service | undefined): boolean {
 /** Whether the service's networks have changed. */
 function hasChangedNetworks(before: Service, after: Service | undefined): boolean {
   if (after === undefined || before.spec === after.spec) return false;
-  return JSON.stringify(networksOf(before)) !== JSON.stringify(networksOf(after));
+  return JSON.stringify(getNetworks(before)) !== JSON.stringify(getNetworks(after));
 }

@@ -24,8 +24,8 @@ export interface CleanSlots {
 const noCleanSlots: CleanSlots = { count: 0, has: () => false };
 
 /** Returns the slots that changed since the last full reconciliation, or all slots if that is unknown. */
-export function dirtySlotsOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots {
-  const part = partOf(draft, clusterIndex, service);
+export function getDirtySlots(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots {
+  const part = getPart(draft, clusterIndex, service);
   if (part !== undefined) return part;
   const nodes = getMode(service.spec.Mode).kind === "global" ? draft.nodes() : [];
   return { tasks: draft.tasksOfService(service.id), nodes, cleanSlots: noCleanSlots };
@@ -44,7 +44,7 @@ export function markReconciled(
     clusterIndex.slotIndex(draft, service.id).reconciledFingerprint = serviceFingerprint(service);
 }
 
-function partOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots | undefined {
+function getPart(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots | undefined {
   const slotIndex = clusterIndex.knownSlotIndex(service.id);
   if (slotIndex === undefined) return undefined;
   if (slotIndex.reconciledFingerprint !== serviceFingerprint(service) || isRollingOut(service)) {
@@ -62,7 +62,7 @@ function partOf(draft: Draft, clusterIndex: ClusterIndex, service: Service): Dir
   const mode = getMode(service.spec.Mode);
   // With more slots than replicas, choosing which slots to remove requires all slots.
   if (mode.kind === "replicated" && slotIndex.size > mode.replicas) return undefined;
-  return { tasks, nodes: mode.kind === "global" ? nodesOf(draft, slots) : [], cleanSlots };
+  return { tasks, nodes: mode.kind === "global" ? getNodes(draft, slots) : [], cleanSlots };
 }
 
 const irrelevant = [
@@ -89,6 +89,6 @@ function isRollingOut({ updateStatus, removedAt }: Service): boolean {
   return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
 }
 
-function nodesOf(draft: Draft, slots: Iterable<SlotKey>): readonly Node[] {
+function getNodes(draft: Draft, slots: Iterable<SlotKey>): readonly Node[] {
   return [...slots].flatMap((slot) => draft.node(slot as NodeId) ?? []); // A global service's slots are its nodes.
 }

@@ -20,7 +20,7 @@ export class MeshAddresses {
   count(task: Task, by: 1 | -1): void {
     const { gatewayAddress } = task;
     if (gatewayAddress === undefined) return;
-    const host = gatewayAddress === this.#found.address ? this.#found.host : lastByteOf(gatewayAddress);
+    const host = gatewayAddress === this.#found.address ? this.#found.host : getLastByte(gatewayAddress);
     const held = 2 * host;
     const remembered = held + 1;
     this.#counts[remembered] = (this.#counts[remembered] ?? 0) + by;
@@ -39,12 +39,12 @@ export class MeshAddresses {
       findFreeMeshHost((candidate) => this.#counts[2 * candidate + 1] !== 0, start) ??
       findFreeMeshHost((candidate) => this.#counts[2 * candidate] !== 0, start);
     if (host === undefined) return undefined;
-    const address = `${this.#netOf(meshPool, nodeIndex)}${host}`;
+    const address = `${this.#getNet(meshPool, nodeIndex)}${host}`;
     this.#found = { address, host };
     return address;
   }
 
-  #netOf(meshPool: string, nodeIndex: number): string {
+  #getNet(meshPool: string, nodeIndex: number): string {
     if (this.#net.meshPool !== meshPool || this.#net.slice !== nodeIndex) {
       this.#net = { meshPool, slice: nodeIndex, text: getNodeGateway(meshPool, nodeIndex).replace(/[^.]*$/, "") };
     }
@@ -52,7 +52,7 @@ export class MeshAddresses {
   }
 }
 
-function lastByteOf(address: string): number {
+function getLastByte(address: string): number {
   let byte = 0;
   for (let position = 0; position < address.length; position += 1) {
     const digit = address.charCodeAt(position) - 48;

@@ -1,6 +1,6 @@
 import type { ServiceId } from "../../../base/id.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { networksOf } from "../../store/index.ts";
+import { getNetworks } from "../../store/index.ts";
 
 /** Tracks services that lack a virtual IP on one of their networks, usually because the network was full. */
 export class MissingVirtualIps {
@@ -37,5 +37,5 @@ export function getNetworksWithoutVirtualIp(service: Service): readonly string[]
   const { spec, endpoint, removedAt } = service;
   if (removedAt !== undefined || spec.EndpointSpec?.Mode === "dnsrr") return [];
   const given = new Set<string>(endpoint.virtualIps.map(({ networkId }) => networkId));
-  return networksOf(service).flatMap(({ Target }) => (given.has(Target) ? [] : [Target]));
+  return getNetworks(service).flatMap(({ Target }) => (given.has(Target) ? [] : [Target]));
 }

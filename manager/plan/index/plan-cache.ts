@@ -46,7 +46,7 @@ export class PlanCache {
         this.#take(clusterIndex, write);
       } catch (error) {
         if (write.table === "node") errors.add("node", id, error);
-        else errors.add("service", write.table === "task" ? serviceOf(write) : id, error);
+        else errors.add("service", write.table === "task" ? getService(write) : id, error);
       }
     }
     errors.check();
@@ -86,7 +86,7 @@ export class PlanCache {
   }
 }
 
-function serviceOf({ before, after }: Write & { readonly table: "task" }): string {
+function getService({ before, after }: Write & { readonly table: "task" }): string {
   return (after ?? before)?.serviceId ?? "";
 }
 

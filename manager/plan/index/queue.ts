@@ -3,7 +3,7 @@ import type { NodeId, ServiceId, TaskId } from "../../../base/id.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { PlacementFailure } from "../../../scheduler/placement-failure.ts";
-import { byAge, groupKeyOf, isSameGroup, WaitingGroup, type WaitingTask, waitingTaskOf } from "./waiting-group.ts";
+import { byAge, getGroupKey, getWaitingTask, isSameGroup, WaitingGroup, type WaitingTask } from "./waiting-group.ts";
 
 /**
  * The queue of pending tasks, grouped so that the scheduler's filters run once per group. The group with the oldest
@@ -35,7 +35,7 @@ export class PendingQueue {
       oldReason === newReason &&
       (before === undefined ||
         after === undefined ||
-        (before.nodeId === after.nodeId && isSameGroup(groupKeyOf(before), groupKeyOf(after))));
+        (before.nodeId === after.nodeId && isSameGroup(getGroupKey(before), getGroupKey(after))));
     if (before !== undefined && oldReason !== undefined && !stays) this.#remove(before, oldReason);
     if (after !== undefined && newReason !== undefined && !stays) this.#add(after, newReason);
     const serviceId = (after ?? before)?.serviceId;
@@ -128,14 +128,14 @@ export class PendingQueue {
 
   #add(task: Task, waitReason: WaitReason): void {
     if (waitReason === "address") {
-      this.#addressless.set(task.id, waitingTaskOf(task));
+      this.#addressless.set(task.id, getWaitingTask(task));
       return;
     }
-    const group = this.#groupOf(task) ?? this.#begin(task);
+    const group = this.#buildGroup(task) ?? this.#begin(task);
     group.put(task);
     if (task.nodeId === undefined) {
       const entry = this.#entries.get(group);
-      if (entry !== undefined && byAge(waitingTaskOf(task), entry.first) < 0) this.#push(group);
+      if (entry !== undefined && byAge(getWaitingTask(task), entry.first) < 0) this.#push(group);
       return;
     }
     const expected = this.#expectedOn.get(task.nodeId);
@@ -149,7 +149,7 @@ export class PendingQueue {
       this.#addressless.delete(task.id);
       return;
     }
-    const group = this.#groupOf(task);
+    const group = this.#buildGroup(task);
     if (group === undefined) return;
     group.delete(task.id);
     if (task.nodeId !== undefined) {
@@ -167,13 +167,13 @@ export class PendingQueue {
     else this.#groups.delete(task.serviceId);
   }
 
-  #groupOf(task: Task): WaitingGroup | undefined {
-    const key = groupKeyOf(task);
+  #buildGroup(task: Task): WaitingGroup | undefined {
+    const key = getGroupKey(task);
     return this.#groups.get(task.serviceId)?.find((group) => group.isFor(key));
   }
 
   #begin(task: Task): WaitingGroup {
-    const group = new WaitingGroup(groupKeyOf(task));
+    const group = new WaitingGroup(getGroupKey(task));
     this.#groups.set(task.serviceId, [...(this.#groups.get(task.serviceId) ?? []), group]);
     return group;
   }

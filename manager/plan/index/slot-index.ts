@@ -25,7 +25,7 @@ export class SlotIndex {
   change(before: Task | undefined, after: Task | undefined): void {
     if (before !== undefined) this.#count(before, -1);
     if (after !== undefined) this.#count(after, 1);
-    for (const task of [before, after]) if (task !== undefined) this.touch(slotOf(task));
+    for (const task of [before, after]) if (task !== undefined) this.touch(getSlot(task));
   }
 
   /** Marks the slot as dirty. */
@@ -62,7 +62,7 @@ export class SlotIndex {
   }
 
   #count(task: Task, by: 1 | -1): void {
-    const key = slotOf(task);
+    const key = getSlot(task);
     const slot = this.#slots.get(key) ?? { ids: new Set<TaskId>(), staying: 0, ready: 0, away: 0, here: 0 };
     const wasFilled = slot.staying > 0;
     if (by === 1) slot.ids.add(task.id);
@@ -99,6 +99,6 @@ interface SlotTasks {
   here: number;
 }
 
-export function slotOf(task: Task): SlotKey {
+export function getSlot(task: Task): SlotKey {
   return task.slot === 0 && task.nodeId !== undefined ? task.nodeId : task.slot;
 }

@@ -17,7 +17,7 @@ export interface Slot {
  * Returns the task's slot number, or its node for a global service. Slot 0 does not imply a global service, because it
  * is also a job's first slot.
  */
-export function placeOf({ spec }: Pick<Service, "spec">, task: Task): number | NodeId | undefined {
+export function getSlotKey({ spec }: Pick<Service, "spec">, task: Task): number | NodeId | undefined {
   return spec.Mode.Global === undefined && spec.Mode.GlobalJob === undefined ? task.slot : task.nodeId;
 }
 

@@ -54,10 +54,10 @@ test.each([
   ["smaller", 1, 2],
   ["larger", 3, 3],
 ])("counts a pair on the same node as one task with the larger reservation: %s", (_, cpus, together) => {
-  const beside = successor("next", { state: "assigned", node: "w1", spec: reserving(cpus) });
+  const colocated = successor("next", { state: "assigned", node: "w1", spec: reserving(cpus) });
   const once = { cpus: together, wanted: 1, live: 1, staying: 1 };
-  expect(counted(old, next, beside).w1).toEqual(once);
-  expect(counted(beside, old).w1).toEqual(once);
+  expect(counted(old, next, colocated).w1).toEqual(once);
+  expect(counted(colocated, old).w1).toEqual(once);
 });
 
 test("counts each task on its own node when the pair is on different nodes", () => {
@@ -67,13 +67,13 @@ test("counts each task on its own node when the pair is on different nodes", () 
 });
 
 test("counts the remaining task separately once the other has terminated, started or been deleted", () => {
-  const beside = successor("next", { state: "ready", node: "w1", spec: reserving(3) });
+  const colocated = successor("next", { state: "ready", node: "w1", spec: reserving(3) });
   const ended: Task = { ...old, status: { ...old.status, state: "shutdown" } };
-  expect(counted(old, beside, ended).w1).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
-  const given: Task = { ...beside, desiredState: "shutdown", neverStarted: true };
-  expect(counted(old, beside, given).w1).toEqual({ cpus: 2, wanted: 1, live: 1, staying: 1 });
-  const started: Task = { ...beside, desiredState: "running" };
-  expect(counted(old, beside, started).w1).toEqual({ cpus: 5, wanted: 2, live: 2, staying: 2 });
+  expect(counted(old, colocated, ended).w1).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
+  const given: Task = { ...colocated, desiredState: "shutdown", neverStarted: true };
+  expect(counted(old, colocated, given).w1).toEqual({ cpus: 2, wanted: 1, live: 1, staying: 1 });
+  const started: Task = { ...colocated, desiredState: "running" };
+  expect(counted(old, colocated, started).w1).toEqual({ cpus: 5, wanted: 2, live: 2, staying: 2 });
 });
 
 test("pairs only the first of two tasks that wait for the same predecessor", () => {

@@ -26,19 +26,19 @@ export class SuccessorIndex {
   of(task: Task): readonly SuccessorPair[] {
     if (this.#byPredecessor.size === 0) return [];
     const { id, startAfterTask } = task;
-    const before = startAfterTask === undefined ? undefined : this.#pairOf(startAfterTask);
-    const after = this.#pairOf(id);
+    const before = startAfterTask === undefined ? undefined : this.#getPair(startAfterTask);
+    const after = this.#getPair(id);
     return [before, after].filter((pair) => pair !== undefined);
   }
 
   ofService(id: ServiceId): readonly SuccessorPair[] {
     return [...this.#byPredecessor.keys()]
-      .flatMap((key) => this.#pairOf(key) ?? [])
+      .flatMap((key) => this.#getPair(key) ?? [])
       .filter(({ predecessor }) => predecessor.serviceId === id);
   }
 
   /** If several tasks wait for the same predecessor, only the task with the lowest ID counts as its successor. */
-  #pairOf(id: TaskId): SuccessorPair | undefined {
+  #getPair(id: TaskId): SuccessorPair | undefined {
     const succession = this.#byPredecessor.get(id);
     if (succession?.predecessor === undefined || isTerminal(succession.predecessor)) return undefined;
     const { predecessor, waiting } = succession;

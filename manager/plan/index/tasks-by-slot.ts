@@ -2,7 +2,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { ClusterIndex } from "./cluster-index.ts";
-import { placeOf } from "./slot.ts";
+import { getSlotKey } from "./slot.ts";
 import type { SlotKey } from "./slot-index.ts";
 
 /** A service's tasks grouped by slot (or by node, for a global service). The grouping is computed on first use. */
@@ -27,7 +27,9 @@ export class TasksBySlot {
     // The slot index keys tasks in slot 0 by their node, so it cannot look up a job's first slot.
     const slotIndex = place === 0 ? undefined : this.#clusterIndex.knownSlotIndex(this.#service.id);
     if (slotIndex !== undefined) return slotIndex.tasksIn([place]);
-    this.#byPlace ??= Map.groupBy(this.#draft.tasksOfService(this.#service.id), (task) => placeOf(this.#service, task));
+    this.#byPlace ??= Map.groupBy(this.#draft.tasksOfService(this.#service.id), (task) =>
+      getSlotKey(this.#service, task),
+    );
     return (this.#byPlace.get(place) ?? []).map(({ id }) => id);
   }
 }

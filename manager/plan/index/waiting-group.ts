@@ -67,7 +67,7 @@ export class WaitingGroup {
 
   put(task: Task): void {
     if (this.#tasks.has(task.id)) return;
-    this.#tasks.set(task.id, waitingTaskOf(task));
+    this.#tasks.set(task.id, getWaitingTask(task));
     this.#isOrdered = false;
     if (this.isPreassigned) this.open.add(task.id);
   }
@@ -113,7 +113,7 @@ interface GroupKey {
   readonly predecessor: TaskId | undefined;
 }
 
-export function groupKeyOf(task: Task): GroupKey {
+export function getGroupKey(task: Task): GroupKey {
   const { serviceId, specVersion, nodeId, startAfterTask } = task;
   return { serviceId, specVersion, nodeId, predecessor: isPlacedAlone(task) ? startAfterTask : undefined };
 }
@@ -129,7 +129,7 @@ export function isSameGroup(left: GroupKey, right: GroupKey): boolean {
   return (left.nodeId === undefined) === (right.nodeId === undefined);
 }
 
-export function waitingTaskOf({ id, meta, slot }: Task): WaitingTask {
+export function getWaitingTask({ id, meta, slot }: Task): WaitingTask {
   return { id, createdAt: meta.createdAt, slot };
 }
 

@@ -9,7 +9,7 @@ import { isTerminal, type NetworkAttachment, type Task } from "../../../model/ta
 import { allocateNextAddress, findPool, getIpv6AddressField } from "../../../overlay-net/ipam/network-address.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import type { Draft } from "../../store/draft.ts";
-import { networksOf, portKey } from "../../store/index.ts";
+import { getNetworks, portKey } from "../../store/index.ts";
 import { isPortTaken } from "../../store/published-ports.ts";
 import { isAddressTaken } from "../../store/reads.ts";
 import { releaseAddress } from "../../store/stopped-containers.ts";
@@ -45,12 +45,13 @@ function allocateAttachments(
 ): { readonly attachments: readonly NetworkAttachment[] } | { readonly full: Network } {
   const attachments: NetworkAttachment[] = [];
   const found: FreeAddress[] = [];
-  for (const { Target, Aliases = [], DriverOpts, Address } of networksOf(service)) {
+  for (const { Target, Aliases = [], DriverOpts, Address } of getNetworks(service)) {
     const network = draft.get("network", Target);
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
     const isSearched = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));
     const free =
-      (isSearched ? freeAddress(draft, network, Address, task) : undefined) ?? lostAddress(draft, task, network);
+      (isSearched ? freeAddress(draft, network, Address, task) : undefined) ??
+      findDownNodeAddress(draft, task, network);
     if (free === undefined && hasManagedAddresses(network)) {
       if (Address === undefined) full.add(network.id);
       return { full: network };
@@ -120,7 +121,7 @@ function freePort(draft: Draft, protocol: string, chosen: ReadonlySet<string>): 
 
 function allocateVirtualIps(draft: Draft, service: Service): readonly VirtualIp[] {
   if (service.spec.EndpointSpec?.Mode === "dnsrr") return [];
-  const desired = new Set(networksOf(service).map(({ Target }) => Target));
+  const desired = new Set(getNetworks(service).map(({ Target }) => Target));
   return [...desired].flatMap((target) => {
     const network = draft.get("network", target);
     if (network === undefined || !hasVirtualIps(draft, target)) return [];
@@ -146,7 +147,7 @@ interface FreeAddress {
 function freeAddress(draft: Draft, given: Network, desired?: string, forTask?: Task): FreeAddress | undefined {
   const network = draft.network(given.id) ?? given;
   if (desired !== undefined)
-    return isAddressTaken(draft, network.id, desired) ? undefined : { network, ...placed(network, desired) };
+    return isAddressTaken(draft, network.id, desired) ? undefined : { network, ...withPrefix(network, desired) };
   const allocated = allocateNextAddress(network, (address) => isAddressTaken(draft, network.id, address));
   if (allocated !== undefined) return { network, ...allocated };
   return releaseAddress(draft, network.id, forTask) ? freeAddress(draft, network, desired, forTask) : undefined;
@@ -157,7 +158,7 @@ function freeAddress(draft: Draft, given: Network, desired?: string, forTask?: T
  * with a single-address range, and that address would otherwise be unavailable until the node returns. Reuse is limited
  * to the same slot, where one of the two tasks is stopped when the node returns.
  */
-function lostAddress(draft: Draft, { serviceId, slot }: Task, network: Network): FreeAddress | undefined {
+function findDownNodeAddress(draft: Draft, { serviceId, slot }: Task, network: Network): FreeAddress | undefined {
   if (network.kind !== "local" || network.subnet === "" || slot === 0) return undefined;
   const tasks = [...draft.tasksOfService(serviceId)].filter((task) => task.slot === slot && !isTerminal(task));
   const isLost = ({ nodeId }: Task): boolean => nodeId !== undefined && draft.node(nodeId)?.status.state === "down";
@@ -167,7 +168,7 @@ function lostAddress(draft: Draft, { serviceId, slot }: Task, network: Network):
   return address === undefined ? undefined : { network, address, nextHost: network.nextHost };
 }
 
-function placed(network: Network, address: string): Pick<FreeAddress, "address" | "nextHost"> {
+function withPrefix(network: Network, address: string): Pick<FreeAddress, "address" | "nextHost"> {
   return { address: `${address}/${parseSubnet(findPool(network, address).subnet).prefix}`, nextHost: network.nextHost };
 }
 

@@ -2,7 +2,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { NetworkAttachmentConfig } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
-import { networksOf } from "../../store/index.ts";
+import { getNetworks } from "../../store/index.ts";
 import { withAttachments } from "./allocate.ts";
 
 /**
@@ -10,7 +10,7 @@ import { withAttachments } from "./allocate.ts";
  * full, the service is reverted to the task's networks.
  */
 export function connect(draft: Draft, service: Service, task: Task): void {
-  const Networks = networksOf(service);
+  const Networks = getNetworks(service);
   const kept = task.attachments.filter(({ networkId }) => Networks.some(({ Target }) => Target === networkId));
   const added = Networks.filter(({ Target }) => !kept.some(({ networkId }) => networkId === Target));
   const { attachments } = withAttachments(draft, onNetworks(service, added), { ...task, attachments: [] }, new Set());

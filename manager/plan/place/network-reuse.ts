@@ -5,7 +5,7 @@ import type { Network } from "../../../model/network/network.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
-import { networksOf } from "../../store/index.ts";
+import { getNetworks } from "../../store/index.ts";
 
 /*
  * A new network may take the subnet or the VXLAN ID of a removed network whose tasks are still stopping. New tasks wait for those tasks,
@@ -15,9 +15,9 @@ import { networksOf } from "../../store/index.ts";
 
 /** The reason why the service's new tasks must wait for a removed network; undefined if they need not wait. */
 export function findNetworkReuseWait(draft: Draft, service: Service): string | undefined {
-  if (networksOf(service).length === 0) return undefined;
+  if (getNetworks(service).length === 0) return undefined;
   for (const removed of draft.find("network", "removed", "yes")) {
-    for (const { Target } of networksOf(service)) {
+    for (const { Target } of getNetworks(service)) {
       const network = draft.get("network", Target);
       if (network === undefined || network.removedAt !== undefined) continue;
       const shared = findSharedResource(network, removed, service);

@@ -6,15 +6,15 @@ import type { GenericResource, PortConfig } from "../../../model/service/spec.ts
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
-import { claimGeneric, nameOf } from "../../../scheduler/generic-resources.ts";
+import { claimGeneric, getName } from "../../../scheduler/generic-resources.ts";
 import type { Host } from "../../../scheduler/host.ts";
-import { demandOf, hostPortsOf } from "../../../scheduler/load.ts";
+import { getDemand, getHostPorts } from "../../../scheduler/load.ts";
 import { buildRequirements, confirm, type Group, place } from "../../../scheduler/place.ts";
 import { PlacementFailure } from "../../../scheduler/placement-failure.ts";
 import type { ServiceLoad } from "../../../scheduler/service-load.ts";
 import type { Draft } from "../../store/draft.ts";
 import { isPortTaken } from "../../store/published-ports.ts";
-import { followsVolumes, volumeStoreFor } from "../../volume/copies.ts";
+import { followsVolumes, getVolumeStoreBinding } from "../../volume/copies.ts";
 import { resolveAffinityRules } from "../index/affinity-rules.ts";
 import { getNetworksWithoutVirtualIp } from "../index/missing-virtual-ips.ts";
 import type { PlanContext } from "../index/plan-context.ts";
@@ -181,7 +181,7 @@ class Placer {
     const group = withPredecessor(this.#buildGroup(first), predecessor);
     const selector = place(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
     let explanation: Explanation | undefined;
-    const homes = this.#homesOf(first);
+    const homes = this.#getHomes(first);
     for (const { id } of this.#group.inOrder()) {
       const waiting = assertPresent(this.#draft.task(id), "a waiting task");
       const task = homes === undefined ? waiting : this.#followVolumes(waiting, homes, { group, serviceLoad });
@@ -202,7 +202,7 @@ class Placer {
     return true;
   }
 
-  #homesOf({ serviceId, spec }: Task): SlotVolumeLocator | undefined {
+  #getHomes({ serviceId, spec }: Task): SlotVolumeLocator | undefined {
     const service = hasNodeVolumes(spec) ? this.#draft.service(serviceId) : undefined;
     if (service === undefined || !followsVolumes(service)) return undefined;
     return new SlotVolumeLocator(this.#draft, service, new TasksBySlot(this.#draft, service, this.#cycle.clusterIndex));
@@ -284,9 +284,16 @@ class Placer {
     const { id, slice } = host.node;
     const gatewayAddress = this.#cycle.clusterIndex.addresses(this.#draft, id).free(this.#meshPool, slice, task.id);
     if (gatewayAddress === undefined) return withExplanation(task, noAddressLeft);
-    const ports = boundPorts(this.#draft, task.ports, host);
+    const ports = assignHostPorts(this.#draft, task.ports, host);
     const status = { state: "assigned", timestamp: this.#cycle.now, message } as const;
-    const next = { ...task, nodeId: id, gatewayAddress, ports, status, ...volumeStoreFor(this.#draft, task, id) };
+    const next = {
+      ...task,
+      nodeId: id,
+      gatewayAddress,
+      ports,
+      status,
+      ...getVolumeStoreBinding(this.#draft, task, id),
+    };
     const generic = claimResources(task, host, this.#cycle.clusterIndex.predecessorOf(task));
     return generic === undefined ? next : { ...next, genericResources: generic };
   }
@@ -308,26 +315,26 @@ function withExplanation(task: Task, { text: error, filters }: Explanation): Tas
  * the larger of the two.
  */
 function claimResources({ spec }: Task, { node, load }: Host, predecessor?: Task): Task["genericResources"] {
-  const demand = demandOf(spec, []);
+  const demand = getDemand(spec, []);
   if (demand.generic.size === 0) return undefined;
   const offered = node.description?.genericResources ?? [];
   const inherited = predecessor?.nodeId === node.id ? (predecessor.genericResources ?? []) : [];
-  const names = new Set(inherited.flatMap((candidate) => nameOf(candidate) ?? []));
-  const rank = (candidate: GenericResource): number => Number(!names.has(nameOf(candidate) ?? ""));
+  const names = new Set(inherited.flatMap((candidate) => getName(candidate) ?? []));
+  const rank = (candidate: GenericResource): number => Number(!names.has(getName(candidate) ?? ""));
   const isTaken = (name: string): boolean => (load.names.get(name) ?? 0) > Number(names.has(name));
   const ordered = offered.toSorted((left, right) => rank(left) - rank(right));
   return claimGeneric(demand, ordered, isTaken);
 }
 
 /** Assigns each unspecified host-mode port a port that is free on this node and not published by any service. */
-function boundPorts(draft: Draft, ports: readonly PortConfig[], { load }: Host): readonly PortConfig[] {
+function assignHostPorts(draft: Draft, ports: readonly PortConfig[], { load }: Host): readonly PortConfig[] {
   if (ports.every((port) => !isOpen(port))) return ports;
-  const own = new Set(hostPortsOf(ports));
+  const own = new Set(getHostPorts(ports));
   return ports.map((port) => {
     if (!isOpen(port)) return port;
     const taken = (key: string): boolean => own.has(key) || load.ports.has(key) || isPortTaken(draft, key);
     const bound = { ...port, PublishedPort: allocatePort(port.Protocol, taken) };
-    for (const key of hostPortsOf([bound])) own.add(key);
+    for (const key of getHostPorts([bound])) own.add(key);
     return bound;
   });
 }

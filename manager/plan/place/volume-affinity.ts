@@ -9,7 +9,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { Draft } from "../../store/draft.ts";
-import { abandonHint, followsVolumes, templateNodeOf, volumeNamesOf } from "../../volume/copies.ts";
+import { abandonHint, followsVolumes, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
@@ -47,7 +47,7 @@ export class SlotVolumeLocator {
     const locator = this.#locators.get(specVersion) ?? new VolumeLocator(this.#view, this.#service, spec);
     this.#locators.set(specVersion, locator);
     const tasks = this.#places.in(slot);
-    const location = locator.locate(slot, homeAmong(tasks) ?? this.#service.homes?.[slot]);
+    const location = locator.locate(slot, findLatestHome(tasks) ?? this.#service.homes?.[slot]);
     if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
     // An empty volume left by a failed start must not attract the next attempt.
     const tried = new Set(tasks.map(({ nodeId }) => nodeId));
@@ -101,10 +101,10 @@ export function getHomesToSave(
   { view, service, tasks }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
 ): Service["homes"] {
   if (gone.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return undefined;
-  const known = new Set(tasks.filter((task) => !gone.includes(task) && homeOf(task)).map(({ slot }) => slot));
+  const known = new Set(tasks.filter((task) => !gone.includes(task) && getHome(task)).map(({ slot }) => slot));
   const lost = [...Map.groupBy(gone, ({ slot }) => slot)].filter(([slot]) => !known.has(slot));
   const found = lost.flatMap(([slot, members]) => {
-    const home = homeAmong(members);
+    const home = findLatestHome(members);
     return home === undefined || view.node(home) === undefined ? [] : [[String(slot), home] as const];
   });
   if (found.every(([slot, home]) => service.homes?.[slot] === home)) return undefined;
@@ -129,7 +129,7 @@ export function isPinnedByVolumes({ spec }: Task, service: Service): boolean {
 export function explainVolumeWait(task: Task, { node }: Host, reason: string): string {
   const { status, spec } = node;
   const cause = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
-  const names = volumeNamesOf(task, templateNodeOf(node.id, node));
+  const names = getVolumeNames(task, getTemplateNode(node.id, node));
   return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${abandonHint(names, getHostname(node) || node.id)}`;
 }
 
@@ -170,15 +170,15 @@ export function describeVolumeNode(slots: readonly number[], node: Node | undefi
 
 const availabilities = { active: undefined, pause: ", which is paused", drain: ", which is drained" } as const;
 
-function homeAmong(tasks: readonly Task[]): NodeId | undefined {
+function findLatestHome(tasks: readonly Task[]): NodeId | undefined {
   const newest = tasks
-    .filter((task) => homeOf(task) !== undefined)
+    .filter((task) => getHome(task) !== undefined)
     .reduce<Task | undefined>((last, task) => (last === undefined || isNewer(task, last) ? task : last), undefined);
-  return newest === undefined ? undefined : homeOf(newest);
+  return newest === undefined ? undefined : getHome(newest);
 }
 
 /** Returns the node on which the task ran or, if it never ran, the node that it was pinned to. */
-function homeOf(task: Task): NodeId | undefined {
+function getHome(task: Task): NodeId | undefined {
   return task.status.runningAt === undefined ? task.homeId : task.nodeId;
 }
 

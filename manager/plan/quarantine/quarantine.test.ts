@@ -16,39 +16,39 @@ function setUp() {
   const { state } = script.world;
   const service = assertPresent(state.serviceByName("web"), "web");
   const quarantine = new Quarantine();
-  const culprit = (cause: string): FaultyRow => ({ table: "service", id: service.id, cause: new Error(cause) });
+  const faultyRow = (cause: string): FaultyRow => ({ table: "service", id: service.id, cause: new Error(cause) });
   const sees = (): boolean => quarantine.mask(createDraft(state)).service(service.id) !== undefined;
-  return { state, service, aside: quarantine, culprit, sees };
+  return { state, service, aside: quarantine, culprit: faultyRow, sees };
 }
 
 test("retries a quarantined row with exponential backoff, and logs the reason once", () => {
-  const { state, aside: quarantine, culprit, sees } = setUp();
-  expect(quarantine.add([culprit("odd")], state, 0)).toEqual(["service web is set aside: odd"]);
+  const { state, aside: quarantine, culprit: faultyRow, sees } = setUp();
+  expect(quarantine.add([faultyRow("odd")], state, 0)).toEqual(["service web is set aside: odd"]);
   expect([sees(), quarantine.next]).toEqual([false, 10_000]);
   expect([quarantine.retry([], 9_999), sees()]).toEqual([false, false]);
   expect([quarantine.retry([], 10_000), sees()]).toEqual([true, true]);
-  expect(quarantine.add([culprit("odd")], state, 10_000)).toEqual([]);
+  expect(quarantine.add([faultyRow("odd")], state, 10_000)).toEqual([]);
   expect([sees(), quarantine.next]).toEqual([false, 30_000]);
-  expect(quarantine.add([culprit("odd")], state, 10_000)).toBe(undefined);
+  expect(quarantine.add([faultyRow("odd")], state, 10_000)).toBe(undefined);
 });
 
 test("retries a modified row immediately, but not in the cycle in which it failed", () => {
-  const { state, service, aside: quarantine, culprit, sees } = setUp();
+  const { state, service, aside: quarantine, culprit: faultyRow, sees } = setUp();
   const changes = [{ table: "service", id: service.id, row: service }] as const;
-  quarantine.add([culprit("odd")], state, 0);
+  quarantine.add([faultyRow("odd")], state, 0);
   expect([quarantine.retry(changes, 0), sees()]).toEqual([false, false]);
   quarantine.endCycle();
   expect([quarantine.retry(changes, 0), sees()]).toEqual([true, true]);
 });
 
 test("exposes only the resources of a quarantined service's tasks, and ignores writes to the service", () => {
-  const { state, service, aside: quarantine, culprit } = setUp();
-  quarantine.add([culprit("odd")], state, 0);
+  const { state, service, aside: quarantine, culprit: faultyRow } = setUp();
+  quarantine.add([faultyRow("odd")], state, 0);
   const draft = createDraft(state);
-  const covered = quarantine.mask(draft);
-  expect(covered.tasksOfService(service.id).map(({ nodeId }) => nodeId)).toEqual(["m1", "w1"]);
-  expect(covered.has("service", "name", "web")).toBe(true);
-  for (const task of covered.tasksOfNode(asId("w1"))) covered.put("task", { ...task, desiredState: "shutdown" });
-  for (const { id } of covered.tasks()) covered.drop("task", id);
+  const masked = quarantine.mask(draft);
+  expect(masked.tasksOfService(service.id).map(({ nodeId }) => nodeId)).toEqual(["m1", "w1"]);
+  expect(masked.has("service", "name", "web")).toBe(true);
+  for (const task of masked.tasksOfNode(asId("w1"))) masked.put("task", { ...task, desiredState: "shutdown" });
+  for (const { id } of masked.tasks()) masked.drop("task", id);
   expect(draft.changes()).toEqual([]);
 });

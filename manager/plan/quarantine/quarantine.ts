@@ -40,7 +40,7 @@ const statusUpdatesMax = 100;
  */
 export class Quarantine implements RowMask {
   readonly #entries = { node: new Map<string, Entry>(), service: new Map<string, Entry>() };
-  readonly #held = new WeakMap<Task, { readonly task: Task | undefined }>();
+  readonly #heldCache = new WeakMap<Task, { readonly task: Task | undefined }>();
   #base: { readonly of: IndexedView; readonly view: IndexedView } | undefined;
 
   /**
@@ -86,7 +86,7 @@ export class Quarantine implements RowMask {
       const before = this.#entries[table].get(id);
       const delayMs = nextBackoffDelay({ first: delayMsMin, max: delayMsMax }, before?.delayMs);
       const until = isLasting ? never : now + delayMs;
-      const reason = toPrintable(`${nameOf(view, table, id)} is set aside: ${getErrorMessage(cause)}`);
+      const reason = toPrintable(`${getName(view, table, id)} is set aside: ${getErrorMessage(cause)}`);
       this.#entries[table].set(id, { reason, delayMs, until, isQuarantined: true, isNew: true });
       return before?.reason === reason ? [] : [reason];
     });
@@ -131,7 +131,7 @@ export class Quarantine implements RowMask {
     // The casts are needed because TypeScript cannot infer the row type from the table name.
     if (reason !== undefined) return createPlaceholderNode(row as Node, reason) as Rows[Name];
     if (!this.isReadOnly(table, row)) return row;
-    return table === "task" ? (this.#heldBy(row as Task) as Rows[Name] | undefined) : undefined;
+    return table === "task" ? (this.#getCountableTask(row as Task) as Rows[Name] | undefined) : undefined;
   }
 
   isReadOnly<Name extends TableName>(table: Name, row: Rows[Name]): boolean {
@@ -156,9 +156,9 @@ export class Quarantine implements RowMask {
     return entry?.isQuarantined === true ? entry.reason : undefined;
   }
 
-  #heldBy(task: Task): Task | undefined {
-    const known = this.#held.get(task) ?? { task: toCountableTask(task) };
-    this.#held.set(task, known);
+  #getCountableTask(task: Task): Task | undefined {
+    const known = this.#heldCache.get(task) ?? { task: toCountableTask(task) };
+    this.#heldCache.set(task, known);
     return known.task;
   }
 }
@@ -180,7 +180,7 @@ function needsUpdate(text: string | undefined, reason: string | undefined): bool
   return current !== reason && (text === "" || current !== undefined);
 }
 
-function nameOf(view: IndexedView, table: FaultyRow["table"], id: string): string {
+function getName(view: IndexedView, table: FaultyRow["table"], id: string): string {
   const node = table === "node" ? view.get("node", id) : undefined;
   const name: unknown = node === undefined ? view.get("service", id)?.spec?.Name : getHostname(node);
   return `${table} ${typeof name === "string" && name !== "" ? name : id}`;

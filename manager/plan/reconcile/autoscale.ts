@@ -44,7 +44,7 @@ export class Autoscaler {
     // The demand before the first measurement is unknown, for example after a leader change, so assume that the current
     // count was needed.
     if (this.#needs.length === 0) this.#needs.push({ at: now, replicas });
-    const cores = coresOf(spec);
+    const cores = getCores(spec);
     const mean = load.cores.reduce((sum, usage) => sum + usage, 0) / load.cores.length;
     const latest = clamp(computeNeededReplicas(replicas, load, cores * settings.cpu), settings);
     // An earlier recommendation that does not exceed the latest can never be the maximum again, so drop it to keep the
@@ -80,7 +80,7 @@ function roundUp(replicas: number): number {
 }
 
 /** Returns the cores that the target percentage refers to: the task's reservation, else its limit, else one core. */
-function coresOf({ TaskTemplate: { Resources } }: ServiceSpec): number {
+function getCores({ TaskTemplate: { Resources } }: ServiceSpec): number {
   return (Resources?.Reservations?.NanoCPUs || Resources?.Limits?.NanoCPUs || 1e9) / 1e9;
 }
 

@@ -48,7 +48,7 @@ const doublingsMax = 64;
  * Returns the task's `startAfter`. Older versions could store NaN, which JSON turns into null. Such a task is due
  * immediately.
  */
-export function startAfterOf({ startAfter }: Task): Instant | undefined {
+export function getStartAfter({ startAfter }: Task): Instant | undefined {
   return startAfter === undefined || Number.isFinite(startAfter) ? startAfter : 0;
 }
 

@@ -1,7 +1,7 @@
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAvailable, type Task } from "../../../model/task/task.ts";
-import { type SlotKey, slotOf } from "../index/slot-index.ts";
+import { getSlot, type SlotKey } from "../index/slot-index.ts";
 
 /**
  * Limits how many of a service's running tasks the planner may stop voluntarily in one reconciliation. Drains,
@@ -10,7 +10,7 @@ import { type SlotKey, slotOf } from "../index/slot-index.ts";
 export class DisruptionBudget {
   readonly isLimited: boolean;
   #left: number;
-  readonly #held = new Set<SlotKey>();
+  readonly #heldCache = new Set<SlotKey>();
 
   constructor(left = Number.POSITIVE_INFINITY) {
     this.isLimited = left !== Number.POSITIVE_INFINITY;
@@ -22,7 +22,7 @@ export class DisruptionBudget {
     const count = tasks.filter(isAvailable).length;
     if (count === 0) return true;
     if (count > this.#left) {
-      for (const task of tasks) this.#held.add(slotOf(task));
+      for (const task of tasks) this.#heldCache.add(getSlot(task));
       return false;
     }
     this.#left -= count;
@@ -36,7 +36,7 @@ export class DisruptionBudget {
 
   /** The slots with a task that could not be stopped yet. */
   get held(): Iterable<SlotKey> {
-    return this.#held;
+    return this.#heldCache;
   }
 }
 

@@ -3,7 +3,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
-import { placeOf } from "../index/slot.ts";
+import { getSlotKey } from "../index/slot.ts";
 import type { Action } from "./action.ts";
 
 /** Returns when the tasks of a down node are replaced, or Infinity if never. */
@@ -38,7 +38,7 @@ export function markAway(
  * away stays, as does its replacement. Older tasks that are still away are kept, because they take precedence if they
  * return.
  */
-export function surplusOf(tasks: readonly Task[]): readonly Task[] {
+export function findSurplus(tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => !isTerminal(task));
   const survivor = live.find((task) => task.status.state === "running" && task.away === undefined);
   if (survivor === undefined) return [];
@@ -54,8 +54,8 @@ function awayAfter(live: readonly Task[], survivor: Task): readonly Task[] {
 }
 
 /** For a fenced service, returns the tasks that may still be running, by slot. Empty for any other service. */
-export function writersOf(service: Service, tasks: readonly Task[]): ReadonlyMap<unknown, readonly Task[]> {
-  return isFenced(service) ? Map.groupBy(tasks.filter(mayRun), (task) => placeOf(service, task)) : new Map();
+export function getPossibleWriters(service: Service, tasks: readonly Task[]): ReadonlyMap<unknown, readonly Task[]> {
+  return isFenced(service) ? Map.groupBy(tasks.filter(mayRun), (task) => getSlotKey(service, task)) : new Map();
 }
 
 export function isFenced({ spec }: Pick<Service, "spec">): boolean {

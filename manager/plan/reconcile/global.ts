@@ -4,7 +4,7 @@ import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isSuccessor, type Task } from "../../../model/task/task.ts";
-import { constraintsOf, satisfiesConstraints } from "../../../scheduler/constraint.ts";
+import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../../scheduler/filter.ts";
 import { type Slot, slotsByNode } from "../index/slot.ts";
 import { type Action, mergeResults, type ReconcileResult, setDesiredStates } from "./action.ts";
@@ -65,7 +65,7 @@ export function isOpen(node: Node | undefined): boolean {
  */
 export function suitableNodes(service: Service, nodes: Iterable<Node>): ReadonlyMap<string, Node> {
   const spec = service.spec.TaskTemplate;
-  const constraints = constraintsOf(spec);
+  const constraints = getConstraints(spec);
   const suitable = [...nodes]
     .filter((node) => node.spec.Availability !== "drain")
     .filter((node) => satisfiesConstraints(constraints, node) && matchesPlatform(spec, node))

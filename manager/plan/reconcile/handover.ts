@@ -1,7 +1,7 @@
 import type { View } from "../../../model/cluster/view.ts";
 import { compareStates, isAssigned, isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts";
 import { addressesPerNode } from "../../../scheduler/filter.ts";
-import { demandOf, holdsResources, hostPortsOf } from "../../../scheduler/load.ts";
+import { getDemand, getHostPorts, holdsResources } from "../../../scheduler/load.ts";
 import { isRejectedBy, lacksAddressOn } from "../place/blocked.ts";
 import { isUnkillable } from "./stopping.ts";
 
@@ -37,8 +37,8 @@ export function isExcludedBy(old: Task, next: Task): boolean {
   if (next.desiredState !== "running" || next.status.state !== "pending" || old.status.state !== "running")
     return false;
   if (isRejectedBy("maxReplicas", next)) return true;
-  const held = hostPortsOf(old.ports);
-  return isRejectedBy("hostPort", next) && hostPortsOf(next.ports).some((port) => held.includes(port));
+  const held = getHostPorts(old.ports);
+  return isRejectedBy("hostPort", next) && getHostPorts(next.ports).some((port) => held.includes(port));
 }
 
 /**
@@ -47,7 +47,7 @@ export function isExcludedBy(old: Task, next: Task): boolean {
 export function inheritsResourcesFrom(successor: Task, old: Task): boolean {
   if (!isSuccessor(successor) || successor.nodeId === undefined || successor.nodeId !== old.nodeId) return false;
   if (!isAssigned(successor) || !holdsResources(old)) return false;
-  const { nanoCpus, memoryBytes, generic, hostPorts } = demandOf(successor.spec, successor.ports);
+  const { nanoCpus, memoryBytes, generic, hostPorts } = getDemand(successor.spec, successor.ports);
   return nanoCpus > 0 || memoryBytes > 0 || generic.size > 0 || hostPorts.length > 0;
 }
 

@@ -34,10 +34,10 @@ export function reconcileReplicatedJob(
   const starts = lowestUnused(0, Math.min(open, input.concurrent - activeCount), (number) => known.has(number)).map(
     (slot) => ({ kind: "start", slot, desired: "complete" }) as const,
   );
-  const past = intoHistory(outdated, ({ slot }) => slot < input.completions);
+  const past = retireTasks(outdated, ({ slot }) => slot < input.completions);
   const result = mergeResults([advance(input, slots), { actions: [...past, ...starts], wakeAt: never }]);
   const required = slots.filter(({ number }) => number < input.completions);
-  return required.length < input.completions ? result : { ...result, ...endOf(required) };
+  return required.length < input.completions ? result : { ...result, ...getRunOutcome(required) };
 }
 
 /** Reconciles a global job towards one completed task of this iteration on each eligible node. */
@@ -52,12 +52,12 @@ export function reconcileGlobalJob(input: JobInput): JobResult {
   const starts = [...suitable.values()]
     .filter((node) => isOpen(node) && !known.has(node.id))
     .map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "complete" }) as const);
-  const past = intoHistory(outdated, ({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
+  const past = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
   const actions: readonly Action[] = [...past, ...setDesiredStates(left, "shutdown"), ...starts];
   const result = mergeResults([advance(input, kept), { actions, wakeAt: never }]);
   // A run does not wait for failed nodes. A task still running on such a node continues when the node returns.
   const required = kept.filter(({ nodeId }) => isNodeExpected(suitable.get(nodeId ?? ""), input));
-  return required.length === 0 || starts.length > 0 ? result : { ...result, ...endOf(required) };
+  return required.length === 0 || starts.length > 0 ? result : { ...result, ...getRunOutcome(required) };
 }
 
 function isNodeExpected(node: Node | undefined, { service, now }: JobInput): boolean {
@@ -87,7 +87,7 @@ function isIncomplete({ status }: Task): boolean {
 }
 
 /** Returns the run's outcome once every slot has finished for good. */
-function endOf(slots: readonly Slot[]): Pick<JobResult, "ended"> {
+function getRunOutcome(slots: readonly Slot[]): Pick<JobResult, "ended"> {
   if (!slots.every(isFinished)) return {};
   const last = slots.flatMap(({ tasks }) => tasks.find(({ status }) => status.state === "complete") ?? tasks.slice(-1));
   const endedAt = Math.max(0, maxOf(last.map((task) => task.status.timestamp)));
@@ -102,7 +102,7 @@ function byIteration({ service, tasks }: JobInput): { readonly current: Task[]; 
 }
 
 /** Keeps the tasks of earlier runs, and their logs, if the job still has their slot. */
-function intoHistory(tasks: readonly Task[], hasPlace: (task: Task) => boolean): readonly Action[] {
+function retireTasks(tasks: readonly Task[], hasPlace: (task: Task) => boolean): readonly Action[] {
   return tasks.flatMap((task) => setDesiredStates([task], hasPlace(task) ? "shutdown" : "remove"));
 }
 

@@ -4,7 +4,7 @@ import { getEncryptionProblem, isOnEncryptedNetwork } from "../../../model/netwo
 import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
-import { constraintsOf, satisfiesConstraints } from "../../../scheduler/constraint.ts";
+import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import type { Slot } from "../index/slot.ts";
 import { isWaitingForVolumeNode } from "../place/volume-affinity.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
@@ -37,11 +37,11 @@ export interface TaskEvaluation {
 export function evaluateSlot(slot: Slot, context: ReconcileContext): readonly TaskEvaluation[] {
   return slot.wanted.map((task) => {
     const node = task.nodeId === undefined ? undefined : context.view.node(task.nodeId);
-    return { task, node, loss: lossOf(task, node, slot, context) };
+    return { task, node, loss: getLossReason(task, node, slot, context) };
   });
 }
 
-function lossOf(
+function getLossReason(
   task: Task,
   node: Node | undefined,
   slot: Slot,
@@ -66,7 +66,7 @@ function lossOf(
   if (node.spec.Availability === "drain") return isImmediateDrain(node) ? "evicted" : "drained";
   if (task.crowded === true) return "crowded";
   if (lacksEncryption(task, node, view)) return "unfit";
-  const constraints = constraintsOf(task.spec);
+  const constraints = getConstraints(task.spec);
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
   if (satisfiesConstraints(constraints, node)) return undefined;
   // If an update only removed the constraint, the task was not replaced and may stay on its node.

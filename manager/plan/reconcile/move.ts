@@ -5,7 +5,7 @@ import type { Slot } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { isDisplaced, isLostAnyway, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { isOutdated } from "./outdated.ts";
-import { isUpdating, markAsUpdateStep, repairSlot, replacement, retryOf, shouldRestart } from "./restart.ts";
+import { buildReplacement, getRetry, isUpdating, markAsUpdateStep, repairSlot, shouldRestart } from "./restart.ts";
 
 /** The result of reconciling a slot whose task is leaving its node. */
 export interface MoveResult extends ReconcileResult {
@@ -28,13 +28,13 @@ export function move(
     .filter(({ task, loss }) => isRunning(task) && isDisplaced(loss))
     .map(({ task }) => task);
   const leaving = displaced.at(-1);
-  if (leaving === undefined) return withdraw(evaluations);
+  if (leaving === undefined) return cancelUnneededMove(evaluations);
   const isFirst = startsReplacementFirst(context.service.spec) && allowsReplacement(leaving, slot);
   if (!isFirst && context.disruptionBudget.take(displaced)) return undefined;
   const otherTasks = evaluations.filter(({ task }) => !displaced.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isLostAnyway(evaluation))) {
     const spare = displaced.filter((task) => context.disruptionBudget.take([task]));
-    return moving(setDesiredStates(spare, "shutdown"));
+    return movingResult(setDesiredStates(spare, "shutdown"));
   }
   return isFirst ? ensureSuccessor(slot, leaving, otherTasks, context) : stopFailedSiblings(slot, otherTasks, context);
 }
@@ -54,35 +54,35 @@ function ensureSuccessor(
     // The restart policy allows no more attempts, so the last task stays to show the error. An update must still reach
     // every slot.
     if (!isUpdating(service) || !isOutdated(leaving, service, view)) return { ...noActions, isMoving: false };
-    const again = { ...replacement(slot, last, "ended", context), ...successor };
-    return moving([markAsUpdateStep(again, leaving, service), ...setDesiredStates(otherTasks, "shutdown")]);
+    const again = { ...buildReplacement(slot, last, "ended", context), ...successor };
+    return movingResult([markAsUpdateStep(again, leaving, service), ...setDesiredStates(otherTasks, "shutdown")]);
   }
   const { actions, wakeAt } = repairSlot({ ...slot, wanted: otherTasks }, context, evaluations);
   if (actions.length > 0) {
-    return moving(actions.map((action) => (action.kind === "start" ? { ...action, ...successor } : action)));
+    return movingResult(actions.map((action) => (action.kind === "start" ? { ...action, ...successor } : action)));
   }
-  if (evaluations.some((evaluation) => retryOf(evaluation) > context.now)) return moving([], wakeAt);
+  if (evaluations.some((evaluation) => getRetry(evaluation) > context.now)) return movingResult([], wakeAt);
   const live = otherTasks.filter(isLive);
   // A task that waits for the leaving task to stop cannot be its start-first successor, because they would deadlock.
   const stale = live.filter((task) => isOutdated(task, service, view) || task.startAfterTask === leaving.id);
-  if (stale.length > 0) return moving(setDesiredStates(stale, "shutdown"));
-  if (live.length > 0) return moving([], wakeAt);
+  if (stale.length > 0) return movingResult(setDesiredStates(stale, "shutdown"));
+  if (live.length > 0) return movingResult([], wakeAt);
   const count = leaving.restart === undefined ? {} : { restart: leaving.restart };
   const start = { kind: "start", slot: slot.number, desired: "running", ...successor, ...count } as const;
-  return moving([markAsUpdateStep(start, leaving, service)]);
+  return movingResult([markAsUpdateStep(start, leaving, service)]);
 }
 
 /** While the leaving task must stay, stops the slot's other failed or lost tasks without starting replacements. */
 function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], context: ReconcileContext): MoveResult {
   const { actions, wakeAt } = repairSlot({ ...slot, wanted: otherTasks.map(({ task }) => task) }, context, otherTasks);
-  return moving(
+  return movingResult(
     actions.filter(({ kind }) => kind !== "start"),
     wakeAt,
   );
 }
 
 /** Stops a successor that is not running yet if the task that it would replace can stay after all. */
-function withdraw(evaluations: readonly TaskEvaluation[]): MoveResult | undefined {
+function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult | undefined {
   const successors = evaluations.filter(({ task }) => task.evacuates === true && isLive(task));
   if (successors.length === 0) return undefined;
   const staying = evaluations.filter((evaluation) => isAvailable(evaluation.task) && !isLostAnyway(evaluation));
@@ -93,7 +93,7 @@ function withdraw(evaluations: readonly TaskEvaluation[]): MoveResult | undefine
     spare.map(({ task }) => task),
     "shutdown",
   );
-  return actions.length === 0 ? undefined : moving(actions);
+  return actions.length === 0 ? undefined : movingResult(actions);
 }
 
 /** Whether the restart policy allows a replacement, ignoring the successors attempted since. */
@@ -101,6 +101,6 @@ function allowsReplacement(leaving: Task, { tasks }: Slot): boolean {
   return shouldRestart(leaving, tasks.slice(0, tasks.indexOf(leaving) + 1));
 }
 
-function moving(actions: readonly Action[], wakeAt: Instant = never): MoveResult {
+function movingResult(actions: readonly Action[], wakeAt: Instant = never): MoveResult {
   return { actions, wakeAt, isMoving: true };
 }

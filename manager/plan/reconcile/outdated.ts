@@ -3,9 +3,9 @@ import type { Service } from "../../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { constraintsOf, satisfiesConstraints } from "../../../scheduler/constraint.ts";
+import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../../scheduler/filter.ts";
-import { networksOf } from "../../store/index.ts";
+import { getNetworks } from "../../store/index.ts";
 
 /**
  * Whether a task must be replaced because the spec changed. Placement changes that its node still satisfies are
@@ -13,14 +13,14 @@ import { networksOf } from "../../store/index.ts";
  */
 export function isOutdated(task: Task, service: Service, view: View): boolean {
   if (task.specVersion === service.specVersion) return false;
-  const desired = taskSpecOf(service);
+  const desired = getTaskSpec(service);
   const sameApartFromPlacement =
     task.spec.ForceUpdate >= desired.ForceUpdate &&
     isSame(toCompare(task.spec, desired), toCompare(desired, desired)) &&
     hasPorts(task, service.endpoint.ports);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (!sameApartFromPlacement || node === undefined) return true;
-  return !satisfiesConstraints(constraintsOf(desired), node) || !matchesPlatform(desired, node);
+  return !satisfiesConstraints(getConstraints(desired), node) || !matchesPlatform(desired, node);
 }
 
 /**
@@ -55,8 +55,8 @@ function toCompare(spec: TaskSpec, desired: TaskSpec): unknown {
  * Returns the spec of the service's next task: the template, including networks defined at the top level of the service
  * spec.
  */
-export function taskSpecOf(service: Service): TaskSpec {
-  const networks = networksOf(service);
+export function getTaskSpec(service: Service): TaskSpec {
+  const networks = getNetworks(service);
   const template = service.spec.TaskTemplate;
   return networks.length === 0 || networks === template.Networks ? template : { ...template, Networks: networks };
 }

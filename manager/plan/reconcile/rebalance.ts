@@ -15,7 +15,7 @@ import { resolveAffinityRules } from "../index/affinity-rules.ts";
 import { ClusterIndex } from "../index/cluster-index.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { isNodeRetained } from "./down-node.ts";
-import { taskSpecOf } from "./outdated.ts";
+import { getTaskSpec } from "./outdated.ts";
 
 interface RebalanceContext {
   readonly view: View;
@@ -40,7 +40,7 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
   const isStable = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
   if (!isStable) return noActions;
   // Other services' tasks block the moves, and their removal triggers no event here, so check again later.
-  if (movesOf(service, tasks, context).length === 0)
+  if (computeMoves(service, tasks, context).length === 0)
     return { actions: [], wakeAt: context.now + times.rebalanceCooldownMs };
   const begun: RebalanceStatus = { state: "running", startedAt: context.now, message: "moving tasks", auto: true };
   return { actions: [{ kind: "rebalance", status: begun }], wakeAt: never };
@@ -49,8 +49,8 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
 /** Returns the moves that a rebalance of the service would make now. */
 export function previewMoves(view: View, service: Service, now: Instant): readonly Move[] {
   if (getRebalanceBlocker(service) !== undefined) return [];
-  const tasks = placed(view, service.id);
-  return movesOf(service, stayingTasks(tasks), { view, clusterIndex: new ClusterIndex(view), now });
+  const tasks = getPlacedTasks(view, service.id);
+  return computeMoves(service, stayingTasks(tasks), { view, clusterIndex: new ClusterIndex(view), now });
 }
 
 function proceed(service: Service, status: RebalanceStatus, context: RebalanceContext): ReconcileResult {
@@ -67,8 +67,8 @@ function proceed(service: Service, status: RebalanceStatus, context: RebalanceCo
   if (first !== undefined) return stopped(first.status.error ?? "", setDesiredStates(stranded, "shutdown"));
   const away = created.filter((task) => isAbandoned(task, service, context));
   if (away.length > 0) return { actions: setDesiredStates(away, "shutdown"), wakeAt: never };
-  const tasks = placed(view, service.id);
-  const moves = movesOf(service, stayingTasks(tasks), context);
+  const tasks = getPlacedTasks(view, service.id);
+  const moves = computeMoves(service, stayingTasks(tasks), context);
   const { Parallelism = 1, Delay = 0 } = service.spec.UpdateConfig ?? {};
   const busy = created.flatMap((task) => busyUntil(task, Delay / nanosPerMs, view)).filter((until) => until > now);
   const moved = created.filter((task) => task.status.runningAt !== undefined).length;
@@ -117,7 +117,7 @@ function busyUntil(task: Task, delayMs: number, view: View): readonly Instant[] 
   return [task.status.runningAt + delayMs];
 }
 
-function placed(view: View, id: ServiceId): readonly Task[] {
+function getPlacedTasks(view: View, id: ServiceId): readonly Task[] {
   return [...view.tasksOfService(id)].filter((task) => isLive(task) && task.nodeId !== undefined);
 }
 
@@ -127,11 +127,11 @@ function stayingTasks(tasks: readonly Task[]): readonly Task[] {
   return tasks.filter(({ id }) => !given.has(id));
 }
 
-function movesOf(service: Service, tasks: readonly Task[], context: RebalanceContext): readonly Move[] {
+function computeMoves(service: Service, tasks: readonly Task[], context: RebalanceContext): readonly Move[] {
   const { view, clusterIndex, now } = context;
   const { specVersion, id } = service;
   const failures = clusterIndex.serviceLoad(view, id).recentFailures(specVersion, now);
-  return rebalance({ group: groupOf(service, context), tasks, hosts: clusterIndex.fleet.all(), failures });
+  return rebalance({ group: buildGroup(service, context), tasks, hosts: clusterIndex.fleet.all(), failures });
 }
 
 /**
@@ -143,7 +143,7 @@ function isUneven(service: Service, context: RebalanceContext): boolean {
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
   const most = Math.max(0, ...[...serviceLoad.nodes()].map((node) => serviceLoad.stayingOn(node)));
   if (most < 2) return false;
-  const requirements = buildRequirements(groupOf(service, context), serviceLoad);
+  const requirements = buildRequirements(buildGroup(service, context), serviceLoad);
   const staticFilters = activeFilters(requirements).filter((filter) => !filter.dependsOnLoad);
   for (const host of clusterIndex.fleet.all()) {
     if (
@@ -155,12 +155,12 @@ function isUneven(service: Service, context: RebalanceContext): boolean {
   return false;
 }
 
-function groupOf(service: Service, { view, clusterIndex }: RebalanceContext): Group {
+function buildGroup(service: Service, { view, clusterIndex }: RebalanceContext): Group {
   const group = {
-    spec: taskSpecOf(service),
+    spec: getTaskSpec(service),
     specVersion: service.specVersion,
     ports: service.endpoint.ports,
-    networkNeeds: getNetworkRequirements(taskSpecOf(service), view, service.endpoint.ports),
+    networkNeeds: getNetworkRequirements(getTaskSpec(service), view, service.endpoint.ports),
   };
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
   return neighbours === undefined ? group : { ...group, neighbours };

@@ -29,7 +29,7 @@ export function reconcileReplicated(
   const kept = steadiest.toSorted((left, right) => left.number - right.number);
   const used = new Set(kept.map(({ number }) => number));
   const vacant = lowestUnused(1, remaining - kept.length, (number) => used.has(number) || cleanSlots.has(number));
-  const surplus = kept.length === slots.length ? [] : allBut(slots, kept, vacant);
+  const surplus = kept.length === slots.length ? [] : getSurplusSlots(slots, kept, vacant);
   const evaluations = kept.map((slot) => ({ slot, evaluations: evaluateSlot(slot, input) }));
   if (disruptionBudget.isLimited) {
     disruptionBudget.lose(surplus.flatMap(({ wanted }) => wanted));
@@ -98,11 +98,11 @@ function sortByKeepPriority(slots: readonly Slot[]): readonly Slot[] {
   const ordered = [...slots].sort(
     (left, right) => Number(isRunning(right)) - Number(isRunning(left)) || left.number - right.number,
   );
-  const ranked = ordered.map((slot) => ({ slot, rank: rankOf(slot, copies) }));
+  const ranked = ordered.map((slot) => ({ slot, rank: getRank(slot, copies) }));
   return ranked.sort((left, right) => left.rank - right.rank).map(({ slot }) => slot); // The sort is stable, so ties keep the order above.
 }
 
-function rankOf(slot: Slot, copies: Map<NodeId, number>): number {
+function getRank(slot: Slot, copies: Map<NodeId, number>): number {
   const [task, ...more] = slot.wanted.length > 0 ? slot.wanted : slot.tasks.slice(-1);
   if (task?.nodeId === undefined || more.length > 0) return Number.MAX_SAFE_INTEGER;
   const copy = (copies.get(task.nodeId) ?? 0) + 1;
@@ -114,7 +114,7 @@ function isRunning(slot: Slot): boolean {
   return slot.wanted.some((task) => task.status.state === "running" && task.away === undefined);
 }
 
-function allBut(slots: readonly Slot[], kept: readonly Slot[], vacant: readonly number[]): readonly Slot[] {
+function getSurplusSlots(slots: readonly Slot[], kept: readonly Slot[], vacant: readonly number[]): readonly Slot[] {
   const staying = new Set([...kept.map(({ number }) => number), ...vacant]);
   return slots.filter(({ number }) => !staying.has(number));
 }

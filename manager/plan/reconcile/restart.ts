@@ -2,11 +2,18 @@ import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
 import { maxOf } from "../../../base/collections.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
-import { placeOf, type Slot } from "../index/slot.ts";
+import { getSlotKey, type Slot } from "../index/slot.ts";
 import { isPinnedByVolumes } from "../place/volume-affinity.ts";
 import { mergeResults, noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
-import { nextRestart, startAfterOf } from "./backoff.ts";
-import { getReplacementTime, isFenced, isNodeRetained, markAway, surplusOf, writersOf } from "./down-node.ts";
+import { getStartAfter, nextRestart } from "./backoff.ts";
+import {
+  findSurplus,
+  getPossibleWriters,
+  getReplacementTime,
+  isFenced,
+  isNodeRetained,
+  markAway,
+} from "./down-node.ts";
 import { inheritsResourcesFrom, isBlockedByUnkillableTask } from "./handover.ts";
 import { evaluateSlot, isDisplaced, type Loss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { getPresumedStopTime, isStopping, waitsForAll } from "./stopping.ts";
@@ -24,7 +31,9 @@ export function repairSlot(
   const marks = markAway(staying);
   // Do not stop other tasks in the pass that marks a task as `away`.
   const surplus =
-    marks.length > 0 ? [] : surplusOf(staying.map(({ task }) => task)).filter((task) => disruptionBudget.take([task]));
+    marks.length > 0
+      ? []
+      : findSurplus(staying.map(({ task }) => task)).filter((task) => disruptionBudget.take([task]));
   const actions = [...marks, ...setDesiredStates([...ended.map(({ task }) => task), ...surplus], "shutdown")];
   const wakeAt = Math.min(never, ...evaluations.map((candidate) => getRecheckTime(candidate, context)));
   const newest = lost.at(-1);
@@ -32,12 +41,12 @@ export function repairSlot(
   // If a global service's node returns without its task, the slot is vacant and is filled elsewhere in the reconciler.
   const isOpened = slot.nodeId !== undefined && newest?.loss === "gone";
   if (newest === undefined || alive || isOpened || !shouldRestart(newest.task, slot.tasks)) return { actions, wakeAt };
-  const retryAt = retryOf(newest);
+  const retryAt = getRetry(newest);
   if (retryAt > context.now) {
     const remaining = actions.filter((action) => action.kind !== "want" || action.task !== newest.task);
     return { actions: remaining, wakeAt: Math.min(wakeAt, retryAt) };
   }
-  const start = replacement(slot, newest.task, newest.loss ?? "ended", context);
+  const start = buildReplacement(slot, newest.task, newest.loss ?? "ended", context);
   return { actions: [markAsUpdateStep(start, newest.task, service), ...actions], wakeAt };
 }
 
@@ -46,8 +55,8 @@ export function repairSlot(
  * retry waits until that task's start time. Otherwise the next task would be prepared immediately, and would pull from
  * the registry in a tight loop.
  */
-export function retryOf({ task, loss }: TaskEvaluation): Instant {
-  return loss === "ended" && task.desiredState === "ready" ? (startAfterOf(task) ?? 0) : 0;
+export function getRetry({ task, loss }: TaskEvaluation): Instant {
+  return loss === "ended" && task.desiredState === "ready" ? (getStartAfter(task) ?? 0) : 0;
 }
 
 function isOver({ loss }: TaskEvaluation): boolean {
@@ -111,16 +120,16 @@ export function promote(
     .flatMap((slot) => slot.wanted)
     .filter((task) => task.desiredState === "ready" && !isTerminal(task));
   const { service } = context;
-  const writers = waiting.length === 0 ? undefined : writersOf(service, tasks);
+  const writers = waiting.length === 0 ? undefined : getPossibleWriters(service, tasks);
   const stopping =
     waiting.length === 0 || !waitsForAll(service)
       ? undefined
-      : Map.groupBy(tasks.filter(isStopping), (task) => placeOf(service, task));
+      : Map.groupBy(tasks.filter(isStopping), (task) => getSlotKey(service, task));
   return mergeResults(
     waiting.map((task) => {
-      const place = placeOf(service, task);
+      const place = getSlotKey(service, task);
       if ((writers?.get(place) ?? []).length > 0) return noActions;
-      const dueAt = startOf(task, stopping?.get(place) ?? [], context);
+      const dueAt = getStartTime(task, stopping?.get(place) ?? [], context);
       if (dueAt <= context.now) return { actions: [{ kind: "want", task, desired: goal } as const], wakeAt: never };
       return { actions: [], wakeAt: dueAt };
     }),
@@ -131,9 +140,9 @@ export function promote(
  * Returns when a waiting task may start. `stopping` lists the tasks in its slot that it must wait for in addition to
  * `startAfterTask`.
  */
-function startOf(task: Task, stopping: readonly Task[], context: ReconcileContext): Instant {
+function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileContext): Instant {
   const { service, view, now } = context;
-  const delayedUntil = startAfterOf(task) ?? now;
+  const delayedUntil = getStartAfter(task) ?? now;
   const old = task.startAfterTask === undefined ? undefined : view.task(task.startAfterTask);
   // For a fenced service, `promote` has already checked that no task in the slot can still be running.
   if (isFenced(service)) return delayedUntil;
@@ -156,12 +165,17 @@ function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: Reconcil
  * Builds the replacement for a lost task. The restart delay applies only if the task itself failed: a moved task is
  * healthy, and a node failure has already had its grace period. The failure count carries over to the replacement.
  */
-export function replacement(slot: Slot, lost: Task, loss: Loss, { service, view, now }: ReconcileContext): StartAction {
+export function buildReplacement(
+  slot: Slot,
+  lost: Task,
+  loss: Loss,
+  { service, view, now }: ReconcileContext,
+): StartAction {
   const neverStarted = lost.desiredState === "ready";
   const moved = { delayMs: 0, ...(lost.restart === undefined ? {} : { restart: lost.restart }) };
   const { delayMs, restart } = loss === "ended" ? nextRestart(lost, service) : moved;
   const due = now + delayMs;
-  const startAfter = neverStarted ? Math.max(due, startAfterOf(lost) ?? 0) : due;
+  const startAfter = neverStarted ? Math.max(due, getStartAfter(lost) ?? 0) : due;
   const mayRun =
     loss === "evicted" ||
     isDisplaced(loss) ||

@@ -64,12 +64,12 @@ class DueTimeLog {
 
   look(changes: readonly AppliedChange[]): void {
     for (const { change } of changes) {
-      if (change.table === "service" && change.row !== undefined) this.#lookAt(change.row);
+      if (change.table === "service" && change.row !== undefined) this.#recordChanges(change.row);
       if (change.table === "task" && change.row !== undefined) this.#isOfARun(change.row);
     }
   }
 
-  #lookAt({ runs, jobIteration = 0 }: Service): void {
+  #recordChanges({ runs, jobIteration = 0 }: Service): void {
     for (const { due, iteration } of runs?.history ?? []) {
       // The decision to run or skip a due time is final.
       if (this.byDue.has(due)) expect(this.byDue.get(due)).toBe(iteration);

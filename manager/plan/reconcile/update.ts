@@ -60,20 +60,20 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   const running = state === "updating" || state === "rollback_started";
   if (!running && dirty.length === 0 && !leaving.some((slot) => isDirty(slot, input))) return stopped;
   const free = dirty.filter((slot) => (handovers.get(slot) ?? []).length === 0);
-  return mergeResults([stopped, progress(input, { dirty, free })]);
+  return mergeResults([stopped, advanceUpdate(input, { dirty, free })]);
 }
 
 /** `dirty` slots still need updating. `free` slots are dirty slots with no handover in progress. */
-function progress(
+function advanceUpdate(
   input: UpdateInput,
   { dirty, free }: { readonly dirty: readonly Slot[]; readonly free: readonly Slot[] },
 ): ReconcileResult {
   const { service, slots, now } = input;
   const begun = service.updateStatus?.completedAt === undefined ? service.updateStatus : undefined;
   const status = begun ?? { state: "updating", startedAt: now, message: "update in progress" };
-  const config = configOf(service, status);
+  const config = getUpdateConfig(service, status);
   const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status.startedAt));
-  const failure = failureOf(config, input, { dirty, since: status.startedAt });
+  const failure = findFailure(config, input, { dirty, since: status.startedAt });
   if (failure !== undefined) return { actions: [handleFailure(service, status, config, failure)], wakeAt: never };
 
   const busy = created.filter((task) => busyUntil(task, config) > now);
@@ -88,7 +88,7 @@ function progress(
     ...chosen.filter((step) => step.actions.length === 0),
     ...busy.map((task) => ({ actions: [], wakeAt: busyUntil(task, config) })),
   ];
-  return mergeResults(dirty.length > 0 ? steps : [...steps, completion(input, status, created, config)]);
+  return mergeResults(dirty.length > 0 ? steps : [...steps, completeUpdate(input, status, created, config)]);
 }
 
 /** Selects as many steps as the parallelism allows, skipping steps that would exceed the disruption budget. */
@@ -122,10 +122,13 @@ function handOver(slot: Slot, { service, view, disruptionBudget }: UpdateInput):
   if (obstacle !== undefined) {
     const { restart } = survivor;
     const count = restart === undefined ? {} : { restart };
-    return [...setDesiredStates([survivor], "remove"), { ...successorIn(slot), startAfterTask: obstacle.id, ...count }];
+    return [
+      ...setDesiredStates([survivor], "remove"),
+      { ...buildSuccessor(slot), startAfterTask: obstacle.id, ...count },
+    ];
   }
   const spare = findSurplusTasks(clean, survivor);
-  const config = configOf(service, service.updateStatus);
+  const config = getUpdateConfig(service, service.updateStatus);
   const isOver = (task: Task): boolean => {
     if (survivor.status.state === "running") return true;
     // Use the successor's own state rather than the current update order. Otherwise a successor that waits for the old
@@ -167,7 +170,7 @@ function isDirty(slot: Slot, { service, view }: UpdateInput): boolean {
 
 /** Returns the update step for one slot. If the slot must wait before retrying, the result has only a `wakeAt`. */
 function replace(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput): ReconcileResult {
-  const successor = successorIn(slot);
+  const successor = buildSuccessor(slot);
   const live = slot.wanted.filter(isLive);
   const present = getActiveTasks(slot);
   const keep = present.findLast((task) => task.status.state === "running") ?? present.at(-1);
@@ -178,7 +181,7 @@ function replace(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput
     const next = { ...successor, startAfterTask };
     return { actions: [next, ...setDesiredStates(live, "shutdown")], wakeAt: never };
   }
-  const { retryAt, restart } = retryOf(slot, keep, service);
+  const { retryAt, restart } = getRetry(slot, keep, service);
   if (retryAt > now) return { actions: [], wakeAt: retryAt };
   // An unassigned task serves no traffic, and must not take the node that its successor could use.
   const obsolete = live.filter((task) => task !== keep || !isAssigned(task));
@@ -191,13 +194,13 @@ function replace(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput
 }
 
 /** Builds a task with the new spec, which is prepared while its predecessor runs. */
-function successorIn({ number, nodeId }: Slot): StartAction {
+function buildSuccessor({ number, nodeId }: Slot): StartAction {
   const place = nodeId === undefined ? {} : { nodeId };
   return { kind: "start", slot: number, ...place, byUpdate: true, desired: "ready" };
 }
 
 /** After a successor fails before taking over, the next successor waits for the restart delay. */
-function retryOf(
+function getRetry(
   slot: Slot,
   keep: Task,
   service: Service,
@@ -248,7 +251,7 @@ function settledAt({ status }: Task): Instant {
  * Returns the task that failed the update, if the failure ratio is exceeded. The ratio is relative to the slots that
  * are updated or still to be updated.
  */
-function failureOf(
+function findFailure(
   config: UpdateConfig,
   { slots, service }: UpdateInput,
   { dirty, since }: { readonly dirty: readonly Slot[]; readonly since: Instant },
@@ -295,7 +298,7 @@ function handleFailure(service: Service, status: UpdateStatus, config: UpdateCon
 }
 
 /** Completes the update once all slots are running the new spec and the monitor period of the last slot has elapsed. */
-function completion(
+function completeUpdate(
   input: UpdateInput,
   status: UpdateStatus,
   created: readonly Task[],
@@ -316,7 +319,7 @@ function completion(
     ...status,
     state: rollback ? "rollback_completed" : "completed",
     completedAt: now,
-    message: rollback ? `rollback completed${reasonOf(status)}` : "update completed",
+    message: rollback ? `rollback completed${getRollbackReason(status)}` : "update completed",
   };
   return { actions: [{ kind: "updateStatus", status: done }], wakeAt: never };
 }
@@ -326,13 +329,13 @@ function completion(
  * example if a new task could not be prepared, so clients may see no other message. Older versions store and match the
  * prefix `rolledBack`, so it must not change.
  */
-function reasonOf({ message }: UpdateStatus): string {
+function getRollbackReason({ message }: UpdateStatus): string {
   return message.startsWith(rolledBack) ? `: ${message}` : "";
 }
 
 const rolledBack = "update rolled back";
 
-function configOf(service: Service, status: UpdateStatus | undefined): UpdateConfig {
+function getUpdateConfig(service: Service, status: UpdateStatus | undefined): UpdateConfig {
   const rollback = status?.state === "rollback_started" || status?.state === "rollback_paused";
   const config = (rollback ? service.spec.RollbackConfig : service.spec.UpdateConfig) ?? {};
   return { ...config, Order: getUpdateOrder(service.spec, config) };

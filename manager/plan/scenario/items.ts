@@ -5,7 +5,7 @@ import { Assigner, type DesiredAssignments } from "../../assign/assigner.ts";
 import type { State } from "../../store/state.ts";
 
 /** Computes all of a node's items with a new assigner. */
-export function itemsFor(state: State, node: NodeId): Assignments {
+export function computeItems(state: State, node: NodeId): Assignments {
   return flattenAssignments(new Assigner(() => state).getAssignments(node));
 }
 

@@ -198,7 +198,7 @@ export function joinCommand(
 }
 
 /** Returns the version that an update must specify. */
-export function versionOf(state: State, table: "service" | "node" | "cluster", id: string): number {
+export function getVersion(state: State, table: "service" | "node" | "cluster", id: string): number {
   return assertPresent(state.get(table, id), `${table} ${id}`).meta.version;
 }
 

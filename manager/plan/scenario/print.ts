@@ -8,8 +8,8 @@ import type { Service } from "../../../model/service/service.ts";
 import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { AppliedChange, State } from "../../store/state.ts";
-import { availabilityOf } from "../../volume/copies.ts";
-import { itemsFor } from "./items.ts";
+import { getAvailability } from "../../volume/copies.ts";
+import { computeItems } from "./items.ts";
 
 /**
  * Prints rows compactly. Tasks are named like `web.1a` and `web.1b`: the slot number, then a letter for each successive
@@ -25,7 +25,7 @@ export class Printer {
   }
 
   task(alias: string): Task | undefined {
-    return [...this.#state().tasks()].find((task) => this.#aliasOf(task) === alias);
+    return [...this.#state().tasks()].find((task) => this.#getAlias(task) === alias);
   }
 
   changes(changes: readonly AppliedChange[]): readonly string[] {
@@ -52,14 +52,14 @@ export class Printer {
   }
 
   moves(moves: readonly Move[]): readonly string[] {
-    return moves.map(({ task, from, to }) => `${this.#aliasOf(task)} ${from} to ${to}`);
+    return moves.map(({ task, from, to }) => `${this.#getAlias(task)} ${from} to ${to}`);
   }
 
   volumes(): readonly string[] {
     return [...this.#state().volumes()]
       .map((copy) => {
         const marks = `${copy.isStale ? " stale" : ""}${copy.isChosen ? " chosen" : ""}`;
-        return `${copy.name} on ${copy.nodeId} ${copy.content} ${availabilityOf(this.#state(), copy)}${marks}`;
+        return `${copy.name} on ${copy.nodeId} ${copy.content} ${getAvailability(this.#state(), copy)}${marks}`;
       })
       .sort();
   }
@@ -73,7 +73,7 @@ export class Printer {
 
   assigned(node: NodeId): readonly string[] {
     // Omit the node's own peer item, which is always present.
-    const items = [...itemsFor(this.#state(), node).values()].filter((item) => getItemKey(item) !== `peer/${node}`);
+    const items = [...computeItems(this.#state(), node).values()].filter((item) => getItemKey(item) !== `peer/${node}`);
     return items.map((item) => this.#item(item)).sort();
   }
 
@@ -82,7 +82,7 @@ export class Printer {
     switch (change.table) {
       case "task": {
         const task = (change.row ?? before) as Task; // The cast is safe because a task change has a task on at least one side.
-        return [change.row === undefined ? `${this.#aliasOf(task)} gone` : this.#taskLine(task)];
+        return [change.row === undefined ? `${this.#getAlias(task)} gone` : this.#taskLine(task)];
       }
       case "service": {
         const service = (change.row ?? before) as Service; // The cast is safe because the row matches the table.
@@ -110,7 +110,7 @@ export class Printer {
     const { desiredState, status, nodeId, startAfter, startAfterTask } = task;
     const after = startAfterTask === undefined ? undefined : (this.#aliases.get(startAfterTask) ?? "?");
     return [
-      this.#aliasOf(task),
+      this.#getAlias(task),
       status.state,
       ...(nodeId === undefined ? [] : [`on ${nodeId}`]),
       ...(desiredState === "running" ? [] : [`want=${desiredState}`]),
@@ -196,7 +196,7 @@ export class Printer {
     );
   }
 
-  #aliasOf(task: Task): string {
+  #getAlias(task: Task): string {
     const known = this.#aliases.get(task.id);
     if (known !== undefined) return known;
     const slot = `${task.serviceName}.${task.slot === 0 ? (task.nodeId ?? 0) : task.slot}`;

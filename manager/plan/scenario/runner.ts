@@ -15,7 +15,7 @@ import {
 import { explainService } from "../explain.ts";
 import { simulateOutage } from "../outage.ts";
 import { previewMoves } from "../reconcile/rebalance.ts";
-import { type CycleResult, joinCommand, nodeStatus, TestLeader, type TestLeaderOptions, versionOf } from "./leader.ts";
+import { type CycleResult, getVersion, joinCommand, nodeStatus, TestLeader, type TestLeaderOptions } from "./leader.ts";
 import { Printer } from "./print.ts";
 import { networkSpec, serviceSpec } from "./spec.ts";
 import { storeStatus, volumeReport } from "./volumes.ts";
@@ -123,7 +123,7 @@ export class ScenarioRunner {
     { behind = 0, rollback = false }: { behind?: number; rollback?: boolean } = {},
   ): readonly string[] {
     const { id, spec } = this.#service(name);
-    const version = versionOf(this.world.state, "service", id) - behind;
+    const version = getVersion(this.world.state, "service", id) - behind;
     return this.#command({
       kind: "updateService",
       id,
@@ -137,7 +137,7 @@ export class ScenarioRunner {
   /** Submits two updates with the same version in one cycle. Only one may succeed. */
   #twice(name: string, args: readonly string[]): readonly string[] {
     const { id, spec } = this.#service(name);
-    const version = versionOf(this.world.state, "service", id);
+    const version = getVersion(this.world.state, "service", id);
     const next = serviceSpec(name, args, spec);
     const command = {
       kind: "updateService",
@@ -153,7 +153,7 @@ export class ScenarioRunner {
   #node(name: string, part: Partial<NodeSpec>): readonly string[] {
     const id = asId<"node">(name);
     const { spec } = assertPresent(this.world.state.node(id), `node ${name}`);
-    const version = versionOf(this.world.state, "node", id);
+    const version = getVersion(this.world.state, "node", id);
     return this.#command({ kind: "updateNode", id, version, spec: { ...spec, ...part } });
   }
 
@@ -218,7 +218,7 @@ export class ScenarioRunner {
 
   /** Reports a task as terminated. */
   end(task: Task, state: "complete" | "failed"): void {
-    this.world.observe(this.#reportOf(assertPresent(task.nodeId, "the task's node"), task, state));
+    this.world.observe(this.#buildReport(assertPresent(task.nodeId, "the task's node"), task, state));
   }
 
   #due(names: readonly string[]) {
@@ -227,8 +227,8 @@ export class ScenarioRunner {
     );
     return nodes.flatMap((node) =>
       this.world.state.tasksOfNode(node.id).flatMap((task) => {
-        const to = targetOf(task);
-        return to === undefined || !isAssigned(task) ? [] : [this.#reportOf(node.id, task, to)];
+        const to = getTargetState(task);
+        return to === undefined || !isAssigned(task) ? [] : [this.#buildReport(node.id, task, to)];
       }),
     );
   }
@@ -239,7 +239,7 @@ export class ScenarioRunner {
       const task = assertPresent(this.print.task(alias), `task ${alias}`);
       const error = exitCode === undefined ? taskError : `task: non-zero exit (${exitCode})`;
       const more = error === undefined ? {} : { error };
-      return this.#reportOf(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The cast trusts the state name in the scenario file.
+      return this.#buildReport(assertPresent(task.nodeId, `node of ${alias}`), task, state as TaskState, more); // The cast trusts the state name in the scenario file.
     });
     return this.#show(this.world.observe(...observations));
   }
@@ -250,11 +250,11 @@ export class ScenarioRunner {
     const accepted = this.world.state
       .tasksOfNode(nodeId)
       .filter((task) => compareStates(task.status.state, "accepted") >= 0);
-    const reports = accepted.map((task) => this.#reportOf(nodeId, task, task.status.state));
+    const reports = accepted.map((task) => this.#buildReport(nodeId, task, task.status.state));
     return [...revived, ...this.#show(this.world.observe(...reports))];
   }
 
-  #reportOf(nodeId: NodeId, task: Task, state: TaskState, more: { readonly error?: string } = {}) {
+  #buildReport(nodeId: NodeId, task: Task, state: TaskState, more: { readonly error?: string } = {}) {
     const report = { taskId: task.id, state, timestamp: this.world.now, message: state, ...more };
     return { kind: "reports", nodeId, reports: [report] } as const;
   }
@@ -326,7 +326,7 @@ function availabilityFrom(arg: string): NodeSpec["Availability"] {
 }
 
 /** Returns the next state of a healthy container. */
-function targetOf(task: Task): TaskState | undefined {
+function getTargetState(task: Task): TaskState | undefined {
   if (isTerminal(task)) return undefined;
   if (task.away !== undefined) return task.status.state;
   const target = isDesiredAlive(task) ? (task.desiredState === "ready" ? "ready" : "running") : "shutdown";

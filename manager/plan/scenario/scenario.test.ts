@@ -6,7 +6,7 @@ import type { Task } from "../../../model/task/task.ts";
 import { filters } from "../../../scheduler/filter.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import { MaskedView, type RowMask } from "../quarantine/masked-view.ts";
-import { flattenAssignments, itemsFor } from "./items.ts";
+import { computeItems, flattenAssignments } from "./items.ts";
 import type { TestLeaderOptions } from "./leader.ts";
 import { ScenarioRunner } from "./runner.ts";
 
@@ -46,7 +46,7 @@ test.each(files)("%s: computes the same assignments incrementally as from scratc
       const isThere = ([, item]: [string, AssignmentItem]): boolean =>
         item.kind !== "secret" || world.state.get("secret", item.id) !== undefined;
       const items = new Map([...flattenAssignments(assigner.getAssignments(id))].filter(isThere));
-      expect(items).toEqual(itemsFor(world.state, id));
+      expect(items).toEqual(computeItems(world.state, id));
     }
   };
   run(script, readFileSync(new URL(file, directory), "utf8"));
@@ -65,9 +65,9 @@ test.each(failures)("%s: does not depend on the wording of the scheduler's messa
     const { explain } = filter;
     vi.spyOn(filter, "explain").mockImplementation((nodes) => [...explain(nodes)].reverse().join(""));
   }
-  const unsaid = (text: string): string => text.replace(/(no suitable node) \([^)]*\)/g, "$1");
+  const withoutReason = (text: string): string => text.replace(/(no suitable node) \([^)]*\)/g, "$1");
   const want = readFileSync(new URL(file, directory), "utf8");
-  expect(unsaid(replay(want, {}))).toBe(unsaid(want));
+  expect(withoutReason(replay(want, {}))).toBe(withoutReason(want));
 });
 
 test.each(failures)("%s: works with tasks from older versions that have only an error message", (file) => {

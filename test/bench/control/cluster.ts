@@ -161,14 +161,14 @@ export class Cluster {
     mkdirSync(directory);
     const address = `127.0.0.1:${await freePort()}`;
     const setup: ManagerSetup = { directory, address, socket: join(directory, "skein.sock") };
-    const process = asSkeind(() => new Worker<ManagerCalls>(this.#workshop, pathOf("manager"), setup));
+    const process = asSkeind(() => new Worker<ManagerCalls>(this.#workshop, getPath("manager"), setup));
     await process.call("ready", undefined);
     return { address, process, rest: new RestClient(setup.socket, clientsMax) };
   }
 
   #startWorkers(kind: WorkersSetup["kind"]): Worker<WorkersCalls> {
     const setup: WorkersSetup = { directory: this.#memory, kind };
-    return asSkeind(() => new Worker<WorkersCalls>(this.#workshop, pathOf("workers"), setup));
+    return asSkeind(() => new Worker<WorkersCalls>(this.#workshop, getPath("workers"), setup));
   }
 
   async #tokens(): Promise<{ readonly Manager: string; readonly Worker: string }> {
@@ -208,6 +208,6 @@ async function end(child: Worker<never>): Promise<void> {
   if (isAlive(child)) await child.kill();
 }
 
-function pathOf(name: string): string {
+function getPath(name: string): string {
   return fileURLToPath(new URL(`./${name}.ts`, import.meta.url));
 }

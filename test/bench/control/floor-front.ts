@@ -28,9 +28,9 @@ export async function open(node: RaftNode, directory: string): Promise<void> {
     created += 1;
     return reply.code(201).send({ ID: `service-${created}` });
   });
-  await app.listen({ path: socketOf(directory) });
+  await app.listen({ path: getSocket(directory) });
 }
 
-export function socketOf(directory: string): string {
+export function getSocket(directory: string): string {
   return `${directory}.sock`;
 }

@@ -5,7 +5,7 @@ import { dial, put } from "../../../raft/bench/put.ts";
 import { RaftSystem } from "../../../raft/bench/raft-system.ts";
 import type { RunScope } from "../../../raft/test/run-scope.ts";
 import { RestClient } from "../rest-client.ts";
-import { socketOf } from "./floor-front.ts";
+import { getSocket } from "./floor-front.ts";
 import { createsPerSecond } from "./measures.ts";
 import type { Line } from "./table.ts";
 
@@ -22,7 +22,7 @@ export async function measureFloor(workshop: RunScope, add: (line: Line) => void
   const front = fileURLToPath(new URL("./floor-front.ts", import.meta.url));
   const system = await RaftSystem.start({ name: "floor", encrypted: true, workshop, certificate, front });
   const { setup } = await system.waitForLeader();
-  const rest = new RestClient(socketOf(setup.directory), clients);
+  const rest = new RestClient(getSocket(setup.directory), clients);
   await createsPerSecond({ rest }, clients, 4_000);
   const { perSecond } = await createsPerSecond({ rest }, clients, 8_000);
   await rest.close();

@@ -46,7 +46,7 @@ export class LightWorker {
       describe: () => Promise.resolve(description),
       assignments: () => this.#items,
       // A worker that has received no assignments yet reports no digests.
-      bucketDigests: () => (this.#isAssigned ? this.#shared.shelves : []),
+      bucketDigests: () => (this.#isAssigned ? this.#shared.bucketDigests : []),
       currentReports: () => [...this.#tasks.values()].flatMap(({ report }) => report ?? []),
       onAssignments: (assignments, complete) => {
         this.#isAssigned = true;
@@ -71,11 +71,12 @@ export class LightWorker {
     this.#shared.learn(rest, !complete);
     this.#items = new Map(items.map((item) => [getItemKey(item), item]));
     for (const item of items)
-      if (before.get(getItemKey(item)) !== item) this.#learn(item.id, { item, isUnassigned: false });
-    for (const id of this.#tasks.keys()) if (!this.#items.has(`task/${id}`)) this.#learn(id, { isUnassigned: true });
+      if (before.get(getItemKey(item)) !== item) this.#updateTask(item.id, { item, isUnassigned: false });
+    for (const id of this.#tasks.keys())
+      if (!this.#items.has(`task/${id}`)) this.#updateTask(id, { isUnassigned: true });
   }
 
-  #learn(id: string, changes: Partial<Task>): void {
+  #updateTask(id: string, changes: Partial<Task>): void {
     const known: Task = this.#tasks.get(id) ?? unstarted;
     clearTimeout(known.timer);
     const task = { ...known, ...changes };
@@ -85,8 +86,9 @@ export class LightWorker {
 
   #act(id: string, task: Task): void {
     const next = nextStep({ ...task, path: { ready: true, since: 0 } }, realClock.monotonic());
-    const learn = (changes: Partial<Task>): void => this.#learn(id, changes);
-    const container = (part: Partial<ContainerStatus>): void => learn({ container: { ...containerOf(task), ...part } });
+    const learn = (changes: Partial<Task>): void => this.#updateTask(id, changes);
+    const container = (part: Partial<ContainerStatus>): void =>
+      learn({ container: { ...getContainer(task), ...part } });
     switch (next.do) {
       case "report": {
         const report = { ...next.report, timestamp: realClock.now() };
@@ -107,7 +109,7 @@ export class LightWorker {
         container({ state: "running", pid: 1_000 });
         break;
       case "signal":
-        learn({ stop: next.stop, container: { ...containerOf(task), state: "exited", exitCode: 143 } });
+        learn({ stop: next.stop, container: { ...getContainer(task), state: "exited", exitCode: 143 } });
         break;
       case "remove":
         delete task.container;
@@ -127,7 +129,7 @@ const joinSeconds = 120;
 
 const unstarted: Task = { isUnassigned: false, imageReady: true, containerReady: true, listens: true, reportedAt: 0 };
 
-function containerOf({ container, item }: Task): ContainerStatus {
+function getContainer({ container, item }: Task): ContainerStatus {
   return container ?? fresh(assertPresent(item, "the assignment of a new task"));
 }
 

@@ -27,7 +27,7 @@ export async function createsPerSecond(
   const client = async (): Promise<void> => {
     for (let number = next++; number < count; number = next++) {
       const started = performance.now();
-      ids.push(idOf(await rest.requestOk("POST", "/services/create", serviceSpec(`create-${clients}-${number}`, 0))));
+      ids.push(getId(await rest.requestOk("POST", "/services/create", serviceSpec(`create-${clients}-${number}`, 0))));
       times.push(performance.now() - started);
     }
   };
@@ -43,7 +43,7 @@ export async function tasksRunning(
   tasks: number,
 ): Promise<{ readonly seconds: number; readonly id: string }> {
   const started = performance.now();
-  const id = idOf(await rest.requestOk("POST", "/services/create", serviceSpec(`tasks-${tasks}`, tasks)));
+  const id = getId(await rest.requestOk("POST", "/services/create", serviceSpec(`tasks-${tasks}`, tasks)));
   const filter = encodeURIComponent(JSON.stringify({ id: { [id]: true } }));
   await until({ what: `${tasks} running tasks`, timeoutMs: 120_000, everyMs: 50 }, async () => {
     // A request may fail during a leader change. The next poll retries.
@@ -89,7 +89,7 @@ export interface Loss {
  */
 export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
   const { id } = await tasksRunning(await cluster.leader(), tasks);
-  const before = await runningOf((await cluster.leader()).rest, id);
+  const before = await getRunningNodes((await cluster.leader()).rest, id);
   const { managers, lost } = await cluster.kill();
   const started = performance.now();
   const since = (): number => (performance.now() - started) / 1000;
@@ -107,7 +107,7 @@ export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
   const replaced = async (): Promise<number> => {
     await until({ what: "all replacements to run", timeoutMs: 120_000, everyMs: 100 }, async () => {
       // A forwarding manager may fail during another leader change. The next poll retries.
-      const nodes = await Promise.any(managers.map(({ rest }) => runningOf(rest, id))).catch(() => []);
+      const nodes = await Promise.any(managers.map(({ rest }) => getRunningNodes(rest, id))).catch(() => []);
       return nodes.filter((node) => !lost.has(node)).length === tasks;
     });
     return since();
@@ -116,7 +116,7 @@ export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
 }
 
 /** Returns the nodes of a service's running tasks. */
-async function runningOf(rest: RestClient, serviceId: string): Promise<readonly string[]> {
+async function getRunningNodes(rest: RestClient, serviceId: string): Promise<readonly string[]> {
   const filters = { service: { [serviceId]: true }, "desired-state": { running: true } };
   // The cast follows the API's response type.
   const tasks = (await rest.requestOk("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify(filters))}`)) as {
@@ -130,6 +130,6 @@ async function inBatches(ids: readonly string[], act: (id: string) => Promise<un
   for (let at = 0; at < ids.length; at += 32) await Promise.all(ids.slice(at, at + 32).map(act));
 }
 
-function idOf(response: unknown): string {
+function getId(response: unknown): string {
   return (response as { ID: string }).ID; // The cast follows the API's response type.
 }

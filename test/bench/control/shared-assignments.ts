@@ -8,7 +8,7 @@ import { digestSharedBuckets } from "../../../worker/io/session/bucket-digests.t
  */
 export class SharedAssignments {
   readonly #items = new Map<string, AssignmentItem>();
-  #shelves: readonly AssignmentBucket[] | undefined;
+  #bucketDigests: readonly AssignmentBucket[] | undefined;
 
   /**
    * Stores items that a worker received. If `isUpdate` is true, they replace existing items. Otherwise only missing
@@ -19,12 +19,12 @@ export class SharedAssignments {
       const key = getItemKey(item);
       if (!isUpdate && this.#items.has(key)) continue;
       this.#items.set(key, item);
-      this.#shelves = undefined;
+      this.#bucketDigests = undefined;
     }
   }
 
-  get shelves(): readonly AssignmentBucket[] {
-    this.#shelves ??= digestSharedBuckets(new Map(this.#items));
-    return this.#shelves;
+  get bucketDigests(): readonly AssignmentBucket[] {
+    this.#bucketDigests ??= digestSharedBuckets(new Map(this.#items));
+    return this.#bucketDigests;
   }
 }

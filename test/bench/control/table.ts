@@ -22,7 +22,7 @@ export function printHead(): void {
 
 /** Prints each line immediately rather than a table at the end, because a run takes minutes and may be interrupted. */
 export function printLine(line: Line): void {
-  print(cellsOf(line));
+  print(getCells(line));
 }
 
 function print(cells: readonly string[]): void {
@@ -35,7 +35,7 @@ function print(cells: readonly string[]): void {
   );
 }
 
-function cellsOf({ what, value, unit, details = "", known: name }: Line): readonly string[] {
+function getCells({ what, value, unit, details = "", known: name }: Line): readonly string[] {
   const digits = unit === "s" ? 2 : unit === "%" ? 1 : 0;
   const here = `${value.toFixed(digits)}${unit === "/s" ? "" : " "}${unit}`;
   if (name === undefined) return [what, here, "", "", details];

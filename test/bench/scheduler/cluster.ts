@@ -27,7 +27,7 @@ const rowsPerEntry = 5_000;
 const meshBase = 10 * 256 * 65_536 + 200 * 65_536;
 
 /** Creates a store with the cluster. Every row is encoded and decoded, as after a restart. */
-export function storeOf(layout: ClusterLayout): Store {
+export function createStore(layout: ClusterLayout): Store {
   const store = new Store();
   let index = 0;
   let pack: Change[] = [];
@@ -36,7 +36,7 @@ export function storeOf(layout: ClusterLayout): Store {
     store.apply([{ index, term: 1, data: encodeEntry(start, pack) }]);
     pack = [];
   };
-  for (const change of rowsOf(layout)) {
+  for (const change of getRows(layout)) {
     pack.push(change);
     if (pack.length >= rowsPerEntry) flush();
   }
@@ -44,16 +44,16 @@ export function storeOf(layout: ClusterLayout): Store {
   return store;
 }
 
-function* rowsOf(layout: ClusterLayout): Generator<Change> {
+function* getRows(layout: ClusterLayout): Generator<Change> {
   yield { table: "cluster", id: "cluster", row: cluster };
   for (let number = 0; number < layout.nodes; number += 1) yield nodeChange(number);
   let placed = 0;
   for (let number = 0; number < layout.services; number += 1) {
     const replicas = number === 0 ? (layout.largest ?? layout.replicas) : layout.replicas;
-    const service = serviceOf(number, replicas, layout.isConstrained);
+    const service = getService(number, replicas, layout.isConstrained);
     yield { table: "service", id: service.id, row: service };
     for (let slot = 1; slot <= replicas; slot += 1) {
-      const task = taskOf(service, slot);
+      const task = getTask(service, slot);
       const row = layout.tasks === "waiting" ? task : running(task, placed, layout.nodes);
       placed += 1;
       yield { table: "task", id: row.id, row };
@@ -62,7 +62,7 @@ function* rowsOf(layout: ClusterLayout): Generator<Change> {
 }
 
 /** Returns the zone of a node, or the zone that a constrained service requires. */
-export function zoneOf(number: number): string {
+export function getZone(number: number): string {
   return "abc".charAt(number % 3);
 }
 
@@ -71,7 +71,7 @@ export function nodeName(number: number): string {
 }
 
 function nodeChange(number: number): Change {
-  const labels = { zone: zoneOf(number), rack: `r${number % 20}` };
+  const labels = { zone: getZone(number), rack: `r${number % 20}` };
   const row: Node = {
     id: asId(nodeName(number)),
     meta: newMeta(start),
@@ -94,9 +94,9 @@ function nodeChange(number: number): Change {
   return { table: "node", id: row.id, row };
 }
 
-function serviceOf(number: number, replicas: number, isConstrained: boolean): Service {
+function getService(number: number, replicas: number, isConstrained: boolean): Service {
   const Placement = {
-    Constraints: [`node.labels.zone==${zoneOf(number)}`, "node.platform.os==linux"],
+    Constraints: [`node.labels.zone==${getZone(number)}`, "node.platform.os==linux"],
     Preferences: [{ Spread: { SpreadDescriptor: "node.labels.rack" } }],
   };
   const TaskTemplate: TaskSpec = {
@@ -116,7 +116,7 @@ function serviceOf(number: number, replicas: number, isConstrained: boolean): Se
   };
 }
 
-function taskOf(service: Service, slot: number): Task {
+function getTask(service: Service, slot: number): Task {
   return {
     id: longId(`${service.id.slice(8)}${String(slot).padStart(7, "0")}`),
     meta: service.meta,
@@ -144,12 +144,12 @@ function running(task: Task, placed: number, nodes: number): Task {
   return {
     ...task,
     nodeId: asId(nodeName(node)),
-    gatewayAddress: addressOf(meshBase + (node + 1) * 256 + host),
+    gatewayAddress: getAddress(meshBase + (node + 1) * 256 + host),
     status: { state: "running", timestamp: start, runningAt: start, message: "started", containerId: task.id },
   };
 }
 
-function addressOf(number: number): string {
+function getAddress(number: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(number / 2 ** shift) % 256).join(".");
 }
 

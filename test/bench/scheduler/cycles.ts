@@ -7,7 +7,7 @@ import type { Store } from "../../../manager/io/store.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, isTerminal, type Task, type TaskState } from "../../../model/task/task.ts";
-import { type ClusterLayout, nodeName, storeOf } from "./cluster.ts";
+import { type ClusterLayout, createStore, nodeName } from "./cluster.ts";
 import { Leader, type Measurement } from "./leader.ts";
 import { Workers } from "./workers.ts";
 
@@ -49,11 +49,11 @@ export class Bench {
   readonly #leader: Leader;
   readonly #workers: Workers;
   readonly #nodes: number;
-  #turns: Measurement[] = [];
+  #cycles: Measurement[] = [];
 
   constructor(layout: ClusterLayout) {
     this.#nodes = layout.nodes;
-    this.#store = storeOf(layout);
+    this.#store = createStore(layout);
     this.#leader = new Leader(this.#store);
     this.#leader.settle();
     this.#workers = new Workers(this.#store);
@@ -65,16 +65,16 @@ export class Bench {
     for (let round = 0; round < first; round += 1) await operation(round);
     globalThis.gc?.();
     await nextTurn();
-    this.#turns = [];
+    this.#cycles = [];
     this.#workers.take();
     const lag = monitorEventLoopDelay({ resolution: 1 });
     lag.enable();
     for (let round = first; round < first + rounds; round += 1) await operation(round);
     lag.disable();
-    const times = sorted(this.#turns.map(({ ms }) => ms));
-    const cpu = this.#turns.reduce((sum, turn) => sum + turn.cpuMs, 0) / times.length;
+    const times = sorted(this.#cycles.map(({ ms }) => ms));
+    const cpu = this.#cycles.reduce((sum, turn) => sum + turn.cpuMs, 0) / times.length;
     const { computed, messages } = this.#workers.take();
-    const bytes = this.#turns.reduce((sum, turn) => sum + turn.bytes, 0);
+    const bytes = this.#cycles.reduce((sum, turn) => sum + turn.bytes, 0);
     return {
       turns: times.length / rounds,
       ...{
@@ -116,7 +116,7 @@ export class Bench {
       this.#store.state.tasksOfService(id).find((item) => item.status.state === "running"),
       "a task to fail",
     );
-    await this.#turn([reportOf(task, "failed")]);
+    await this.#cycle([buildReport(task, "failed")]);
     await this.#work(number);
     await this.#pass(5_000);
     await this.#work(number);
@@ -125,10 +125,10 @@ export class Bench {
   /** Simulates a node losing power, its tasks being rescheduled, and the node returning without them. */
   async lose(round: number): Promise<void> {
     const node = asId<"node">(nodeName(1 + (round % (this.#nodes - 1))));
-    await this.#turn([{ kind: "nodeStatus", nodeId: node, state: "down", message: "heartbeat failure" }]);
-    await this.#turn([{ kind: "nodeStatus", nodeId: node, state: "ready", message: "" }]);
+    await this.#cycle([{ kind: "nodeStatus", nodeId: node, state: "down", message: "heartbeat failure" }]);
+    await this.#cycle([{ kind: "nodeStatus", nodeId: node, state: "ready", message: "" }]);
     const held = this.#store.state.tasksOfNode(node).filter((task) => !isTerminal(task));
-    await this.#turn(held.map((task) => reportOf(task, "failed")));
+    await this.#cycle(held.map((task) => buildReport(task, "failed")));
   }
 
   /** Simulates worker reports until the service's tasks reach their desired states. */
@@ -136,11 +136,11 @@ export class Bench {
     const { id } = this.#service(number);
     for (let round = 0; round < 4; round += 1) {
       const reports = this.#store.state.tasksOfService(id).flatMap((task) => {
-        const to = targetOf(task);
-        return to === undefined ? [] : [reportOf(task, to)];
+        const to = getTargetState(task);
+        return to === undefined ? [] : [buildReport(task, to)];
       });
       if (reports.length === 0) return;
-      await this.#turn(reports);
+      await this.#cycle(reports);
     }
   }
 
@@ -158,7 +158,7 @@ export class Bench {
     await this.#take([{ kind: "command", command: { ...command, kind: "updateService", registryAuthFrom: "spec" } }]);
   }
 
-  async #turn(observations: readonly Observation[]): Promise<void> {
+  async #cycle(observations: readonly Observation[]): Promise<void> {
     await this.#take(observations.map((observation) => ({ kind: "observation", observation })));
   }
 
@@ -171,10 +171,10 @@ export class Bench {
    * Runs a cycle and any immediate follow-up cycles, and yields after each so that the leader can send its messages.
    */
   async #take(inputs: readonly Input[]): Promise<void> {
-    this.#turns.push(this.#leader.turn(inputs));
+    this.#cycles.push(this.#leader.turn(inputs));
     await nextTurn();
     while (this.#leader.wakeAt <= this.#leader.now) {
-      this.#turns.push(this.#leader.turn());
+      this.#cycles.push(this.#leader.turn());
       await nextTurn();
     }
   }
@@ -192,13 +192,13 @@ function at(ordered: readonly number[], share: number): number {
   return ordered[Math.min(ordered.length - 1, Math.floor(ordered.length * share))] ?? 0;
 }
 
-function targetOf(task: Task): TaskState | undefined {
+function getTargetState(task: Task): TaskState | undefined {
   if (isTerminal(task) || task.nodeId === undefined) return undefined;
   const target = isDesiredAlive(task) ? (task.desiredState === "ready" ? "ready" : "running") : "shutdown";
   return task.status.state === target ? undefined : target;
 }
 
-function reportOf(task: Task, state: TaskState): Observation {
+function buildReport(task: Task, state: TaskState): Observation {
   const nodeId = assertPresent(task.nodeId, "the task's node");
   return { kind: "reports", nodeId, reports: [{ taskId: task.id, state, timestamp: 0, message: state }] };
 }

@@ -1,7 +1,7 @@
 import { assertPresent } from "../../../base/assert.ts";
 import { addToCount } from "../../../base/collections.ts";
 import type { Store } from "../../../manager/io/store.ts";
-import { type ClusterLayout, storeOf, zoneOf } from "./cluster.ts";
+import { type ClusterLayout, createStore, getZone } from "./cluster.ts";
 import { type ApplyMode, Leader, type Measurement } from "./leader.ts";
 
 /** One row of the results table. */
@@ -45,20 +45,20 @@ export const placingCases: readonly Case[] = [
 export function measurePlacing(item: Case): PlacingRow {
   const rounds = item.tasks <= 10_000 ? 5 : item.tasks <= 100_000 ? 3 : 1;
   const scheduled = Array.from({ length: rounds }, () => run(item, "rows"));
-  const turned = Array.from({ length: rounds }, () => run(item, "entries"));
+  const encoded = Array.from({ length: rounds }, () => run(item, "entries"));
   return {
     what: `${item.nodes} nodes, ${item.tasks} tasks${item.isConstrained ? ", constraints" : ""}`,
     tasks: item.tasks,
-    scheduling: middle(scheduled),
-    turns: middle(turned),
+    scheduling: medianRun(scheduled),
+    turns: medianRun(encoded),
     ...(item.known === undefined ? {} : { known: item.known }),
-    outcome: [...new Set([...scheduled, ...turned].map(({ outcome }) => outcome))].join(", "),
+    outcome: [...new Set([...scheduled, ...encoded].map(({ outcome }) => outcome))].join(", "),
   };
 }
 
 function run(item: Case, through: ApplyMode) {
   const layout: ClusterLayout = { ...item, services: item.tasks / replicas, replicas, tasks: "waiting" };
-  const store = storeOf(layout);
+  const store = createStore(layout);
   globalThis.gc?.();
   const turns = new Leader(store, through).settle();
   const sum = (pick: (turn: Measurement) => number) => turns.reduce((total, turn) => total + pick(turn), 0);
@@ -75,7 +75,7 @@ function run(item: Case, through: ApplyMode) {
 const replicas = 100;
 
 /** Returns the run with the median CPU time. */
-function middle<Run extends Times>(runs: readonly Run[]): Run {
+function medianRun<Run extends Times>(runs: readonly Run[]): Run {
   const ordered = runs.toSorted((left, right) => left.cpuSeconds - right.cpuSeconds);
   return assertPresent(ordered[runs.length >> 1], "at least one run");
 }
@@ -94,22 +94,22 @@ function verifyPlacement({ state }: Store, { isConstrained }: ClusterLayout): st
       const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
       if (node === undefined) faults.add("a task is unassigned");
       else {
-        if (isConstrained && node.spec.Labels["zone"] !== zoneOf(number)) faults.add("a task violates its constraint");
+        if (isConstrained && node.spec.Labels["zone"] !== getZone(number)) faults.add("a task violates its constraint");
         addToCount(ofService, node.id, 1);
         addToCount(ofRack, node.spec.Labels["rack"] ?? "", 1);
         addToCount(perNode, node.id, 1);
       }
     }
-    if (!isConstrained && spanOf(ofService.values()) > 1) faults.add("a service is spread unevenly");
-    if (isConstrained && spanOf(ofRack.values()) > 1) faults.add("a service is spread unevenly across racks");
+    if (!isConstrained && getSpan(ofService.values()) > 1) faults.add("a service is spread unevenly");
+    if (isConstrained && getSpan(ofRack.values()) > 1) faults.add("a service is spread unevenly across racks");
   }
   // With preferences, the spread across racks takes priority over node load, and racks may differ in size. Node totals
   // therefore differ by at most one only without preferences.
-  if (!isConstrained && spanOf(perNode.values()) > 1) faults.add("the node loads are uneven");
+  if (!isConstrained && getSpan(perNode.values()) > 1) faults.add("the node loads are uneven");
   return faults.size === 0 ? (isConstrained ? "constraints satisfied, racks even" : "even") : [...faults].join(", ");
 }
 
-function spanOf(counts: Iterable<number>): number {
+function getSpan(counts: Iterable<number>): number {
   const all = [...counts];
   return (
     all.reduce((most, count) => Math.max(most, count), 0) -

@@ -35,7 +35,7 @@ function loggingService({ path }: Difference, { line }: ProbedStep): string {
 }
 
 /** Returns the networks of the addresses in a DNS response. */
-function networksOf(response = ""): readonly string[] {
+function getNetworks(response = ""): readonly string[] {
   return [...new Set(response.match(/(?<= on )[^)]+/g))];
 }
 
@@ -101,7 +101,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     skein: "answered from the network of `eth0` first",
     reason: "Containers advertise their address on that network. `NAME.NETWORK` selects a network.",
     matches: ({ path, skein, swarm }) => {
-      const [[own, ...more], [other]] = [networksOf(skein), networksOf(swarm)];
+      const [[own, ...more], [other]] = [getNetworks(skein), getNetworks(swarm)];
       const isUnqualified = /^dns /.test(path) && !/\.s\d+-net\d+$/.test(path);
       return isUnqualified && own !== undefined && other !== undefined && more.length === 0 && other < own;
     },

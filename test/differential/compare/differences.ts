@@ -8,7 +8,7 @@ export interface Difference {
 }
 
 /** An object that exists in only one cluster counts as one difference, not one per field. */
-export function differencesOf(skein: ComparableFields, swarm: ComparableFields): readonly Difference[] {
+export function findDifferences(skein: ComparableFields, swarm: ComparableFields): readonly Difference[] {
   const paths = [...new Set([...skein.keys(), ...swarm.keys()])].sort();
   return [...Map.groupBy(paths, (path) => path.slice(0, path.indexOf(": ")))].flatMap(([object, fields]) => {
     const [inSkein, inSwarm] = [skein, swarm].map((facts) => (fields.some((path) => facts.has(path)) ? "yes" : "no"));

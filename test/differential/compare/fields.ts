@@ -1,6 +1,6 @@
 import type { Output } from "../../../deploy/tools/command.ts";
 import type { Step } from "../generator/scenario.ts";
-import { type Container, isRunning, type Snapshot, type Task, taskIdOf } from "../observe/snapshot.ts";
+import { type Container, getTaskId, isRunning, type Snapshot, type Task } from "../observe/snapshot.ts";
 import { createNormalizer } from "./normalize.ts";
 
 /** A cluster's observations in comparable form: values keyed by path, such as `service web: Spec.Name`. */
@@ -23,16 +23,16 @@ export function toComparableFields(step: Step, output: Output, snapshot: Snapsho
   const facts: readonly RawField[] = [
     ["command: exit code", String(output.code)],
     ["command: output", step.isQuery === true ? output.stdout.trim().split("\n") : []],
-    ...services.flatMap((service) => fieldsOf(`service ${service.ID}`, service)),
-    ...networks.flatMap((network) => fieldsOf(`network ${network.Id}`, network)),
+    ...services.flatMap((service) => flattenFields(`service ${service.ID}`, service)),
+    ...networks.flatMap((network) => flattenFields(`network ${network.Id}`, network)),
     ...[...Map.groupBy(oldestFirst, ({ ID }) => normalize(ID))].flatMap(([slot, history]) =>
-      fieldsOf(`task ${slot}`, { ...history.at(-1), history: history.slice(0, -1).map(summaryOf).join(", ") }),
+      flattenFields(`task ${slot}`, { ...history.at(-1), history: history.slice(0, -1).map(summarizeTask).join(", ") }),
     ),
     ...containers.flatMap((container) => {
-      const taskId = taskIdOf(container);
+      const taskId = getTaskId(container);
       const { inspect } = container;
-      if (taskId === undefined) return fieldsOf(`container ${inspect.Name.slice(1)}`, withoutIdleAliases(inspect));
-      return isRunning(container) ? fieldsOf(`task-container ${taskId}`, inspect) : [];
+      if (taskId === undefined) return flattenFields(`container ${inspect.Name.slice(1)}`, withoutIdleAliases(inspect));
+      return isRunning(container) ? flattenFields(`task-container ${taskId}`, inspect) : [];
     }),
     ...Object.entries(logs).map(([id, lines]): RawField => {
       return [
@@ -79,19 +79,19 @@ function withoutIdleAliases(container: Container): Container {
  * Flattens the result of `inspect`. Zero values are omitted, because Go clients cannot distinguish them from absent
  * fields.
  */
-function fieldsOf(object: string, value: unknown, field = ""): readonly RawField[] {
+function flattenFields(object: string, value: unknown, field = ""): readonly RawField[] {
   const path = `${object}: ${field}`;
   if (!value || ignoredFields.test(field)) return [];
   if (typeof value !== "object")
     return [[path, arbitraryFields.test(field) ? "<set>" : JSON.stringify(value).replace(/^"|"$/g, "")]];
   if (Array.isArray(value) && unorderedLists.test(field)) return [[path, value.map((item) => JSON.stringify(item))]];
   const children = Object.entries(value).flatMap(([key, child]) =>
-    fieldsOf(object, child, field === "" ? key : `${field}.${key}`),
+    flattenFields(object, child, field === "" ? key : `${field}.${key}`),
   );
   // The mode of a global service is an empty object.
   return /\.Mode\.\w+$/.test(field) ? [[path, "selected"], ...children] : children;
 }
 
-function summaryOf({ Status, DesiredState }: Task): string {
+function summarizeTask({ Status, DesiredState }: Task): string {
   return `${Status.State}/${DesiredState}${Status.Err === undefined ? "" : ` (${Status.Err})`}`;
 }

@@ -1,5 +1,5 @@
 import { isFixedAddress } from "../generator/scenario.ts";
-import { type NodeContainer, type Snapshot, taskIdOf } from "../observe/snapshot.ts";
+import { getTaskId, type NodeContainer, type Snapshot } from "../observe/snapshot.ts";
 
 const time = /\b(19|2\d)\d\d-\d\d-\d\dT[\d:.]+Z/g;
 /** Matches an IPv4 address, a swarm object ID, a long or short engine ID, or a lab hostname. */
@@ -9,14 +9,14 @@ const allocatedAddress = /^(10\.0|10\.200|172\.\d+)\..*/;
 
 /** Returns a function that replaces IDs, addresses and times with labels that are the same in both clusters. */
 export function createNormalizer(snapshot: Snapshot): (text: string) => string {
-  const labels = labelsOf(snapshot);
+  const labels = getLabels(snapshot);
   const labelOf = (found: string): string =>
     labels.get(found) ?? (found.includes(".") ? found.replace(allocatedAddress, "<address>") : "<id>");
   return (text) => text.replace(time, "<time>").replace(token, labelOf);
 }
 
 /** Labels each ID and address with its owner's name. A task is named after its slot, such as `web.1`. */
-function labelsOf({ nodes, services, networks, tasks, containers }: Snapshot): ReadonlyMap<string, string> {
+function getLabels({ nodes, services, networks, tasks, containers }: Snapshot): ReadonlyMap<string, string> {
   const labels = new Map<string, string>();
   for (const { id, role, hostname } of nodes) labels.set(id, role).set(hostname, role);
   for (const { ID, Spec } of services) labels.set(ID, Spec.Name);
@@ -31,7 +31,7 @@ function labelsOf({ nodes, services, networks, tasks, containers }: Snapshot): R
     }
   }
   const nameOf = (container: NodeContainer): string =>
-    labels.get(taskIdOf(container) ?? "") ?? container.inspect.Name.slice(1);
+    labels.get(getTaskId(container) ?? "") ?? container.inspect.Name.slice(1);
   for (const container of containers) {
     const { Id, NetworkSettings } = container.inspect;
     const name = nameOf(container);

@@ -8,7 +8,7 @@ import { failureReport } from "./report.ts";
  * Builds a snapshot of a running service with one task. The letter and number give each cluster different IDs and
  * addresses.
  */
-function snapshotOf(letter: string, number: number): Snapshot {
+function buildSnapshot(letter: string, number: number): Snapshot {
   const [node = "", service = "", task = "", network = ""] = [..."nstw"].map((kind) => kind + letter.repeat(24));
   const container = letter.repeat(64);
   const address = `10.0.${number}.${number}`;
@@ -52,8 +52,8 @@ function snapshotOf(letter: string, number: number): Snapshot {
 }
 
 const output = { code: 0, stdout: "", stderr: "" };
-const swarm: Observation = { output, snapshot: snapshotOf("b", 2), pending: [] };
-const skein: Observation = { output, snapshot: snapshotOf("a", 1), pending: [] };
+const swarm: Observation = { output, snapshot: buildSnapshot("b", 2), pending: [] };
+const skein: Observation = { output, snapshot: buildSnapshot("a", 1), pending: [] };
 const probes = { dnsNames: [], ports: [], scaledServices: [] };
 const record: StepRecord = {
   step: { node: "manager", line: "docker service ls", isQuery: true, ...probes },

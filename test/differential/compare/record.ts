@@ -3,7 +3,7 @@ import type { ProbedStep } from "../generator/sequence.ts";
 import type { SideName } from "../lab/side.ts";
 import type { Snapshot } from "../observe/snapshot.ts";
 import { isDeliberate } from "./deliberate.ts";
-import { type Difference, differencesOf } from "./differences.ts";
+import { type Difference, findDifferences } from "./differences.ts";
 import { toComparableFields } from "./fields.ts";
 
 export interface Observation {
@@ -20,7 +20,7 @@ export interface StepRecord extends Readonly<Record<SideName, Observation>> {
 
 /** Returns the unintentional differences. A cluster that has not converged counts as a difference. */
 export function unexpectedDifferences({ step, skein, swarm }: StepRecord): readonly Difference[] {
-  const differences = differencesOf(
+  const differences = findDifferences(
     toComparableFields(step, skein.output, skein.snapshot),
     toComparableFields(step, swarm.output, swarm.snapshot),
   ).filter((difference) => !isDeliberate(difference, step));

@@ -2,7 +2,7 @@ import { type ContainerModel, command, type Operation, type Role, type Scenario,
 
 const containersMax = 4;
 
-function aliasOf(scenario: Scenario): string {
+function getAlias(scenario: Scenario): string {
   return scenario.dnsName(`${scenario.prefix}${scenario.oneOf("pool", "cache")}`);
 }
 
@@ -21,7 +21,7 @@ export function createContainer(scenario: Scenario, node: Role, isRunning: boole
   const line = command(
     `docker ${isRunning ? "run --detach" : "create"} --name ${name} --network ${network.name}`,
     isAutoRemoved && "--rm",
-    scenario.chance(0.4) && `--network-alias ${aliasOf(scenario)}`,
+    scenario.chance(0.4) && `--network-alias ${getAlias(scenario)}`,
     scenario.chance(0.3) && `--hostname ${scenario.dnsName(scenario.newName("host"))}`,
     network.subnet !== undefined && scenario.chance(0.5) && `--ip ${scenario.newAddress(network.subnet)}`,
     scenario.chance(0.4) && publishFlag(scenario),
@@ -109,7 +109,7 @@ const connect = onContainer("any", (container, scenario) => {
   );
   if (network === undefined) return undefined;
   container.networks = [...container.networks, network.name];
-  const alias = scenario.chance(0.5) && `--alias ${aliasOf(scenario)}`;
+  const alias = scenario.chance(0.5) && `--alias ${getAlias(scenario)}`;
   return command("docker network connect", alias, network.name, container.name);
 });
 

@@ -25,13 +25,13 @@ export class Side {
   constructor(name: SideName, hosts: Side["hosts"]) {
     this.name = name;
     this.hosts = hosts;
-    const agentOf = (node: Role): Agent => new Agent({ connect: { socketPath: this.#socketOf(node) } });
+    const agentOf = (node: Role): Agent => new Agent({ connect: { socketPath: this.#getSocket(node) } });
     this.#agents = { manager: agentOf("manager"), worker: agentOf("worker") };
   }
 
   /** Runs a shell command with the node's DOCKER_HOST. The exit code is 124 after a timeout. */
   run(node: Role, line: string): Promise<Output> {
-    const env = { ...environment(this.#socketOf(node)), ...variables, PATH: `/usr/local/bin:${process.env["PATH"]}` };
+    const env = { ...environment(this.#getSocket(node)), ...variables, PATH: `/usr/local/bin:${process.env["PATH"]}` };
     return attempt(["timeout", String(commandTimeoutSeconds), "sh", "-c", line], { env });
   }
 
@@ -56,7 +56,7 @@ export class Side {
     return { status: response.statusCode, body: Buffer.from(await response.body.arrayBuffer()) };
   }
 
-  #socketOf(node: Role): string {
+  #getSocket(node: Role): string {
     return this.name === "skein" ? this.hosts[node].skeinSocket : this.hosts[node].engineSocket;
   }
 }

@@ -5,7 +5,7 @@ const timeout =
   "attaching to network failed, make sure your network options are correct and check manager logs: context deadline exceeded";
 
 /** Returns the exit code and the commands that ran, if the first commands fail with these errors. */
-async function commandsOf(line: string, errors: readonly string[]): Promise<readonly (string | number)[]> {
+async function getCommands(line: string, errors: readonly string[]): Promise<readonly (string | number)[]> {
   const lines: string[] = [];
   const { code } = await runOnSwarm(async (next) => {
     const stderr = errors[lines.push(next) - 1] ?? "";
@@ -19,13 +19,13 @@ test.each([
   ["docker stop a && docker rename a b && docker start b", "docker start b"],
   ["docker run --detach --name box busybox", "docker rm --force box; docker run --detach --name box busybox"],
 ])("retries the failed part of %j after an attachment timeout", async (line, repeated) => {
-  expect(await commandsOf(line, [timeout])).toEqual([0, line, repeated]);
+  expect(await getCommands(line, [timeout])).toEqual([0, line, repeated]);
 });
 
 test("does not retry a command after any other error", async () => {
-  expect(await commandsOf("docker start box", ["network net not found"])).toEqual([125, "docker start box"]);
+  expect(await getCommands("docker start box", ["network net not found"])).toEqual([125, "docker start box"]);
 });
 
 test("returns the timeout after three attempts", async () => {
-  expect(await commandsOf("start", [timeout, timeout, timeout, timeout])).toEqual([125, "start", "start", "start"]);
+  expect(await getCommands("start", [timeout, timeout, timeout, timeout])).toEqual([125, "start", "start", "start"]);
 });

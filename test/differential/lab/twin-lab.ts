@@ -14,7 +14,7 @@ export interface Twins {
   readonly swarm: Side;
 }
 
-export function twinsOf(lab: Lab): Twins {
+export function createTwins(lab: Lab): Twins {
   const client = lab.host("client");
   return {
     skein: new Side("skein", { manager: lab.host("m1"), worker: lab.host("w1"), client }),
@@ -27,7 +27,7 @@ export async function startTwinLab(lab: Lab): Promise<() => void> {
   await lab.down();
   const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
   await lab.up({ managers: 2, workers: 2, agents: false, images });
-  const { skein, swarm } = twinsOf(lab);
+  const { skein, swarm } = createTwins(lab);
   await Promise.all([startDaemons(skein.hosts.manager, true), startDaemons(skein.hosts.worker, true)]);
   await Promise.all([formCluster(skein), formCluster(swarm)]);
   const script = fileURLToPath(new URL("./upstream-dns.ts", import.meta.url));

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { isRunning, type Objects, type Port, type Service, type Snapshot, type Task, taskIdOf } from "./snapshot.ts";
+import { getTaskId, isRunning, type Objects, type Port, type Service, type Snapshot, type Task } from "./snapshot.ts";
 
 /*
  * Determines from a cluster's observations whether it has converged after a command. Each function returns the work
@@ -18,11 +18,11 @@ export function pendingChanges(objects: Objects): readonly string[] {
       .filter(({ ServiceID }) => !services.some(({ ID }) => ID === ServiceID))
       .map(({ ID }) => `task ${ID} of a removed service exists`),
     ...runningTasks
-      .filter((id) => !runningContainers.some((container) => taskIdOf(container) === id))
+      .filter((id) => !runningContainers.some((container) => getTaskId(container) === id))
       .map((id) => `task ${id} has no running container`),
     ...containers.flatMap((container) => {
       const { Name, State, HostConfig } = container.inspect;
-      const taskId = taskIdOf(container);
+      const taskId = getTaskId(container);
       if (taskId !== undefined) {
         const isExpected = State.Running ? runningTasks.includes(taskId) : tasks.some(({ ID }) => ID === taskId);
         return isExpected ? [] : [`container ${Name} has no matching task`];
@@ -42,7 +42,7 @@ export function pendingStarts({ containers, logs }: Snapshot): readonly string[]
   const lines = Object.values(logs).flat();
   return containers.filter(isRunning).flatMap((container) => {
     const { Id, Name, State } = container.inspect;
-    const taskId = taskIdOf(container);
+    const taskId = getTaskId(container);
     // The lines of a standalone container start with a timestamp, and include the lines of its earlier runs.
     const current =
       taskId === undefined

@@ -2,12 +2,12 @@ import type { Role } from "../generator/scenario.ts";
 import type { Side } from "../lab/side.ts";
 import {
   type Container,
+  getTaskId,
   type Network,
   type NodeContainer,
   type Objects,
   type Service,
   type Task,
-  taskIdOf,
 } from "./snapshot.ts";
 
 interface Node {
@@ -67,7 +67,7 @@ export async function readObjects(side: Side, prefix: string): Promise<Objects> 
     tasks: tasks.filter(({ ID }) => !leaked.has(ID)),
     attachments,
     networks: inspectedNetworks,
-    containers: containers.flat().filter((container) => !leaked.has(taskIdOf(container) ?? "")),
+    containers: containers.flat().filter((container) => !leaked.has(getTaskId(container) ?? "")),
   };
 }
 

@@ -2,7 +2,7 @@ import { run } from "../../../deploy/tools/command.ts";
 import type { Role } from "../generator/scenario.ts";
 import type { ProbedStep } from "../generator/sequence.ts";
 import type { Side } from "../lab/side.ts";
-import { isRunning, type LogLine, type NodeContainer, type Objects, type Probes, taskIdOf } from "./snapshot.ts";
+import { getTaskId, isRunning, type LogLine, type NodeContainer, type Objects, type Probes } from "./snapshot.ts";
 
 /** Reads logs, sends DNS queries from containers, and connects to the ports of the sequence. */
 export async function runProbes(side: Side, step: ProbedStep, objects: Objects): Promise<Probes> {
@@ -19,7 +19,7 @@ async function readLogs(side: Side, { services, containers }: Objects): Promise<
     const { status, body } = await side.request(node, `${path}&stdout=1&stderr=1`);
     return [id, status === 200 ? demultiplex(body) : [{ stream: "stderr", text: `status ${status}` }]];
   };
-  const standalone = containers.filter((container) => taskIdOf(container) === undefined);
+  const standalone = containers.filter((container) => getTaskId(container) === undefined);
   const entries = await Promise.all([
     ...services.map(({ ID }) => read("manager", ID, `/services/${ID}/logs?details=1`)),
     ...standalone.map(({ node, inspect: { Id } }) => read(node, Id, `/containers/${Id}/logs?timestamps=1`)),
@@ -48,7 +48,7 @@ async function queryDns(side: Side, dnsNames: readonly string[], objects: Object
       objects.networks.some(({ Name }) => Name === name),
     );
   const running = objects.containers.filter(isRunning);
-  const named = objects.containers.filter((container) => isRunning(container) || taskIdOf(container) === undefined);
+  const named = objects.containers.filter((container) => isRunning(container) || getTaskId(container) === undefined);
   const names = new Set([
     ...dnsNames,
     ...named.flatMap(({ inspect }) => [inspect.Name.slice(1), inspect.Id.slice(0, 12)]),

@@ -98,7 +98,7 @@ export interface Probes {
 
 export interface Snapshot extends Objects, Probes {}
 
-export function taskIdOf({ inspect }: NodeContainer): string | undefined {
+export function getTaskId({ inspect }: NodeContainer): string | undefined {
   return inspect.Config.Labels["com.docker.swarm.task.id"];
 }
 

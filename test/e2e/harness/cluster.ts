@@ -48,7 +48,7 @@ export async function engine(host: string, ...args: readonly string[]): Promise<
 /** The trailing service arguments for an idle container that stops quickly. */
 export const sleeper = ["--stop-grace-period", "1s", "busybox", "sleep", "100000"] as const;
 
-export function linesOf(text: string): string[] {
+export function splitLines(text: string): string[] {
   return text === "" ? [] : text.split("\n");
 }
 
@@ -82,11 +82,11 @@ async function containersOn(host: string): Promise<Container[]> {
   const filter = ["--filter", "label=com.docker.swarm.service.name"];
   const listed = await attempt([dockerCommand(), "ps", "--no-trunc", ...filter, "--format", format], { env });
   if (listed.code !== 0) return [];
-  const rows = linesOf(listed.stdout.trim()).map((line) => line.split(" "));
+  const rows = splitLines(listed.stdout.trim()).map((line) => line.split(" "));
   if (rows.length === 0) return [];
   const ids = rows.map(([id = ""]) => id);
   const inspected = await attempt([dockerCommand(), "inspect", "--format", "{{.State.StartedAt}}", ...ids], { env });
-  const started = linesOf(inspected.stdout.trim());
+  const started = splitLines(inspected.stdout.trim());
   return rows.map(([id = "", name = "", service = ""], index) => ({
     host,
     id,
@@ -125,7 +125,7 @@ export async function leader(hosts: readonly string[] = managerNames): Promise<s
   return eventually("a leader", async () => {
     for (const host of hosts) {
       const response = await dockerTry(host, "node", "ls", "--format", "{{.Hostname}} {{.ManagerStatus}}");
-      const line = linesOf(response.stdout.trim()).find((row) => row.endsWith("Leader"));
+      const line = splitLines(response.stdout.trim()).find((row) => row.endsWith("Leader"));
       if (response.code === 0 && line !== undefined) return line.split(" ")[0];
     }
     return undefined;
@@ -136,7 +136,7 @@ export async function leader(hosts: readonly string[] = managerNames): Promise<s
 export async function waitUntilHealthy(): Promise<void> {
   await eventually("five ready nodes", async () => {
     const response = await dockerTry("m1", "node", "ls", "--format", "{{.Status}} {{.ManagerStatus}}");
-    const rows = linesOf(response.stdout.trim());
+    const rows = splitLines(response.stdout.trim());
     const managersUp = rows.filter((row) => /^Ready (Leader|Reachable)$/.test(row)).length;
     return rows.length === 5 && rows.every((row) => row.startsWith("Ready")) && managersUp === 3;
   });
@@ -144,7 +144,7 @@ export async function waitUntilHealthy(): Promise<void> {
 
 /** Removes every service and waits until no task container is left on any engine. */
 export async function removeAllServices(): Promise<void> {
-  const services = linesOf(await docker("m1", "service", "ls", "-q"));
+  const services = splitLines(await docker("m1", "service", "ls", "-q"));
   if (services.length > 0) await docker("m1", "service", "rm", ...services);
   await eventually(
     "no task containers",
@@ -206,7 +206,7 @@ export function startLoad(urls: readonly string[], pauseMs = 20): LoadGenerator 
 }
 
 /** Returns the seconds that `work` takes. */
-export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
+export async function measureSeconds(work: () => Promise<unknown>): Promise<number> {
   const started = realClock.monotonic();
   await work();
   return (realClock.monotonic() - started) / 1000;

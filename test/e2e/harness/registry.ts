@@ -26,7 +26,7 @@ async function handleRequest(request: IncomingMessage, response: ServerResponse)
     response.end(request.method === "HEAD" ? undefined : body);
   };
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://registry");
-  const content = await bodyOf(request);
+  const content = await readBody(request);
   if (pathname === "/faults") {
     for (const [fault, value] of searchParams) Object.assign(faults, { [fault]: Number(value) });
     return reply(200);
@@ -83,7 +83,7 @@ async function handleRequest(request: IncomingMessage, response: ServerResponse)
   }
 }
 
-async function bodyOf(request: IncomingMessage): Promise<Buffer> {
+async function readBody(request: IncomingMessage): Promise<Buffer> {
   const parts: Buffer[] = [];
   for await (const part of request) parts.push(Buffer.from(part as Uint8Array)); // The chunks are bytes, because no encoding is set.
   return Buffer.concat(parts);

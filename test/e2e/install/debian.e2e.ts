@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { installPackages } from "../../../deploy/setup/packages.ts";
 import { run } from "../../../deploy/tools/command.ts";
-import { eventually, labName, linesOf, root } from "../harness/cluster.ts";
+import { eventually, labName, root, splitLines } from "../harness/cluster.ts";
 import { DebianMachine } from "../harness/debian-machine.ts";
 import { debianPackage } from "../harness/debian-package.ts";
 
@@ -133,7 +133,7 @@ test("leaves nothing behind on purge, regardless of settings and mounts", async 
   await machine.sh(`mkdir --parents $(dirname ${left}) && touch ${left} && unshare --net=${left} true`);
   await machine.sh("apt-get purge --yes skein");
   const remains = await machine.sh("find /etc /run /usr /var -xdev -name '*skein*' -not -path '*/skein-lab*'");
-  expect(linesOf(remains)).toEqual([]);
+  expect(splitLines(remains)).toEqual([]);
   expect(await engineState()).toBe(fresh);
 });
 
@@ -143,13 +143,13 @@ async function install(): Promise<void> {
 
 /** Returns the engine's log lines about waiting for a plugin, which takes up to 15 seconds per call. */
 async function driverSearches(): Promise<string[]> {
-  return linesOf((await machine.try("journalctl --unit docker --output cat --grep 'retrying in'")).stdout.trim());
+  return splitLines((await machine.try("journalctl --unit docker --output cat --grep 'retrying in'")).stdout.trim());
 }
 
 /** Whether the service and its socket are enabled, and whether they are active. */
 async function unitStates(): Promise<string[]> {
   const units = "skeind.service skeind.socket";
-  return linesOf((await machine.try(`systemctl is-enabled ${units}; systemctl is-active ${units}`)).stdout.trim());
+  return splitLines((await machine.try(`systemctl is-enabled ${units}; systemctl is-active ${units}`)).stdout.trim());
 }
 
 /** Returns the containers and networks in the engine and the kernel. */

@@ -7,7 +7,7 @@ import { docker, dockerTry, engine, eventually, lab, skein, skeinTry } from "../
 
 /* Tests Docker Engine settings that the other labs leave at their defaults. */
 
-const folder = mkdtempSync(`${tmpdir()}/skein-plugin-`);
+const tempDirectory = mkdtempSync(`${tmpdir()}/skein-plugin-`);
 const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
 
 beforeAll(async () => {
@@ -16,7 +16,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await lab.down();
-  rmSync(folder, { recursive: true });
+  rmSync(tempDirectory, { recursive: true });
 });
 
 /** Creates a service on that node, and returns the CLI's warnings. */
@@ -53,10 +53,10 @@ process.on("SIGTERM", () => process.exit(0));`;
 
 /** The plugin mounts Node.js and its libraries from the host. */
 async function installPlugin(name: string): Promise<void> {
-  for (const directory of ["usr", "data"]) mkdirSync(`${folder}/rootfs/${directory}`, { recursive: true });
-  for (const directory of ["lib", "lib64"]) symlinkSync(`usr/${directory}`, `${folder}/rootfs/${directory}`);
-  writeFileSync(`${folder}/rootfs/node`, "");
-  writeFileSync(`${folder}/rootfs/plugin.cjs`, pluginSource);
+  for (const directory of ["usr", "data"]) mkdirSync(`${tempDirectory}/rootfs/${directory}`, { recursive: true });
+  for (const directory of ["lib", "lib64"]) symlinkSync(`usr/${directory}`, `${tempDirectory}/rootfs/${directory}`);
+  writeFileSync(`${tempDirectory}/rootfs/node`, "");
+  writeFileSync(`${tempDirectory}/rootfs/plugin.cjs`, pluginSource);
   const bind = (source: string, destination: string) => ({
     source,
     destination,
@@ -70,8 +70,8 @@ async function installPlugin(name: string): Promise<void> {
     interface: { socket: "test.sock", types: ["docker.volumedriver/1.0", "docker.logdriver/1.0"] },
     mounts: [bind("/usr", "/usr"), bind(process.execPath, "/node")],
   };
-  writeFileSync(`${folder}/config.json`, JSON.stringify(config));
-  await engine("m1", "plugin", "create", name, folder);
+  writeFileSync(`${tempDirectory}/config.json`, JSON.stringify(config));
+  await engine("m1", "plugin", "create", name, tempDirectory);
 }
 
 test("schedules tasks that need a managed plugin only while the plugin is enabled", async () => {
@@ -114,8 +114,8 @@ describe("an engine with userns-remap and without the memory controller", () => 
   });
 
   test("gives secrets, configs and /etc/hosts the file owners that the container expects", async () => {
-    writeFileSync(`${folder}/word`, "hello");
-    for (const kind of ["secret", "config"]) await docker("m1", kind, "create", "word", `${folder}/word`);
+    writeFileSync(`${tempDirectory}/word`, "hello");
+    for (const kind of ["secret", "config"]) await docker("m1", kind, "create", "word", `${tempDirectory}/word`);
     for (const name of ["one", "two"]) await docker("m1", "network", "create", "--driver", "overlay", name);
     const files = "--secret source=word,mode=0400 --config source=word,target=/word,uid=33,gid=44,mode=0400";
     const script = "echo $(cat /run/secrets/word) $(stat -c %u:%g /run/secrets/word /word /etc/hosts)";
@@ -143,8 +143,8 @@ describe("an engine with userns-remap and without the memory controller", () => 
   test("runs a stack with mem_swappiness, and warns about it", async () => {
     const service = { image: "busybox", command: "sleep 1000", mem_swappiness: 10 };
     const deploy = { placement: { constraints: ["node.hostname==w1"] } };
-    writeFileSync(`${folder}/compose.yml`, JSON.stringify({ services: { app: { ...service, deploy } } }));
-    const options = ["--detach", "--resolve-image", "never", "-c", `${folder}/compose.yml`];
+    writeFileSync(`${tempDirectory}/compose.yml`, JSON.stringify({ services: { app: { ...service, deploy } } }));
+    const options = ["--detach", "--resolve-image", "never", "-c", `${tempDirectory}/compose.yml`];
     const { stderr } = await skeinTry("m1", "stack", "deploy", ...options, "swap");
     expect(stderr).toMatch(/Resources.MemorySwappiness has no effect on .*w1/);
     await untilState("swap_app", /^Running/);

@@ -66,15 +66,15 @@ interface Row {
 }
 
 /** Returns the user-specified fields. Omits the engine's local networks, which the response also contains. */
-function specsOf(rows: readonly Row[]): readonly Row[] {
+function getSpecs(rows: readonly Row[]): readonly Row[] {
   const ours = rows.filter(({ Scope = "swarm" }) => Scope === "swarm");
   return ours.map(({ ID = "", Id = ID, Spec, Name = "" }) => ({ Id, Spec, Name }));
 }
 
 test.each(["services", "networks", "secrets", "configs", "nodes"])("preserves the %s", async (route) => {
-  const before = specsOf(JSON.parse(readFileSync(join(kept, "answers", `${route}.json`), "utf8")));
+  const before = getSpecs(JSON.parse(readFileSync(join(kept, "answers", `${route}.json`), "utf8")));
   expect(before.length).toBeGreaterThan(0);
-  const now = specsOf((await tryGetJson(lab.host("m1").skeinSocket, `/${route}`)) as Row[]);
+  const now = getSpecs((await tryGetJson(lab.host("m1").skeinSocket, `/${route}`)) as Row[]);
   expect(now).toHaveLength(before.length);
   expect(now).toEqual(expect.arrayContaining([...before]));
 });

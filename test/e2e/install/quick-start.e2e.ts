@@ -5,10 +5,10 @@ import {
   docker,
   eventually,
   lab,
-  linesOf,
   nodeNames,
   root,
   runningContainers,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -16,7 +16,7 @@ import {
 /** Returns the commands in a document's ```sh blocks, in order. */
 function commandsIn(path: string): string[] {
   const text = readFileSync(`${root}/${path}`, "utf8");
-  return [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].flatMap((match) => linesOf((match[1] ?? "").trim()));
+  return [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].flatMap((match) => splitLines((match[1] ?? "").trim()));
 }
 
 /** Runs a command line in the project directory, as a user would. */
@@ -59,7 +59,7 @@ describe("the quick start", () => {
     expect((await runAsUser(kill ?? "")).code).toBe(0);
     await eventually("web tasks on other nodes", async () => {
       const { code, stdout } = await runAsUser(tasks ?? "");
-      const running = linesOf(stdout.trim()).filter((line) => / Running +Running /.test(line));
+      const running = splitLines(stdout.trim()).filter((line) => / Running +Running /.test(line));
       return code === 0 && running.length === 3 && running.every((line) => !line.includes(" w1 "));
     });
     expect((await runAsUser(start ?? "")).code).toBe(0);
@@ -69,10 +69,10 @@ describe("the quick start", () => {
   });
 
   test("restores the same cluster with npm start after all processes are killed", async () => {
-    const before = linesOf(await docker("m1", "node", "ls", "-q")).sort();
+    const before = splitLines(await docker("m1", "node", "ls", "-q")).sort();
     await Promise.all(nodeNames.map((host) => lab.kill(host)));
     expect((await runAsUser("npm start --silent")).code).toBe(0);
-    expect(linesOf(await docker("m1", "node", "ls", "-q")).sort()).toEqual(before);
+    expect(splitLines(await docker("m1", "node", "ls", "-q")).sort()).toEqual(before);
     await waitForContainers("counter_web", 3);
   });
 });

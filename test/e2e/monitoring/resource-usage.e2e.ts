@@ -14,9 +14,9 @@ import {
   eventually,
   lab,
   leader,
-  linesOf,
   managerNames,
   removeAllServices,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -77,7 +77,7 @@ test("reports a task's CPU usage at its limit, and its memory usage", async () =
 
 test("shows a worker's task in docker stats on a manager, but not in docker ps", async () => {
   const [container] = await waitForContainers("used", 1);
-  const shown = linesOf(await docker(managerHost, "stats", "--no-stream", "--format", "{{.Container}}"));
+  const shown = splitLines(await docker(managerHost, "stats", "--no-stream", "--format", "{{.Container}}"));
   expect(shown.map((id) => id.slice(0, 12))).toContain(container?.id.slice(0, 12));
   expect(await docker(managerHost, "ps")).not.toContain("used.1");
 });

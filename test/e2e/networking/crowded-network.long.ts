@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { Lab } from "../../../deploy/lab/lab.ts";
 import { run } from "../../../deploy/tools/command.ts";
-import { eventually, labName, linesOf } from "../harness/cluster.ts";
+import { eventually, labName, splitLines } from "../harness/cluster.ts";
 
 /*
  * One overlay network with 100 services. Their tasks and eight clients run on w1, and the service being updated runs on
@@ -19,7 +19,7 @@ async function dockerAt(socket: string, args: readonly string[]): Promise<string
 }
 const swarm = (...args: readonly string[]): Promise<string> => dockerAt(lab.host("m1").skeinSocket, args);
 const w1 = (...args: readonly string[]): Promise<string> => dockerAt(lab.host("w1").engineSocket, args);
-const callerIds = async (): Promise<readonly string[]> => linesOf(await w1("ps", "-q", "-f", "name=caller"));
+const callerIds = async (): Promise<readonly string[]> => splitLines(await w1("ps", "-q", "-f", "name=caller"));
 
 function create(name: string, node: string, options: string): Promise<string> {
   const common = `service create -d --no-resolve-image --network crowd --name ${name} --constraint node.hostname==${node}`;
@@ -35,7 +35,7 @@ beforeAll(async () => {
   await create("caller", "w1", `--replicas ${callers}`);
   for (let at = 1; at <= services; at += 1) await create(`s${at}`, "w1", "--replicas 1");
   const replicas = async (): Promise<readonly string[]> =>
-    linesOf(await swarm("service", "ls", "--format", "{{.Replicas}}"));
+    splitLines(await swarm("service", "ls", "--format", "{{.Replicas}}"));
   await eventually(
     "all tasks to run",
     async () => (await replicas()).every((line) => /^(\d+)\/\1$/.test(line)),
@@ -45,7 +45,7 @@ beforeAll(async () => {
 afterAll(() => lab.down());
 
 test("needs at most two ARP entries per container when eight containers call 100 services", async () => {
-  const pids = linesOf(await w1("inspect", "-f", "{{.State.Pid}}", ...linesOf(await w1("ps", "-q"))));
+  const pids = splitLines(await w1("inspect", "-f", "{{.State.Pid}}", ...splitLines(await w1("ps", "-q"))));
   const inEach = (command: string) =>
     run(lab.wrapCommand("w1", ["sh", "-ec", `for pid in ${pids.join(" ")}; do nsenter -t $pid -n ${command}; done`]));
   await eventually("subnet routes in all containers", async () => {
@@ -53,12 +53,12 @@ test("needs at most two ARP entries per container when eight containers call 100
   });
   for (const id of await callerIds()) {
     const output = await w1("exec", id, "sh", "-c", `for n in $(seq ${services}); do wget -qO- http://s$n/; done`);
-    expect(linesOf(output)).toEqual(Array.from({ length: services }, () => "ok"));
+    expect(splitLines(output)).toEqual(Array.from({ length: services }, () => "ok"));
   }
   const bridges = `for ns in ${lab.host("w1").stateDirectory}/skein/network/netns/*; do nsenter --net=$ns ip -4 neigh; done`;
   const listed =
     (await inEach("ip -4 neigh")).stdout + (await run(lab.wrapCommand("w1", ["sh", "-ec", bridges]))).stdout;
-  const dynamic = linesOf(listed.trim()).filter((line) => !line.includes("PERMANENT"));
+  const dynamic = splitLines(listed.trim()).filter((line) => !line.includes("PERMANENT"));
   console.log(`${dynamic.length} dynamic ARP entries for ${pids.length} containers`);
   expect(dynamic.length).toBeLessThanOrEqual(2 * pids.length);
 });
@@ -71,12 +71,12 @@ test("loses no request to the virtual IP or the routing mesh during a rolling up
   try {
     await swarm("service", "update", "--quiet", "--force", "--no-resolve-image", "web");
     const onW2 = async (): Promise<readonly string[]> =>
-      linesOf(await dockerAt(lab.host("w2").engineSocket, ["ps", "-q"]));
+      splitLines(await dockerAt(lab.host("w2").engineSocket, ["ps", "-q"]));
     await eventually("the last old task to stop", async () => (await onW2()).length === 3);
   } finally {
     await w1("exec", caller, "touch", "/tmp/stop");
   }
-  const responses = linesOf(await load);
+  const responses = splitLines(await load);
   console.log(`${responses.length} requests`);
   expect(responses.length).toBeGreaterThan(50);
   expect(responses.filter((response) => response !== "ok")).toEqual([]);

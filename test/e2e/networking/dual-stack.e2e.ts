@@ -6,9 +6,9 @@ import {
   engine,
   eventually,
   lab,
-  linesOf,
   nodeNames,
   removeAllServices,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -35,7 +35,7 @@ const at = (host: string, port = 8060): string => `http://[${lab.host(host).addr
 const get = (url: string): string => `busybox timeout 3 busybox wget -qO- '${url}'`;
 const times = (count: number, line: string): string =>
   `for i in $(seq ${count}); do ${line} || printf failed; echo; done`;
-const distinct = (text: string): string[] => [...new Set(linesOf(text))].sort();
+const distinct = (text: string): string[] => [...new Set(splitLines(text))].sort();
 const client = "[fd99::250]";
 const forwarding = "cat /proc/sys/net/ipv6/conf/all/forwarding";
 let web: readonly Container[] = [];
@@ -51,8 +51,8 @@ function inWeb(host: string, line: string): Promise<string> {
 
 /** Waits until requests to the node are served by tasks on exactly these hosts, which see the client's address. */
 async function served(node: string, hosts: readonly string[]): Promise<void> {
-  const answers = async (): Promise<string[]> => distinct(await on("client", times(12, `${get(at(node))} || exit`)));
-  await expect.poll(answers, { timeout: 60_000, message: node }).toEqual(hosts.map((host) => `${host} ${client}`));
+  const responses = async (): Promise<string[]> => distinct(await on("client", times(12, `${get(at(node))} || exit`)));
+  await expect.poll(responses, { timeout: 60_000, message: node }).toEqual(hosts.map((host) => `${host} ${client}`));
 }
 
 /** Runs a UDP equivalent of the web server in the container's network namespace, until the container stops. */
@@ -165,7 +165,7 @@ test("connects tasks in two subnets of an internal network over IPv4 and IPv6, a
   for (const { host, id } of containers) {
     const inside = (line: string): Promise<string> => engine(host, "exec", id, "sh", "-c", line);
     const reached = `for one in $(${lookUp}); do nc -w 2 $one 80 </dev/null >/dev/null && echo $one; done; :`;
-    await expect.poll(async () => linesOf(await inside(reached)), { timeout: 30_000 }).toHaveLength(10);
+    await expect.poll(async () => splitLines(await inside(reached)), { timeout: 30_000 }).toHaveLength(10);
     expect(await inside(lookUp)).toContain("10.46.0.");
     expect(await inside(`${get(at("m1"))} 2>&1; :`)).toContain("unreachable");
   }

@@ -105,9 +105,9 @@ afterAll(async () => {
 
 test("shows plaintext in a packet capture only for the unencrypted network", async () => {
   expect(await capturePackets("w1", () => reaches("w1", "w2", "open"))).toContain(secret);
-  const cable = await capturePackets("w1", () => reaches("w1", "w2"));
-  expect(cable).toContain(`${lab.host("w2").address}.4790 > ${lab.host("w1").address}.4790`);
-  expect(cable).not.toContain(secret);
+  const capture = await capturePackets("w1", () => reaches("w1", "w2"));
+  expect(capture).toContain(`${lab.host("w2").address}.4790 > ${lab.host("w1").address}.4790`);
+  expect(capture).not.toContain(secret);
 });
 
 test("uses a separate preshared key for each pair of nodes, and stores no key on disk", async () => {
@@ -160,9 +160,9 @@ test("keeps traffic flowing without skeind, and blocks plaintext without firewal
     await inTunnel("w1", `ip link ${fault}`);
     const send = (network: Network) =>
       inTask("w1", `bash --norc -c "echo over-${network} >/dev/udp/${taskOn("w2")[network]}/9"`);
-    const cable = await capturePackets("w1", () => send("closed").then(() => send("open")));
-    expect(cable).toContain("over-open");
-    expect(cable).not.toContain("over-closed");
+    const capture = await capturePackets("w1", () => send("closed").then(() => send("open")));
+    expect(capture).toContain("over-open");
+    expect(capture).not.toContain("over-closed");
   }
   await lab.start("w1");
   await waitUntilHealthy();
@@ -221,9 +221,9 @@ test("toggles routing mesh encryption with swarm update --encrypt without restar
   expect(await pageOverMesh()).toContain(secret);
   await encryptMesh(true);
   await docker("m1", "swarm", "update", "--task-history-limit", "5"); // The stock docker CLI preserves the setting.
-  const cable = await pageOverMesh();
-  expect(cable).not.toContain(secret);
-  expect(cable).not.toContain("vni 4095");
+  const capture = await pageOverMesh();
+  expect(capture).not.toContain(secret);
+  expect(capture).not.toContain("vni 4095");
   expect(await requestWithoutMeshRoutes()).not.toContain(".80: Flags");
   await encryptMesh(false);
   expect(await pageOverMesh()).toContain(secret);

@@ -6,10 +6,10 @@ import {
   eventually,
   fetchFromClient,
   lab,
-  linesOf,
   nodeNames,
   removeAllServices,
   skein,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -37,7 +37,7 @@ afterAll(async () => {
   for (const host of ["m2", "m3"]) await dockerTry(host, "network", "rm", "lan-config");
   const left = () =>
     Promise.all(nodeNames.map((host) => engine(host, "network", "ls", "-q", "--filter", "driver=macvlan")));
-  await eventually("the engines to remove the networks", async () => linesOf((await left()).join("")).length === 0);
+  await eventually("the engines to remove the networks", async () => splitLines((await left()).join("")).length === 0);
 });
 
 test("assigns local network addresses from each node's configuration, alongside an overlay and published ports", async () => {

@@ -47,13 +47,13 @@ async function peer(): Promise<string[]> {
 }
 
 async function bothWaysWork(): Promise<void> {
-  const answers = (host: string, command: string, expected: string): Promise<unknown> =>
+  const responses = (host: string, command: string, expected: string): Promise<unknown> =>
     eventually(`"${command}" on ${host}`, async () => (await sh(host, `${command} || true`)) === expected);
   const fetch = "busybox timeout 3 busybox wget -qO-";
-  await answers("m1", `docker exec $(docker ps -qf name=on-m1) ${fetch} on-w1`, "w1");
-  await answers("w1", `docker exec $(docker ps -qf name=on-w1) ${fetch} on-m1`, "m1");
-  await answers("client", `${fetch} ${lab.host("m1").address}:8082`, "w1");
-  await answers("client", `${fetch} 192.168.74.2:8081`, "m1");
+  await responses("m1", `docker exec $(docker ps -qf name=on-m1) ${fetch} on-w1`, "w1");
+  await responses("w1", `docker exec $(docker ps -qf name=on-w1) ${fetch} on-m1`, "m1");
+  await responses("client", `${fetch} ${lab.host("m1").address}:8082`, "w1");
+  await responses("client", `${fetch} 192.168.74.2:8081`, "m1");
 }
 
 test("rejects swarm init --encrypt and creates no swarm when wg is missing", async () => {

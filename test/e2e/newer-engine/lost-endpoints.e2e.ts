@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts";
-import { docker, engine, eventually, fetchFromClient, lab, linesOf } from "../harness/cluster.ts";
+import { docker, engine, eventually, fetchFromClient, lab, splitLines } from "../harness/cluster.ts";
 
 /*
  * Each fault has its own service, and a test injects all its faults at once, because most of the time is spent waiting
@@ -133,7 +133,7 @@ describe.each([
       return container !== "" && container !== firstOf("deleted") && container;
     });
     await expectServing("deleted", replacement);
-    const errors = linesOf(await docker("m1", "service", "ps", "--no-trunc", "--format", "{{.Error}}", ...names));
+    const errors = splitLines(await docker("m1", "service", "ps", "--no-trunc", "--format", "{{.Error}}", ...names));
     expect(errors.filter(Boolean)).toEqual([
       expect.stringMatching(/network endpoint lost: no interface has the address [\d.]+ of network app/),
     ]);

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildDemoImages } from "../../../deploy/images/build.ts";
 import { downloadContainerdEngine, downloadNewerEngine } from "../../../deploy/setup/newer-engine.ts";
 import { silentSteps } from "../../../deploy/tools/steps.ts";
-import { docker, engine, eventually, fetchFromClient, lab, linesOf, root } from "../harness/cluster.ts";
+import { docker, engine, eventually, fetchFromClient, lab, root, splitLines } from "../harness/cluster.ts";
 
 const hosts = ["m1", "w1"] as const;
 
@@ -69,16 +69,16 @@ describe.each([
 
   test("lets tasks reach each other by name over the overlay network", async () => {
     const container = await docker("m1", "ps", "--quiet", "--filter", "name=web");
-    const answers = new Set<string>();
+    const responses = new Set<string>();
     await eventually("responses from both tasks", async () => {
-      answers.add(await docker("m1", "exec", container, "wget", "-qO-", "http://web/"));
-      return answers.size === 2;
+      responses.add(await docker("m1", "exec", container, "wget", "-qO-", "http://web/"));
+      return responses.size === 2;
     });
   });
 
   test("returns logs from both nodes, and updates tasks on both", async () => {
     await eventually("logs of both tasks", async () => {
-      return linesOf(await docker("m1", "service", "logs", "--raw", "web")).join() === "began 1,began 1";
+      return splitLines(await docker("m1", "service", "logs", "--raw", "web")).join() === "began 1,began 1";
     });
     await docker("m1", "service", "update", "--env-add", "VERSION=2", "web");
     await eventually("the new page on both nodes", async () => (await pages()).every((page) => page?.startsWith("2 ")));
@@ -94,7 +94,7 @@ describe.each([
       return containers + (await engine("w1", "network", "ls", "--quiet", "--filter", "driver=skein")) === "";
     });
     await eventually("the manager to notice", async () => {
-      const nodes = linesOf(await docker("m1", "node", "ls", "--format", "{{.Hostname}} {{.Status}}"));
+      const nodes = splitLines(await docker("m1", "node", "ls", "--format", "{{.Hostname}} {{.Status}}"));
       return nodes.includes("w1 Down");
     });
   });

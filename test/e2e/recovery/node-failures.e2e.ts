@@ -8,13 +8,13 @@ import {
   fetchFromClient,
   lab,
   leader,
-  linesOf,
   managerNames,
   nodeNames,
   removeAllServices,
   runningContainers,
   skein,
   sleeper,
+  splitLines,
   startLoad,
   waitForContainers,
   waitUntilHealthy,
@@ -57,7 +57,7 @@ describe("faults", () => {
     await lab.kill("w1");
     await waitForContainers("witness", 5);
     await eventually("three web tasks on other nodes", async () => {
-      const rows = linesOf(
+      const rows = splitLines(
         await docker(
           "m1",
           "service",
@@ -127,13 +127,13 @@ describe("faults", () => {
       );
       return made.code === 0 || made.stderr.includes("already exists");
     });
-    const listed = linesOf(await docker(managerHost, "service", "ls", "--format", "{{.Name}}"));
+    const listed = splitLines(await docker(managerHost, "service", "ls", "--format", "{{.Name}}"));
     expect(names.filter((name) => !listed.includes(name))).toEqual([]);
     const after = (await runningContainers()).map(({ id }) => id);
     expect(before.filter((id) => !after.includes(id))).toEqual([]);
     await lab.start(old);
     await waitUntilHealthy();
-    const everywhere = linesOf(await docker(old, "service", "ls", "--format", "{{.Name}}"));
+    const everywhere = splitLines(await docker(old, "service", "ls", "--format", "{{.Name}}"));
     expect(names.filter((name) => !everywhere.includes(name))).toEqual([]);
     await docker("m1", "service", "rm", "after-the-loss", ...names);
   });
@@ -156,8 +156,8 @@ describe("faults", () => {
   });
 
   test("keeps the cluster, services and data when all five hosts lose power", async () => {
-    const nodesBefore = linesOf(await docker("m1", "node", "ls", "-q")).sort();
-    const servicesBefore = linesOf(await docker("m1", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort();
+    const nodesBefore = splitLines(await docker("m1", "node", "ls", "-q")).sort();
+    const servicesBefore = splitLines(await docker("m1", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort();
     const counted = await countShown(pageOf("m1"));
     const [redis] = await runningContainers("counter_redis");
     // The demo's redis flushes its append-only file only once a second, so save explicitly to get the count onto disk.
@@ -166,8 +166,8 @@ describe("faults", () => {
     expect(await runningContainers()).toEqual([]);
     await Promise.all(nodeNames.map((host) => lab.start(host)));
     await waitUntilSettled();
-    expect(linesOf(await docker("m1", "node", "ls", "-q")).sort()).toEqual(nodesBefore);
-    expect(linesOf(await docker("m2", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort()).toEqual(
+    expect(splitLines(await docker("m1", "node", "ls", "-q")).sort()).toEqual(nodesBefore);
+    expect(splitLines(await docker("m2", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort()).toEqual(
       servicesBefore,
     );
     expect(await countShown(pageOf("m2"))).toBeGreaterThan(counted);
@@ -185,7 +185,7 @@ async function countShown(url: string): Promise<number> {
 /** Waits until no orphaned task container is running, and returns the empty list. */
 async function orphanContainers(): Promise<string[]> {
   const wanted = new Set(
-    linesOf(
+    splitLines(
       await docker(
         "m1",
         "stack",

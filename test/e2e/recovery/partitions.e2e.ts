@@ -5,12 +5,12 @@ import {
   eventually,
   lab,
   leader,
-  linesOf,
   managerNames,
   nodeNames,
   removeAllServices,
   runningContainers,
   sleeper,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -28,7 +28,7 @@ afterAll(async () => {
 /** Returns the hosts where a witness task is both desired and reported as running. */
 async function witnesses(managerHost: string): Promise<string[]> {
   const args = ["--filter", "desired-state=running", "--format", "{{.Node}} {{.CurrentState}}"];
-  const rows = linesOf(await docker(managerHost, "service", "ps", "witness", ...args));
+  const rows = splitLines(await docker(managerHost, "service", "ps", "witness", ...args));
   return rows.filter((row) => / Running/.test(row)).map((row) => row.split(" ")[0] ?? "");
 }
 
@@ -75,7 +75,7 @@ describe("partitioned and frozen hosts", () => {
     });
     await lab.heal(old);
     await waitUntilConverged();
-    const names = linesOf(await docker(old, "service", "ls", "--format", "{{.Name}}"));
+    const names = splitLines(await docker(old, "service", "ls", "--format", "{{.Name}}"));
     expect(names).toContain("behind-the-cut");
     expect(names).not.toContain("alone");
     await docker("m1", "service", "rm", "behind-the-cut");

@@ -5,9 +5,9 @@ import {
   eventually,
   fetchFromClient,
   lab,
-  linesOf,
   removeAllServices,
   runningContainers,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -44,12 +44,14 @@ test("recovers from the loss of two of three managers with one command, and prom
   // The two failed managers come back. They rejoin as workers, and are then promoted again.
   await Promise.all(lost.map((host) => lab.start(host)));
   await eventually("both nodes to be workers", async () => {
-    const rows = linesOf(await docker("m1", "node", "ls", "--format", "{{.Hostname}} {{.Status}}/{{.ManagerStatus}}"));
+    const rows = splitLines(
+      await docker("m1", "node", "ls", "--format", "{{.Hostname}} {{.Status}}/{{.ManagerStatus}}"),
+    );
     return lost.every((host) => rows.includes(`${host} Ready/`));
   });
   await docker("m1", "node", "promote", ...lost);
   await waitUntilHealthy();
-  expect(linesOf(await docker("m2", "service", "ls", "--format", "{{.Name}}")).sort()).toEqual(["later", "shop"]);
+  expect(splitLines(await docker("m2", "service", "ls", "--format", "{{.Name}}")).sort()).toEqual(["later", "shop"]);
   expect((await runningContainers("shop")).sort(byId)).toEqual([...before].sort(byId));
 });
 

@@ -1,5 +1,13 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, dockerTry, linesOf, removeAllServices, skein, sleeper, waitUntilHealthy } from "../harness/cluster.ts";
+import {
+  docker,
+  dockerTry,
+  removeAllServices,
+  skein,
+  sleeper,
+  splitLines,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
 
 /* Tests the author of a change in events, in a service's history, and in the audit log. */
 
@@ -17,7 +25,9 @@ test("attributes a docker CLI change to the Unix user on every manager", async (
   expect((await dockerTry("m3", "service", "create", "--name", "web", ...sleeper)).code).toBe(1);
   await docker("m3", "service", "rm", "web");
 
-  const listed = linesOf(await skein("m2", "audit", "--since", since, "--format", "{{.By}}: {{.Change}}: {{.Result}}"));
+  const listed = splitLines(
+    await skein("m2", "audit", "--since", since, "--format", "{{.By}}: {{.Change}}: {{.Result}}"),
+  );
   const [, user = ""] = /^(.+?): service rm/.exec(listed[0] ?? "") ?? [];
   expect(listed).toEqual([
     `${user}: service rm web: done`,
@@ -28,6 +38,6 @@ test("attributes a docker CLI change to the Unix user on every manager", async (
   const until = String(Date.now() / 1_000);
   const format = '{{.Action}} {{index .Actor.Attributes "by"}}';
   const events = ["events", "--since", since, "--until", until, "--filter", "type=service", "--format", format];
-  const named = linesOf(await docker("m3", ...events)).filter((line) => line.endsWith(user));
+  const named = splitLines(await docker("m3", ...events)).filter((line) => line.endsWith(user));
   expect(named).toEqual([`create ${user}`, `update ${user}`, `remove ${user}`]);
 });

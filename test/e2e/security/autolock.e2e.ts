@@ -40,9 +40,9 @@ const isDisconnected = async (host: string, via: string): Promise<boolean> =>
   (await docker(via, "node", "ls", "--filter", `name=${host}`, "--format", "{{.Status}}")) === "Disconnected";
 
 /** Kills the manager's skeind and starts it again. */
-async function restarted(host: string, meanwhile: () => Promise<void> = () => Promise.resolve()): Promise<void> {
+async function restartManager(host: string, whileDown: () => Promise<void> = () => Promise.resolve()): Promise<void> {
   await lab.killAgent(host);
-  await meanwhile();
+  await whileDown();
   await lab.start(host);
   expect(await stateOf(host)).toBe("locked");
 }
@@ -84,7 +84,7 @@ test("fails no requests while managers are killed, restart locked and are unlock
   const load = startLoad(nodeNames.map((host) => `http://${lab.host(host).address}:8080/`));
   await load.waitForResponses(20);
 
-  await restarted(first);
+  await restartManager(first);
   expect((await dockerTry(first, "node", "ls")).stderr).toContain('Please use "docker swarm unlock" to unlock it.');
   await eventually("the locked manager's session", () => isDisconnected(first, second));
   const output = await docker(second, "node", "inspect", "--format", "{{.Status.Message}}", first);
@@ -100,7 +100,7 @@ test("fails no requests while managers are killed, restart locked and are unlock
   expect((await runningContainers("counter_agent")).map(({ id }) => id)).toContain(agent);
 
   let rotated = "";
-  await restarted(second, async () => {
+  await restartManager(second, async () => {
     rotated = await docker(first, "swarm", "unlock-key", "--rotate", "-q");
   });
   expect(rotated).not.toBe(key);
@@ -119,7 +119,7 @@ test("keeps a locked manager's task reachable on its published port and from tas
   await docker(first, ...create, "--name", "db", ...on(third), "--mount", "dst=/data", "-p", "18091:80", ...server);
   const [task] = await waitForContainers("db", 1);
   const key = await docker(first, "swarm", "unlock-key", "-q");
-  await restarted(third);
+  await restartManager(third);
   try {
     await eventually("the locked manager's session", () => isDisconnected(third, first));
     await docker(first, ...create, "--name", "app", ...on(first), "busybox:latest", "sleep", "1d");

@@ -5,11 +5,11 @@ import {
   eventually,
   fetchFromClient,
   lab,
-  linesOf,
   nodeNames,
   removeAllServices,
   runningContainers,
   skein,
+  splitLines,
   startLoad,
   waitForContainers,
   waitUntilHealthy,
@@ -42,7 +42,7 @@ afterAll(async () => {
 });
 
 async function nodes(): Promise<readonly string[]> {
-  return linesOf(await docker("m2", "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.TLSStatus}}")).sort();
+  return splitLines(await docker("m2", "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.TLSStatus}}")).sort();
 }
 
 test("rotates the root CA without losing a request, a container or a node", async () => {

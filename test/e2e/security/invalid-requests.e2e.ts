@@ -7,18 +7,18 @@ import {
   engine,
   eventually,
   lab,
-  linesOf,
   removeAllServices,
   skeinTry,
   sleeper,
+  splitLines,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
 test("rejects publishing the port that managers listen on", async () => {
   await waitUntilHealthy();
-  const refused = await dockerTry("m1", "service", "create", "--detach", "--publish", "2377:80", "busybox");
-  expect(refused.code).toBe(1);
-  expect(refused.stderr).toContain("port '2377' is reserved for cluster communication");
+  const rejected = await dockerTry("m1", "service", "create", "--detach", "--publish", "2377:80", "busybox");
+  expect(rejected.code).toBe(1);
+  expect(rejected.stderr).toContain("port '2377' is reserved for cluster communication");
 });
 
 describe("an invalid join is rejected with the reason, and leaves no state", () => {
@@ -44,7 +44,7 @@ describe("an invalid join is rejected with the reason, and leaves no state", () 
       async () => (await docker("m1", "node", "inspect", id, "--format", "{{.Status.State}}")) === "down",
     );
     await docker("m1", "node", "rm", id);
-    before = filesOf(lab.host("w2").stateDirectory);
+    before = getFiles(lab.host("w2").stateDirectory);
   });
 
   afterAll(async () => {
@@ -67,25 +67,25 @@ describe("an invalid join is rejected with the reason, and leaves no state", () 
     ],
   ];
   test.each(cases)("%s", async (_, token, reason) => {
-    const refused = await dockerTry("w2", "swarm", "join", "--token", token(), leaderAddress());
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toMatch(reason);
+    const rejected = await dockerTry("w2", "swarm", "join", "--token", token(), leaderAddress());
+    expect(rejected.code).toBe(1);
+    expect(rejected.stderr).toMatch(reason);
     expect(await docker("w2", "info", "--format", "{{.Swarm.LocalNodeState}}")).toBe("inactive");
-    expect(filesOf(lab.host("w2").stateDirectory)).toEqual(before);
-    expect(linesOf(await docker("m1", "node", "ls", "-q"))).toHaveLength(4);
+    expect(getFiles(lab.host("w2").stateDirectory)).toEqual(before);
+    expect(splitLines(await docker("m1", "node", "ls", "-q"))).toHaveLength(4);
   });
 
   test("rejects the old join token after a rotation", async () => {
     const rotated = (await docker("m1", "swarm", "join-token", "-q", "--rotate", "worker")).trim();
     expect(rotated).not.toBe(good);
-    const refused = await dockerTry("w2", "swarm", "join", "--token", good, leaderAddress());
-    expect(refused.stderr).toMatch(/valid join token is necessary/);
+    const rejected = await dockerTry("w2", "swarm", "join", "--token", good, leaderAddress());
+    expect(rejected.stderr).toMatch(/valid join token is necessary/);
     good = rotated;
   });
 
   test("explains how to join when a node outside a swarm receives a cluster request", async () => {
-    const refused = await dockerTry("w2", "node", "ls");
-    expect(refused.stderr).toContain("This node is not a swarm manager");
+    const rejected = await dockerTry("w2", "node", "ls");
+    expect(rejected.stderr).toContain("This node is not a swarm manager");
     expect((await skeinTry("w2", "node", "ls")).code).toBe(1);
   });
 });
@@ -199,18 +199,18 @@ type Traces = Readonly<Record<"containers" | "networks" | "links" | "secrets", r
 /** Returns the resources that the swarm has created on a host, excluding its state files. */
 async function tracesOn(host: string): Promise<Traces> {
   const inside = async (...args: readonly string[]): Promise<string[]> =>
-    linesOf((await lab.exec(host, args)).stdout.trim());
+    splitLines((await lab.exec(host, args)).stdout.trim());
   const links = await inside("ip", "-brief", "link");
   return {
-    containers: linesOf(await engine(host, "ps", "--all", "--quiet")),
-    networks: linesOf(await engine(host, "network", "ls", "--quiet", "--filter", "driver=skein")),
+    containers: splitLines(await engine(host, "ps", "--all", "--quiet")),
+    networks: splitLines(await engine(host, "network", "ls", "--quiet", "--filter", "driver=skein")),
     links: links.filter((line) => !/^(lo|eth0|docker0)\b/.test(line)),
     secrets: await inside("find", "/run/skein/", "-type", "f"),
   };
 }
 
 /** Returns the paths of all identity and Raft files that could be left behind. */
-function filesOf(directory: string): string[] {
+function getFiles(directory: string): string[] {
   const all = readdirSync(directory, { recursive: true }).map(String);
   return all
     .filter((path) => /\.(pem|crt|key|json)$|identity|raft|certificate/.test(path) && !/^docker|docker\//.test(path))

@@ -5,7 +5,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Output } from "../../../deploy/tools/command.ts";
-import { lab, removeAllServices, secondsOf, skein, waitForContainers, waitUntilHealthy } from "../harness/cluster.ts";
+import {
+  lab,
+  measureSeconds,
+  removeAllServices,
+  skein,
+  waitForContainers,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
 
 /* Tests the stock docker CLI on a host without Skein, over TLS with the files of an access grant. */
 
@@ -21,15 +28,15 @@ afterAll(async () => {
 });
 
 /** Returns the command that runs docker on the client host against a manager. */
-function words(manager: string, ...args: readonly string[]): string[] {
+function commandPrefix(manager: string, ...args: readonly string[]): string[] {
   const to = `tcp://${lab.host(manager).address}:2376`;
   const files = ["--tlscacert", "ca.pem", "--tlscert", "cert.pem", "--tlskey", "key.pem"];
   const named = files.map((arg) => (arg.startsWith("--") ? arg : `${directory}/alice/${arg}`));
   return ["env", `HOME=${directory}`, "docker", "--host", to, "--tlsverify", ...named, ...args];
 }
 
-function remotely(manager: string, args: readonly string[], input = ""): Promise<Output> {
-  return lab.exec("client", words(manager, ...args), input);
+function runRemotely(manager: string, args: readonly string[], input = ""): Promise<Output> {
+  return lab.exec("client", commandPrefix(manager, ...args), input);
 }
 
 test("serves remote clients on every manager, including containers on other nodes and stdin until EOF", async () => {
@@ -44,19 +51,22 @@ test("serves remote clients on every manager, including containers on other node
     "--stop-grace-period",
     "1s",
   ];
-  const created = await remotely("m1", [...service, "busybox", "sh", "-c", "while sleep 0.1; do echo tick; done"]);
+  const created = await runRemotely("m1", [...service, "busybox", "sh", "-c", "while sleep 0.1; do echo tick; done"]);
   expect(created).toMatchObject({ code: 0 });
   const containers = await waitForContainers("ticking", 5);
   const id = containers.find(({ host }) => host === "w2")?.id ?? "";
   for (const manager of ["m1", "m2", "m3"]) {
-    const copied = await remotely(manager, ["exec", "--interactive", id, "cat"], "to the end\n");
+    const copied = await runRemotely(manager, ["exec", "--interactive", id, "cat"], "to the end\n");
     expect({ manager, ...copied }).toEqual({ manager, code: 0, stdout: "to the end\n", stderr: "" });
   }
 });
 
 test("closes open streams on every manager when a grant is revoked", async () => {
   const streams = ["m1", "m2", "m3"].map((manager) => {
-    const [program = "", ...rest] = lab.wrapCommand("client", words(manager, "service", "logs", "--follow", "ticking"));
+    const [program = "", ...rest] = lab.wrapCommand(
+      "client",
+      commandPrefix(manager, "service", "logs", "--follow", "ticking"),
+    );
     return spawn(program, rest, { stdio: ["ignore", "pipe", "ignore"] });
   });
   const ended = streams.map((stream) =>
@@ -67,9 +77,9 @@ test("closes open streams on every manager when a grant is revoked", async () =>
   );
   await Promise.all(streams.map(line));
   await skein("m1", "access", "revoke", "alice");
-  expect(await secondsOf(() => Promise.all(ended))).toBeLessThan(2);
-  const refused = await remotely("m2", ["node", "ls"]);
-  expect(refused).toMatchObject({
+  expect(await measureSeconds(() => Promise.all(ended))).toBeLessThan(2);
+  const rejected = await runRemotely("m2", ["node", "ls"]);
+  expect(rejected).toMatchObject({
     code: 1,
     stderr: expect.stringContaining("the certificate is invalid or has been revoked"),
   });

@@ -6,10 +6,10 @@ import type { Output } from "../../../deploy/tools/command.ts";
 import {
   docker,
   lab,
-  linesOf,
   removeAllServices,
   root,
   skein,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -59,7 +59,7 @@ async function probePermissions(args: readonly string[]): Promise<object> {
   const scaled = await onClient([...args, "service", "scale", "--detach", "shop_web=2"]);
   const labelled = await onClient([...args, "node", "update", "--label-add", "by=docker", "w1"]);
   const outcome = ({ code, stderr }: Output): string => (code === 0 ? "done" : stderr);
-  return { services: linesOf(listed.stdout.trim()).sort(), scaled: outcome(scaled), labelled: outcome(labelled) };
+  return { services: splitLines(listed.stdout.trim()).sort(), scaled: outcome(scaled), labelled: outcome(labelled) };
 }
 
 describe.each(roles)("$role", ({ role, rights, services, scaled, labelled }) => {

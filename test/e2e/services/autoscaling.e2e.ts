@@ -1,5 +1,12 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, linesOf, removeAllServices, skein, waitForContainers, waitUntilHealthy } from "../harness/cluster.ts";
+import {
+  docker,
+  removeAllServices,
+  skein,
+  splitLines,
+  waitForContainers,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
 
 beforeAll(async () => {
   await waitUntilHealthy();
@@ -17,7 +24,7 @@ test("autoscales a service with its load, and keeps the replica count across an 
   const replicas = async (): Promise<string> =>
     await docker("m1", "service", "ls", "--format", "{{.Name}} {{.Replicas}}");
   expect(await replicas()).toBe("busy 3/3");
-  const used = linesOf(await skein("m1", "top", "--format", "{{.Name}} {{.CPU}}", "busy"));
+  const used = splitLines(await skein("m1", "top", "--format", "{{.Name}} {{.CPU}}", "busy"));
   expect(used.map((line) => line.replace(/\.\d%$/, "%")).sort()).toEqual(
     [1, 2, 3].map((slot) => expect.stringMatching(`^busy.${slot} (1\\d|2\\d)%$`)),
   );

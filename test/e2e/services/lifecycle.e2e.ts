@@ -5,11 +5,11 @@ import {
   eventually,
   fetchFromClient,
   lab,
-  linesOf,
   managerNames,
   removeAllServices,
   runningContainers,
   sleeper,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -22,7 +22,9 @@ afterAll(removeAllServices);
 
 describe("the stock docker CLI", () => {
   test.each(managerNames)("lists five nodes and one leader with node ls on %s", async (host) => {
-    const rows = linesOf(await docker(host, "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.ManagerStatus}}"));
+    const rows = splitLines(
+      await docker(host, "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.ManagerStatus}}"),
+    );
     expect(rows.map((row) => row.split(" ")[0]).sort()).toEqual(["m1", "m2", "m3", "w1", "w2"]);
     expect(rows.filter((row) => row.endsWith("Leader"))).toHaveLength(1);
     expect(rows.filter((row) => row.endsWith("Reachable"))).toHaveLength(2);
@@ -41,7 +43,7 @@ describe("the stock docker CLI", () => {
 
   test("exports cluster metrics to Prometheus only from the leader", async () => {
     const pages = managerNames.map((host) => fetchFromClient(`http://${lab.host(host).address}:9324/metrics`));
-    const lines = (await Promise.all(pages)).flatMap((page) => linesOf(page ?? ""));
+    const lines = (await Promise.all(pages)).flatMap((page) => splitLines(page ?? ""));
     expect(lines.filter((line) => line === "swarm_manager_leader 1")).toHaveLength(1);
     const nodes = lines.filter((line) => line.startsWith("swarm_manager_nodes") && !line.endsWith(" 0"));
     expect(nodes).toEqual(['swarm_manager_nodes{state="ready"} 5']);
@@ -50,7 +52,7 @@ describe("the stock docker CLI", () => {
   test("spreads tasks on create, adds and removes tasks on scale, and cleans up on rm", async () => {
     await docker("m1", "service", "create", "--quiet", "--name", "s", "--replicas", "6", ...sleeper);
     const six = await waitForContainers("s", 6);
-    const nodes = linesOf(
+    const nodes = splitLines(
       await docker("m2", "service", "ps", "s", "--filter", "desired-state=running", "--format", "{{.Node}}"),
     );
     expect(nodes).toHaveLength(6);
@@ -68,7 +70,7 @@ describe("the stock docker CLI", () => {
 
     await docker("m1", "service", "rm", "s");
     await eventually("no container of s", async () => (await runningContainers("s")).length === 0);
-    expect(linesOf(await docker("m3", "service", "ls", "-q"))).toEqual([]);
+    expect(splitLines(await docker("m3", "service", "ls", "-q"))).toEqual([]);
   });
 
   test("runs a global service on every node, and moves tasks off a drained node", async () => {
@@ -187,10 +189,10 @@ describe("the stock docker CLI", () => {
       "0.5",
     );
     await eventually("the history to reach its limit", async () => {
-      const rows = linesOf(await docker("m1", "service", "ps", "restless", "-q"));
+      const rows = splitLines(await docker("m1", "service", "ps", "restless", "-q"));
       return rows.length >= 6;
     });
-    const total = linesOf(await docker("m1", "service", "ps", "restless", "-q")).length;
+    const total = splitLines(await docker("m1", "service", "ps", "restless", "-q")).length;
     expect(total).toBeLessThanOrEqual(8); // Five terminated tasks, the live task, and any tasks that are being removed.
     await docker("m1", "service", "rm", "restless");
     await eventually("nothing left", async () => (await runningContainers()).length === 0);

@@ -10,11 +10,11 @@ import {
   eventually,
   fetchFromClient,
   lab,
-  linesOf,
   nodeNames,
   removeAllServices,
   runningContainers,
   sleeper,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -68,7 +68,7 @@ async function inspected(service: string): Promise<Inspected[]> {
 
 async function containerIds(host: string, service: string): Promise<string[]> {
   const filter = `label=com.docker.swarm.service.name=${service}`;
-  return linesOf(await engine(host, "ps", "--all", "--quiet", "--no-trunc", "--filter", filter));
+  return splitLines(await engine(host, "ps", "--all", "--quiet", "--no-trunc", "--filter", filter));
 }
 
 function create(name: string, ...args: readonly string[]): Promise<string> {
@@ -88,7 +88,7 @@ async function updateState(service: string): Promise<string> {
 }
 
 function taskRows(service: string, format: string, ...more: readonly string[]): Promise<string[]> {
-  return docker("m1", "service", "ps", service, "--no-trunc", "--format", format, ...more).then(linesOf);
+  return docker("m1", "service", "ps", service, "--no-trunc", "--format", format, ...more).then(splitLines);
 }
 
 /** A task as the API returns it. */
@@ -103,7 +103,9 @@ interface InspectedTask {
 }
 
 /** Returns the stopped task and the desired task of each slot that has had two tasks. */
-async function movesOf(service: string): Promise<{ readonly old: InspectedTask; readonly successor: InspectedTask }[]> {
+async function computeMoves(
+  service: string,
+): Promise<{ readonly old: InspectedTask; readonly successor: InspectedTask }[]> {
   const ids = await taskRows(service, "{{.ID}}");
   // The cast follows the API's response type.
   const tasks = JSON.parse(await docker("m1", "inspect", "--type", "task", ...ids)) as readonly InspectedTask[];
@@ -155,8 +157,8 @@ test("keeps all old tasks running and reports the error when the new image does 
   const idsOf = (containers: typeof before): string[] => containers.map(({ id }) => id).sort();
   expect(idsOf(await runningContainers("absent"))).toEqual(idsOf(before));
 
-  const cure = ["--no-resolve-image", "--image", "busybox:latest", "--force"];
-  await docker("m1", "service", "update", "--detach", ...cure, "absent");
+  const fix = ["--no-resolve-image", "--image", "busybox:latest", "--force"];
+  await docker("m1", "service", "update", "--detach", ...fix, "absent");
   await eventually("the update", async () => (await updateState("absent")) === "completed");
   const after = await waitForContainers("absent", 3);
   expect(after.filter(({ id }) => before.some((old) => old.id === id))).toEqual([]);
@@ -229,7 +231,7 @@ test("keeps the desired number of replicas running throughout a start-first drai
   const before = [...(await waitForContainers("moved", 4)), ...(await waitForContainers("waves", 4))];
   expect(before.filter(({ host }) => host === "w1")).toHaveLength(4);
   const listed = async (): Promise<readonly (readonly [string, number])[]> => {
-    const rows = linesOf(await docker("m1", "service", "ls", "--format", "{{.Name}} {{.Replicas}}"));
+    const rows = splitLines(await docker("m1", "service", "ls", "--format", "{{.Name}} {{.Replicas}}"));
     return rows.map((row) => row.split(/[ /]/)).map(([name = "", running = ""]) => [name, Number(running)] as const);
   };
   const least = new Map(await listed());
@@ -247,7 +249,7 @@ test("keeps the desired number of replicas running throughout a start-first drai
   expect(least.get("waves")).toBeGreaterThanOrEqual(3);
 
   const moves = await eventually("the stopped tasks' last reports", async () => {
-    const found = await movesOf("moved");
+    const found = await computeMoves("moved");
     return found.length === 2 && found.every(({ old }) => old.Status.State === "shutdown") ? found : undefined;
   });
   for (const { old, successor } of moves) {
@@ -287,19 +289,19 @@ test("mounts secrets and configs with owner, mode and expanded templates, and ne
   const [reader] = await waitForContainers("reader", 1);
   const inside = (...args: readonly string[]): Promise<string> => engine("w2", "exec", reader?.id ?? "", ...args);
   const files = ["/run/secrets/key", "/etc/filled", "/etc/plain"];
-  expect(linesOf(await inside("stat", "-c", "%u:%g %a %n", ...files))).toEqual([
+  expect(splitLines(await inside("stat", "-c", "%u:%g %a %n", ...files))).toEqual([
     ...["1000:100 400 /run/secrets/key", "5:6 440 /etc/filled", "0:0 444 /etc/plain"],
   ]);
   expect(await inside("cat", "/run/secrets/key")).toBe(arg);
   expect(await inside("cat", "/etc/filled")).toBe(`reader w2 eu ${plain} ${arg}`);
-  expect(linesOf(await inside("stat", "-f", "-c", "%T", "/run/secrets/key", "/etc/filled"))).toEqual([
+  expect(splitLines(await inside("stat", "-f", "-c", "%T", "/run/secrets/key", "/etc/filled"))).toEqual([
     "tmpfs",
     "tmpfs",
   ]);
   expect(await engine("w2", "inspect", reader?.id ?? "")).not.toContain(arg);
   const disks = nodeNames.map((host) => lab.host(host).stateDirectory);
   const filesWith = async (text: string): Promise<string[]> =>
-    linesOf((await attempt(["grep", "-rlF", "--exclude-dir=overlay2", text, ...disks])).stdout.trim());
+    splitLines((await attempt(["grep", "-rlF", "--exclude-dir=overlay2", text, ...disks])).stdout.trim());
   expect(await filesWith(plain)).not.toEqual([]);
   expect(await filesWith(arg)).toEqual([]);
   await removed("reader");
@@ -316,8 +318,8 @@ test("explains tasks blocked by max replicas or host-mode ports, and rejects a c
   expect((await waitForContainers("most", 2)).map(({ host }) => host).sort()).toEqual(["w1", "w2"]);
   expect((await waitForContainers("port", 2)).map(({ host }) => host).sort()).toEqual(["w1", "w2"]);
   const claim = ["--detach", "--name", "claim", "--publish", "target=80,published=18080", ...sleeper];
-  const refused = await dockerTry("m1", "service", "create", ...claim);
-  expect(refused.stderr).toMatch(/port '18080' is already in use by service 'port' \(\w+\) as a host-published port/);
+  const rejected = await dockerTry("m1", "service", "create", ...claim);
+  expect(rejected.stderr).toMatch(/port '18080' is already in use by service 'port' \(\w+\) as a host-published port/);
   await removed("most", "port");
 });
 
@@ -339,15 +341,15 @@ test("publishes a port, restricts it to the nodes, and opens it again without a 
   const before = await waitForContainers("site", 1);
   const url = `http://${lab.host("w2").address}:18082/hostname`;
   const update = (...change: readonly string[]) => docker("m1", "service", "update", "--detach", ...change, "site");
-  const answers = async () => (await fetchFromClient(url)) !== undefined;
+  const responses = async () => (await fetchFromClient(url)) !== undefined;
   await update("--publish-add", "18082:80");
-  await eventually("the port to respond", answers);
+  await eventually("the port to respond", responses);
   await update("--label-add", "skein.publish-on=127.0.0.1");
-  await eventually("the port to be closed to external clients", async () => !(await answers()));
+  await eventually("the port to be closed to external clients", async () => !(await responses()));
   const managerHost = ["sh", "-c", "printf 'GET /hostname HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 3 127.0.0.1 18082"];
   expect((await lab.exec("w2", managerHost)).stdout).toContain("200 OK");
   await update("--label-rm", "skein.publish-on");
-  await eventually("the port to respond again", answers);
+  await eventually("the port to respond again", responses);
   expect(await runningContainers("site")).toEqual(before);
   await removed("site");
 });
@@ -371,8 +373,8 @@ test("expands templates for each task, and rejects an invalid template on create
   ]);
   await removed("filled");
   for (const [index, { host }] of containers.entries()) await engine(host, "volume", "rm", `filled-${index + 1}`);
-  const refused = await dockerTry("m1", "service", "create", "--detach", "--env", "A={{.Task.Nothing}}", ...sleeper);
-  expect(refused.stderr).toContain("expanding Env A failed: template: can't evaluate field Nothing");
+  const rejected = await dockerTry("m1", "service", "create", "--detach", "--env", "A={{.Task.Nothing}}", ...sleeper);
+  expect(rejected.stderr).toContain("expanding Env A failed: template: can't evaluate field Nothing");
 });
 
 test("counts restart attempts only within their window", async () => {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, linesOf, removeAllServices, skein, waitUntilHealthy } from "../harness/cluster.ts";
+import { docker, removeAllServices, skein, splitLines, waitUntilHealthy } from "../harness/cluster.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "skein-redeploy-"));
 
@@ -33,6 +33,8 @@ test("redeploys a stack with a fixed subnet and VXLAN ID while its old tasks are
   await skein("m1", ...args);
   await docker("m1", "stack", "rm", "again");
   await skein("m1", ...args);
-  const states = linesOf(await docker("m1", "service", "ps", "--format={{.CurrentState}}", "again_probe", "again_web"));
+  const states = splitLines(
+    await docker("m1", "service", "ps", "--format={{.CurrentState}}", "again_probe", "again_web"),
+  );
   expect(states.map((state) => state.split(" ")[0]).sort()).toEqual(["Complete", "Running"]);
 });

@@ -12,11 +12,11 @@ import {
   eventually,
   fetchFromClient,
   lab,
-  linesOf,
   nodeNames,
   removeAllServices,
   root,
   skeinTry,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -56,7 +56,7 @@ async function push(image: string, version: number, ...login: readonly string[])
 async function forget(host: string): Promise<void> {
   const address = lab.host("client").address;
   const images = await engine(host, "images", "--format", "{{.Repository}} {{.ID}}");
-  const ours = linesOf(images).filter((line) => line.startsWith(address));
+  const ours = splitLines(images).filter((line) => line.startsWith(address));
   const ids = [...new Set(ours.map((line) => line.split(" ")[1] ?? ""))];
   if (ids.length > 0) await engine(host, "rmi", "--force", ...ids);
 }
@@ -67,18 +67,18 @@ async function versions(service: string, count = 5): Promise<readonly string[]> 
   return await Promise.all(
     containers.map(async ({ host, id }) => {
       const env = await engine(host, "inspect", "--format", "{{range .Config.Env}}{{println .}}{{end}}", id);
-      return linesOf(env).find((line) => line.startsWith("VERSION=")) ?? "";
+      return splitLines(env).find((line) => line.startsWith("VERSION=")) ?? "";
     }),
   );
 }
 
-const asleep = ["--stop-grace-period", "1s"] as const;
+const idleCommand = ["--stop-grace-period", "1s"] as const;
 const five = (value: string): readonly string[] => Array.from({ length: 5 }, () => value);
 
 test("rolls out a moved tag to every node on update, and changes nothing if the tag has not moved", async () => {
   const image = `${await registry(5000)}/team/app:1`;
   await push(image, 1);
-  const args = ["--quiet", "--name", "app", "--mode", "global", ...asleep];
+  const args = ["--quiet", "--name", "app", "--mode", "global", ...idleCommand];
   await docker("m1", "service", "create", ...args, image, "sleep", "100000");
   expect(await versions("app")).toEqual(five("VERSION=1"));
   const pinned = await docker(
@@ -110,7 +110,7 @@ test("rolls out a moved tag to every node on update, and changes nothing if the 
 
 test("detects a moved tag when the client sends no digest, as Docker 29 and Dokploy do", async () => {
   const image = `${await registry(5002)}/team/web:1`;
-  const args = ["--quiet", "--mode", "global", "--update-parallelism", "5", "--update-monitor", "1s", ...asleep];
+  const args = ["--quiet", "--mode", "global", "--update-parallelism", "5", "--update-monitor", "1s", ...idleCommand];
   const update = ["service", "update", "--quiet"] as const;
   const everywhere = async (service: string, version: number): Promise<void> => {
     const isThere = async () => `${await versions(service)}` === `${five(`VERSION=${version}`)}`;
@@ -136,7 +136,7 @@ test("detects a moved tag when the client sends no digest, as Docker 29 and Dokp
   const errors = ["--no-trunc", "--filter", "desired-state=running", "--format", "{{.Error}}"] as const;
   const cached = `pull failed, using cached image ${image}@sha256:`;
   expect(
-    linesOf(await docker("m1", "service", "ps", "bare", ...errors)).filter((line) => line.includes(cached)),
+    splitLines(await docker("m1", "service", "ps", "bare", ...errors)).filter((line) => line.includes(cached)),
   ).toHaveLength(5);
   for (const cli of [dockerTry, skeinTry]) {
     const { code, stderr } = await cli("m1", ...update, "--image", image, "pinned");
@@ -154,19 +154,27 @@ test("pulls with the service's registry credentials, and explains how to supply 
   const image = `${address}/private:1`;
   await push(image, 3, ...login);
 
-  const refused = ["--detach", "--name", "refused", "--restart-condition", "none", "--constraint", "node.hostname==w1"];
-  await docker("m1", "service", "create", ...refused, image, "sleep", "100000");
+  const rejected = [
+    "--detach",
+    "--name",
+    "refused",
+    "--restart-condition",
+    "none",
+    "--constraint",
+    "node.hostname==w1",
+  ];
+  await docker("m1", "service", "create", ...rejected, image, "sleep", "100000");
   await eventually("the refusal", async () => {
     const errors = await docker("m1", "service", "ps", "refused", "--no-trunc", "--format", "{{.Error}}");
     return errors.includes("create or update the service with --with-registry-auth");
   });
 
-  const args = ["--quiet", "--with-registry-auth", "--name", "private", "--mode", "global", ...asleep];
+  const args = ["--quiet", "--with-registry-auth", "--name", "private", "--mode", "global", ...idleCommand];
   await docker("m1", ...login, "service", "create", ...args, image, "sleep", "100000");
   expect(await versions("private")).toEqual(five("VERSION=3"));
 });
 
-const onWorker = ["--constraint", "node.hostname==w1", "--update-monitor", "1s", ...asleep] as const;
+const onWorker = ["--constraint", "node.hostname==w1", "--update-monitor", "1s", ...idleCommand] as const;
 
 test.each([
   [5003, "secret"],
@@ -206,7 +214,7 @@ test("retries a rate-limited pull, reports its progress, and waits for a slow re
   const image = `${address}/slow:1`;
   const setFaults = (query: string) => fetchFromClient(`http://${address}/faults?${query}`);
   const status = async (): Promise<string> => {
-    const [task = ""] = linesOf(await docker("m1", "service", "ps", "--quiet", "slow"));
+    const [task = ""] = splitLines(await docker("m1", "service", "ps", "--quiet", "slow"));
     return await docker("m1", "inspect", "--format", "{{.Status.State}}: {{.Status.Message}}: {{.Status.Err}}", task);
   };
   await push(image, 11);
@@ -216,7 +224,7 @@ test("retries a rate-limited pull, reports its progress, and waits for a slow re
   await setFaults("isRateLimited=0&blobDelayMs=6000");
   await eventually("the progress", async () => /^preparing: pulling image: /.test(await status()));
   expect(await versions("slow", 1)).toEqual(["VERSION=11"]);
-  expect(linesOf(await docker("m1", "service", "ps", "--quiet", "slow"))).toHaveLength(1);
+  expect(splitLines(await docker("m1", "service", "ps", "--quiet", "slow"))).toHaveLength(1);
 
   await push(image, 12);
   await setFaults("blobDelayMs=0&manifestDelayMs=4000");

@@ -10,12 +10,12 @@ import {
   eventually,
   fetchFromClient,
   lab,
-  linesOf,
   nodeNames,
   removeAllServices,
   runningContainers,
   skein,
   skeinTry,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -31,7 +31,7 @@ const clientAddress = (): string => lab.host("client").address;
 describe("the counter stack", () => {
   test("creates the same services from a compose file with the docker CLI and with skein", async () => {
     await docker("m1", "stack", "deploy", "-c", composeFile, "counter");
-    const byDocker = await specsOf("counter");
+    const byDocker = await getSpecs("counter");
     await docker("m1", "stack", "rm", "counter");
     await eventually("the stack to be gone", async () => {
       const networks = await docker(
@@ -45,7 +45,7 @@ describe("the counter stack", () => {
       return (await runningContainers()).length === 0 && networks === "";
     });
     await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
-    expect(await specsOf("counter")).toEqual(byDocker);
+    expect(await getSpecs("counter")).toEqual(byDocker);
     expect(Object.keys(byDocker)).toEqual(["counter_agent", "counter_redis", "counter_web"]);
     await waitForContainers("counter_web", 3);
     await waitForContainers("counter_redis", 1);
@@ -59,9 +59,9 @@ describe("the counter stack", () => {
     const after = await runningContainers();
     expect(after.map(({ id }) => id).sort()).toEqual(before.map(({ id }) => id).sort());
     expect(await docker("m1", "stack", "ls", "--format", "{{.Name}} {{.Services}}")).toBe("counter 3");
-    expect(linesOf(await docker("m1", "stack", "services", "counter", "-q"))).toHaveLength(3);
+    expect(splitLines(await docker("m1", "stack", "services", "counter", "-q"))).toHaveLength(3);
     expect(
-      linesOf(await docker("m1", "stack", "ps", "counter", "-q", "--filter", "desired-state=running")),
+      splitLines(await docker("m1", "stack", "ps", "counter", "-q", "--filter", "desired-state=running")),
     ).toHaveLength(9);
   });
 
@@ -111,7 +111,7 @@ describe("the counter stack", () => {
       "echo",
       "hello",
     ]);
-    const said = await eventually("a response from outside the cluster", async () => {
+    const printed = await eventually("a response from outside the cluster", async () => {
       const output = await engine(
         web?.host ?? "",
         "exec",
@@ -122,13 +122,13 @@ describe("the counter stack", () => {
       );
       return output === "" ? undefined : output;
     });
-    expect(said).toBe("hello");
+    expect(printed).toBe("hello");
     await listener;
   });
 
   test("returns the logs of every replica from any manager", async () => {
     const logs = await docker("m3", "service", "logs", "--raw", "counter_agent");
-    expect(linesOf(logs).length).toBeGreaterThanOrEqual(5);
+    expect(splitLines(logs).length).toBeGreaterThanOrEqual(5);
     const named = await docker("m2", "service", "logs", "counter_agent");
     expect(new Set([...named.matchAll(/@(\w+) +\|/g)].map((match) => match[1]))).toEqual(new Set(nodeNames));
     expect(await skein("m1", "service", "logs", "counter_agent")).toContain("counter_agent.");
@@ -138,7 +138,7 @@ describe("the counter stack", () => {
     const [web] = await runningContainers("counter_web");
     const host = web?.host ?? "";
     const id = web?.id ?? "";
-    expect(linesOf(await docker(host, "ps", "-q", "--no-trunc"))).toContain(id);
+    expect(splitLines(await docker(host, "ps", "-q", "--no-trunc"))).toContain(id);
     expect(await docker(host, "exec", id, "echo", "through the same socket")).toBe("through the same socket");
     expect(await docker(host, "images", "--format", "{{.Repository}}")).toContain("busybox");
     expect(await docker(host, "run", "--rm", "--network", "none", "busybox", "echo", "plain")).toBe("plain");
@@ -160,23 +160,23 @@ describe("the counter stack", () => {
   test("lists swarm networks on a worker with the same IDs as on managers", async () => {
     const [agent] = (await runningContainers("counter_agent")).filter(({ host }) => host === "w2");
     const format = "{{range .NetworkSettings.Networks}}{{println .NetworkID}}{{end}}";
-    const ids = linesOf(await docker("w2", "inspect", "--format", format, agent?.id ?? ""));
+    const ids = splitLines(await docker("w2", "inspect", "--format", format, agent?.id ?? ""));
     const facts = ["--format", "{{.ID}} {{.Name}} {{.Scope}} {{.Driver}}"];
-    const [shown] = linesOf(await docker("m1", "network", "inspect", ...facts, "counter_counter"));
+    const [shown] = splitLines(await docker("m1", "network", "inspect", ...facts, "counter_counter"));
     expect(shown).toMatch(/^\w{25} counter_counter swarm overlay$/);
-    expect(linesOf(await docker("w2", "network", "inspect", ...facts, ...ids))).toContain(shown);
+    expect(splitLines(await docker("w2", "network", "inspect", ...facts, ...ids))).toContain(shown);
   });
 
   test("replays missed events from any manager", async () => {
     const past = ["--since", "1h", "--until", "0s", "--filter", "type=service"];
     const told = await docker("m2", "events", ...past, "--format", "{{.Action}} {{.Actor.Attributes.name}}");
-    expect(linesOf(told)).toContain("create counter_web");
+    expect(splitLines(told)).toContain("create counter_web");
   });
 
   test("lets managers reach task containers on every node", async () => {
     const [far] = (await runningContainers("counter_agent")).filter(({ host }) => host === "w2");
     const tasks = await docker("m1", "service", "ps", "counter_agent", "--no-trunc", "--format", "{{.Name}} {{.Node}}");
-    const name = linesOf(tasks)
+    const name = splitLines(tasks)
       .find((line) => line.endsWith(" w2"))
       ?.split(" ")[0];
     const ask = async (...args: string[]): Promise<string> => await docker("m3", ...args);
@@ -184,7 +184,7 @@ describe("the counter stack", () => {
     expect(await ask("exec", name ?? "", "hostname")).toBe(await engine("w2", "exec", far?.id ?? "", "hostname"));
     const shell = (command: string) => lab.exec("m1", ["sh", "-c", command]);
     const sum = await shell(`head -c 20000000 /dev/zero | docker exec -i ${name} sh -c 'sha1sum; exit 7'; echo $?`);
-    expect(linesOf(sum.stdout.trim())).toEqual([
+    expect(splitLines(sum.stdout.trim())).toEqual([
       expect.stringMatching(/^59cc614a395ce5b3051bb78b51d6720c28318c96 /),
       "7",
     ]);
@@ -195,7 +195,7 @@ describe("the counter stack", () => {
     expect(copied.stdout.trim()).toBe(await ask("exec", name ?? "", "hostname"));
     expect(await ask("exec", name ?? "", "cat", "/from-m1")).toContain("localhost");
     expect(await ask("logs", far?.id.slice(0, 12) ?? "")).toBe(await engine("w2", "logs", far?.id ?? ""));
-    expect(linesOf(await ask("top", name ?? "")).length).toBeGreaterThan(1);
+    expect(splitLines(await ask("top", name ?? "")).length).toBeGreaterThan(1);
     expect(await ask("stats", "--no-stream", "--format", "{{.ID}}", name ?? "")).toBe(far?.id.slice(0, 12));
     for (const host of ["m1", "m2", "m3"]) {
       expect(await docker(host, "exec", "counter_redis.1", "echo", "from", host)).toBe(`from ${host}`);
@@ -238,14 +238,14 @@ describe("the counter stack", () => {
           "-c",
           "for i in 1 2 3 4 5 6; do timeout 2 wget -qO /dev/null http://peer/busybox && echo ok; done; true",
         );
-        return linesOf(output).length === 6;
+        return splitLines(output).length === 6;
       });
       const names = await engine(host, "exec", id, "nslookup", "tasks.peer");
       expect(new Set([...names.matchAll(/Address[^:]*: (10\.[\d.]+)$/gm)].map((match) => match[1])).size).toBe(5);
     }
-    const refused = await dockerTry("m1", "network", "rm", "private");
-    expect(refused.code).toBe(1);
-    expect(refused.stderr).toContain("is in use by");
+    const rejected = await dockerTry("m1", "network", "rm", "private");
+    expect(rejected.code).toBe(1);
+    expect(rejected.stderr).toContain("is in use by");
     await docker("m1", "service", "rm", "peer");
     await docker("m1", "network", "rm", "private");
     expect(await docker("m3", "network", "ls", "-q", "--filter", "name=private")).toBe("");
@@ -268,8 +268,8 @@ test("attaches a standalone container on a worker to an overlay network, with se
     return found.trim() === "by-hand";
   });
   await docker("m2", "network", "create", "-d", "overlay", "--attachable", "elsewhere");
-  const stranger = await dockerTry("w1", "run", "--rm", "--network", "elsewhere", "busybox", "nslookup", "guest");
-  expect(stranger.stdout).toContain("can't find guest");
+  const outsider = await dockerTry("w1", "run", "--rm", "--network", "elsewhere", "busybox", "nslookup", "guest");
+  expect(outsider.stdout).toContain("can't find guest");
   expect(await docker("w1", "network", "ls", "--format", "{{.Name}}")).not.toContain("skein_gateway_");
   expect(await addressOf(task?.host ?? "", task?.id ?? "", "guest")).toBe("10.77.0.77");
   const shop = await addressOf("w1", "guest", "shop");
@@ -295,8 +295,8 @@ test("attaches a standalone container on a worker to an overlay network, with se
     await eventually(`${name} to be free`, async () => (await dockerTry("m1", "network", "rm", name)).code === 0);
   }
   await docker("m1", "network", "create", "-d", "overlay", "services-only");
-  const refused = await dockerTry("m1", "run", "--rm", "--network", "services-only", "busybox", "true");
-  expect(refused.stderr).toContain("network services-only not manually attachable");
+  const rejected = await dockerTry("m1", "run", "--rm", "--network", "services-only", "busybox", "true");
+  expect(rejected.stderr).toContain("network services-only not manually attachable");
   await docker("m1", "network", "rm", "services-only");
 });
 
@@ -339,8 +339,8 @@ test("starts a stack in depends_on order, and does not update the dependents of 
 });
 
 /** Returns the stack's service specs by name, without network IDs, which differ between deployments. */
-async function specsOf(stack: string): Promise<Record<string, unknown>> {
-  const names = linesOf(await docker("m1", "stack", "services", stack, "--format", "{{.Name}}")).sort();
+async function getSpecs(stack: string): Promise<Record<string, unknown>> {
+  const names = splitLines(await docker("m1", "stack", "services", stack, "--format", "{{.Name}}")).sort();
   const entries = await Promise.all(
     names.map(async (name) => {
       const inspected = JSON.parse(await docker("m1", "service", "inspect", name)) as {

@@ -7,12 +7,12 @@ import {
   dockerTry,
   engine,
   eventually,
-  linesOf,
   nodeNames,
   removeAllServices,
   skein,
   skeinTry,
   sleeper,
+  splitLines,
   waitForContainers,
   waitUntilHealthy,
 } from "../harness/cluster.ts";
@@ -29,7 +29,7 @@ afterEach(async () => {
   await removeAllServices();
   await eventually("the removal of the volumes", async () => {
     for (const host of nodeNames) {
-      const names = linesOf(await engine(host, "volume", "ls", "-q", "--filter", "name=follow_"));
+      const names = splitLines(await engine(host, "volume", "ls", "-q", "--filter", "name=follow_"));
       if (names.length > 0) await dockerTry(host, "volume", "rm", ...names);
     }
     return !(await skein("m1", "volume", "ls", "-q")).includes("follow_") || undefined;

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { Lab } from "../../../deploy/lab/lab.ts";
 import { findOrInstallTraefik } from "../../../deploy/setup/traefik.ts";
 import { attempt, run } from "../../../deploy/tools/command.ts";
-import { environment, eventually, labName, linesOf, root } from "../harness/cluster.ts";
+import { environment, eventually, labName, root, splitLines } from "../harness/cluster.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
 
 /*
@@ -31,7 +31,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 afterEach(async ({ task }) => {
-  const services = linesOf(await docker("service", "ls", "-q"));
+  const services = splitLines(await docker("service", "ls", "-q"));
   if (task.result?.state === "fail") {
     for (const id of services) console.log(await docker("service", "ps", "--no-trunc", id), await readLog(id));
   }
@@ -226,7 +226,7 @@ async function readLog(service: string): Promise<string> {
 /** Waits until the service's tasks have logged `count` JSON lines, and returns them. */
 function untilLogged(service: string, count: number): Promise<unknown[]> {
   return eventually(`${count} results of ${service}`, async () => {
-    const lines = linesOf(await readLog(service)).filter((line) => line.startsWith('{"'));
+    const lines = splitLines(await readLog(service)).filter((line) => line.startsWith('{"'));
     return lines.length >= count && lines.map((line): unknown => JSON.parse(line));
   });
 }
@@ -240,5 +240,5 @@ function untilFetched(port: number, path: string): Promise<string> {
 }
 
 async function expectNoRestart(service: string, tasks: number): Promise<void> {
-  expect(linesOf(await docker("service", "ps", "-q", service))).toHaveLength(tasks);
+  expect(splitLines(await docker("service", "ps", "-q", service))).toHaveLength(tasks);
 }

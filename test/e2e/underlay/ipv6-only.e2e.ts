@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { docker, dockerTry, lab, leader, linesOf } from "../harness/cluster.ts";
+import { docker, dockerTry, lab, leader, splitLines } from "../harness/cluster.ts";
 import {
-  containerOf,
   expectMtus,
   expectPublished,
   expectReach,
   freshLab,
+  getContainer,
   narrowPath,
   onHost,
   polling,
@@ -17,7 +17,7 @@ beforeAll(() => freshLab({ managers: 3, workers: 2, ipv6Only: true }));
 afterAll(() => lab.down());
 
 async function expectReady(count: number): Promise<void> {
-  const states = async () => linesOf(await docker("m1", "node", "ls", "--format", "{{.Status}}"));
+  const states = async () => splitLines(await docker("m1", "node", "ls", "--format", "{{.Status}}"));
   await expect.poll(states, polling).toEqual(Array(count).fill("Ready"));
 }
 
@@ -40,7 +40,7 @@ test("connects tasks on encrypted and unencrypted networks, and lets managers re
   ]);
   await expectMtus("caller", "m2", 1_350, 1_430);
   for (const target of ["web", "vault"]) await expectReach("caller", "m2", target);
-  expect(await docker("m3", "exec", await containerOf("web", "w1"), "echo", "here")).toBe("here");
+  expect(await docker("m3", "exec", await getContainer("web", "w1"), "echo", "here")).toBe("here");
 });
 
 test("serves published ports on every node, and preserves the client address for an IPv6 task", async () => {
@@ -66,8 +66,8 @@ test("removes a leaving node's rules, rejects its IPv4 address, and lets it rejo
   await docker("m1", "node", "rm", "-f", "w2");
   expect(await onHost("w2", "nft list tables")).not.toContain("skein");
   const join = ["swarm", "join", "--token", await docker("m1", "swarm", "join-token", "-q", "worker")];
-  const refused = await dockerTry("w2", ...join, "--advertise-addr", "10.99.0.102", "[fd99::11]:2377");
-  expect(refused.stderr).toContain("cannot use 10.99.0.102, because the nodes of this swarm communicate over IPv6");
+  const rejected = await dockerTry("w2", ...join, "--advertise-addr", "10.99.0.102", "[fd99::11]:2377");
+  expect(rejected.stderr).toContain("cannot use 10.99.0.102, because the nodes of this swarm communicate over IPv6");
   await docker("w2", ...join, "--advertise-addr", "eth0", "m2");
   await expectReady(5);
   await expectPublished("w2", 8_080);

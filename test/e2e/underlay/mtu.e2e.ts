@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { docker, lab, skein } from "../harness/cluster.ts";
 import {
-  containerOf,
   expectMtus,
   expectPublished,
   expectReach,
   freshLab,
+  getContainer,
   inTask,
   narrowPath,
   onHost,
@@ -31,7 +31,7 @@ beforeAll(async () => {
 afterAll(() => lab.down());
 
 function containers(): Promise<readonly string[]> {
-  return Promise.all([containerOf("near", "m1"), containerOf("far", "w1"), containerOf("alone", "w1")]);
+  return Promise.all([getContainer("near", "m1"), getContainer("far", "w1"), getContainer("alone", "w1")]);
 }
 
 /** Checks that the original containers have this MTU and that large packets arrive. */

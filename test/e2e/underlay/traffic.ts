@@ -4,7 +4,7 @@ import type { UpOptions } from "../../../deploy/lab/lab.ts";
 import { formatHostPort, getLabPaths } from "../../../deploy/lab/plan.ts";
 import { run } from "../../../deploy/tools/command.ts";
 import { silentSteps } from "../../../deploy/tools/steps.ts";
-import { docker, engine, eventually, lab, linesOf } from "../harness/cluster.ts";
+import { docker, engine, eventually, lab, splitLines } from "../harness/cluster.ts";
 
 /* Helpers for services that send multi-packet responses, and for an underlay that drops large packets. */
 
@@ -50,19 +50,19 @@ export async function serve(name: string, host: string, ...flags: readonly strin
     printf '#!/bin/sh\\necho; echo $REMOTE_ADDR' >cgi-bin/client; chmod +x cgi-bin/client; exec httpd -f -p 80`;
   const place = ["--name", name, "--constraint", `node.hostname==${host}`, "--no-resolve-image"];
   await docker("m1", "service", "create", "-d", ...place, ...flags, "busybox", "sh", "-c", server);
-  await containerOf(name, host);
+  await getContainer(name, host);
 }
 
-export function containerOf(service: string, host: string): Promise<string> {
+export function getContainer(service: string, host: string): Promise<string> {
   const filter = `label=com.docker.swarm.service.name=${service}`;
   return eventually(
     `${service} on ${host}`,
-    async () => linesOf(await engine(host, "ps", "-q", "--filter", filter))[0],
+    async () => splitLines(await engine(host, "ps", "-q", "--filter", filter))[0],
   );
 }
 
 export async function inTask(service: string, host: string, line: string): Promise<string> {
-  return engine(host, "exec", await containerOf(service, host), "sh", "-c", line);
+  return engine(host, "exec", await getContainer(service, host), "sh", "-c", line);
 }
 
 /** Waits until the task's interfaces have these MTUs, in ascending order. */

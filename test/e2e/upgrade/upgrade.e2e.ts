@@ -8,11 +8,11 @@ import {
   eventually,
   fetchFromClient,
   lab,
-  linesOf,
   nodeNames,
   root,
   runningContainers,
   skeinTry,
+  splitLines,
   startLoad,
   waitForContainers,
   waitUntilHealthy,
@@ -58,7 +58,7 @@ async function addresses(): Promise<string[]> {
   const virtual = "{{.Spec.Name}} {{range .Endpoint.VirtualIPs}}{{.Addr}} {{end}}";
   return [
     ...(await Promise.all(containers)).sort(),
-    ...linesOf(await docker("m1", "service", "inspect", "-f", virtual, "counter_web", "counter_redis")),
+    ...splitLines(await docker("m1", "service", "inspect", "-f", virtual, "counter_web", "counter_redis")),
     await docker("m1", "network", "inspect", "-f", "{{range .IPAM.Config}}{{.Subnet}}{{end}}", "counter_counter"),
   ];
 }

@@ -6,7 +6,7 @@ import { holdsData, type Volume, type VolumeUsage, volumeId } from "../../../../
 import { findCurrentEntries } from "../../../../model/node/rejoin.ts";
 import { parseVolumeUsage } from "../../../../model/parse/volume-message.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
-import { availabilityOf, createUserLookup, listCopies, tasksMounting } from "../../../volume/copies.ts";
+import { createUserLookup, getAvailability, listCopies, tasksMounting } from "../../../volume/copies.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { parseStrictBoolean } from "../../http/query.ts";
@@ -59,7 +59,7 @@ async function forgetVolume(manager: ManagerBackend, { params, query, signal }: 
   const node = requireNode(query);
   const found = filterCopiesOnNode(manager.view(), requireCopies(manager, name), node);
   // A new host may have the hostname of a removed host.
-  const lost = found.filter((copy) => holdsData(copy) && availabilityOf(manager.view(), copy) !== "available");
+  const lost = found.filter((copy) => holdsData(copy) && getAvailability(manager.view(), copy) !== "available");
   const [copy, other] = lost.length > 0 ? lost : found;
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
   if (other !== undefined) {
@@ -111,7 +111,7 @@ async function requestUsage(
     const reply = await manager.questionsOf(nodeId)?.ask("volume-usage", body, within);
     for (const candidate of parseVolumeUsage(reply ?? [])) usage.set(volumeId(nodeId, candidate.name), candidate);
   };
-  const available = copies.filter((copy) => availabilityOf(manager.view(), copy) === "available");
+  const available = copies.filter((copy) => getAvailability(manager.view(), copy) === "available");
   // The copies of a node that does not respond have no size.
   await Promise.allSettled([...Map.groupBy(available, ({ nodeId }) => nodeId)].map(request));
   return usage;
@@ -127,7 +127,7 @@ function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap
       Name: copy.name,
       NodeID: copy.nodeId,
       Hostname: copy.hostname,
-      Availability: availabilityOf(view, copy),
+      Availability: getAvailability(view, copy),
       Content: copy.content,
       Stale: copy.isStale === true,
       Chosen: copy.isChosen === true,
