@@ -6,7 +6,7 @@ import { Worker } from "./ipc.ts";
 
 /** Shared context for all benchmarks. */
 export interface BenchContext {
-  readonly workshop: RunScope;
+  readonly scope: RunScope;
   readonly certificate: Certificate;
   readonly client: Worker<ClientCalls>;
   /** Runs fewer, shorter rounds as a smoke test. The results are not fit for publishing. */
@@ -21,9 +21,9 @@ export interface BenchResults {
   readonly conclusions: readonly string[];
 }
 
-export function prepareBench(workshop: RunScope, quick: boolean): BenchContext {
-  const certificate = createCertificate(workshop.directory);
-  const client = new Worker<ClientCalls>(workshop, join(import.meta.dirname, "client.ts"), certificate);
+export function prepareBench(scope: RunScope, quick: boolean): BenchContext {
+  const certificate = createCertificate(scope.directory);
+  const client = new Worker<ClientCalls>(scope, join(import.meta.dirname, "client.ts"), certificate);
   const progress = (text: string): void => void process.stderr.write(`${text}\n`);
-  return { workshop, certificate, client, quick, progress };
+  return { scope, certificate, client, quick, progress };
 }

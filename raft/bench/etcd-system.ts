@@ -47,7 +47,7 @@ export class EtcdSystem implements System {
     });
   }
 
-  static async start(options: { workshop: RunScope; certificate: Certificate }): Promise<EtcdSystem> {
+  static async start(options: { scope: RunScope; certificate: Certificate }): Promise<EtcdSystem> {
     const ports: Ports[] = [];
     for (let count = 0; count < 3; count += 1) ports.push({ client: await freePort(), peer: await freePort() });
     const children = ports.map((_, at) => startMember(at, ports, options));
@@ -88,7 +88,7 @@ export class EtcdSystem implements System {
 function startMember(
   at: number,
   ports: readonly Ports[],
-  { workshop, certificate }: { readonly workshop: RunScope; readonly certificate: Certificate },
+  { scope, certificate }: { readonly scope: RunScope; readonly certificate: Certificate },
 ): ChildProcess {
   const memberPorts = ports[at];
   if (memberPorts === undefined) throw new Error("no ports are allocated for this member");
@@ -97,7 +97,7 @@ function startMember(
   const { certificateFile, keyFile } = certificate;
   const settings = {
     name: `member-${at}`,
-    "data-dir": join(workshop.directory, `etcd-${at}`),
+    "data-dir": join(scope.directory, `etcd-${at}`),
     "listen-client-urls": clientUrl,
     "advertise-client-urls": clientUrl,
     "listen-peer-urls": peerUrl,
@@ -115,9 +115,9 @@ function startMember(
     "log-level": "error",
   };
   const args = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
-  const log = openSync(join(workshop.directory, `etcd-${at}.log`), "w");
+  const log = openSync(join(scope.directory, `etcd-${at}.log`), "w");
   const child = spawn(binary, args, { stdio: ["ignore", log, log] });
-  workshop.adopt(child);
+  scope.adopt(child);
   return child;
 }
 

@@ -51,10 +51,10 @@ export async function measureFailover(bench: BenchContext): Promise<BenchResults
 }
 
 async function measureOutages(bench: BenchContext, failure: LeaderFailure, times: number): Promise<readonly number[]> {
-  const { workshop, certificate, client } = bench;
+  const { scope, certificate, client } = bench;
   const proxies = new LinkProxies();
   const between = (id: number, address: string): Promise<string> => proxies.listen(memberName(id), address);
-  const options = { name: failure.label, encrypted: true, workshop, certificate };
+  const options = { name: failure.label, encrypted: true, scope, certificate };
   const system = await RaftSystem.start(failure.usesProxies ? { ...options, between } : options);
   const { path, addresses: targets } = system;
   const outagesMs: number[] = [];

@@ -5,10 +5,10 @@ import type { RunScope } from "../test/run-scope.ts";
 import { summarize } from "./load.ts";
 
 /** Describes the host, which is needed to interpret the results. */
-export function describeMachine(workshop: RunScope): string {
+export function describeMachine(scope: RunScope): string {
   const model = /^model name\s*: (.*)$/m.exec(readFileSync("/proc/cpuinfo", "latin1"))?.[1] ?? process.arch;
   const [load = ""] = readFileSync("/proc/loadavg", "latin1").split(" ");
-  const { p50Ms, p99Ms } = measureSyncTimes(workshop.directory);
+  const { p50Ms, p99Ms } = measureSyncTimes(scope.directory);
   return [
     `host: ${availableParallelism()} cores (${model}), Linux ${release()}, Node ${process.version}`,
     `load average before the run: ${load}`,

@@ -22,9 +22,9 @@ export class Worker<Exposed extends Calls> {
   readonly #pending = new Map<number, PromiseWithResolvers<unknown>>();
   #lastId = 0;
 
-  constructor(workshop: RunScope, file: string, setup: unknown) {
+  constructor(scope: RunScope, file: string, setup: unknown) {
     this.process = fork(file, [JSON.stringify(setup)]);
-    workshop.adopt(this.process);
+    scope.adopt(this.process);
     // The cast is safe because `serve` only sends responses.
     this.process.on("message", (message) => this.#settle(message as Response));
     this.process.once("exit", () => {

@@ -40,9 +40,9 @@ if (unknown.length > 0) {
 }
 
 exitOnSignals();
-const workshop = new RunScope("raft-bench-");
-const bench = prepareBench(workshop, args.includes("quick"));
-process.stdout.write(`${describeMachine(workshop)}\n\n`);
+const scope = new RunScope("raft-bench-");
+const bench = prepareBench(scope, args.includes("quick"));
+process.stdout.write(`${describeMachine(scope)}\n\n`);
 const conclusions: string[] = [];
 let failed = false;
 for (const [name, measure] of Object.entries(benchmarks)) {

@@ -12,7 +12,7 @@ import { poll, type System } from "./system.ts";
 export interface RaftSystemOptions {
   readonly name: string;
   readonly encrypted: boolean;
-  readonly workshop: RunScope;
+  readonly scope: RunScope;
   readonly certificate: Certificate;
   readonly ballastBytes?: number;
   readonly snapshotEntries?: number;
@@ -27,8 +27,8 @@ export class Member {
   readonly #scope: RunScope;
   worker: Worker<MemberCalls>;
 
-  constructor(workshop: RunScope, setup: MemberSetup) {
-    this.#scope = workshop;
+  constructor(scope: RunScope, setup: MemberSetup) {
+    this.#scope = scope;
     this.setup = setup;
     this.worker = this.#start();
   }
@@ -69,15 +69,15 @@ export class RaftSystem implements System {
 
   /** Starts a process without adding it to the cluster. Only the first process bootstraps the cluster. */
   async prepare(): Promise<Member> {
-    const { workshop, certificate, encrypted, name, ballastBytes, snapshotEntries, front, between } = this.#options;
+    const { scope, certificate, encrypted, name, ballastBytes, snapshotEntries, front, between } = this.#options;
     const id = this.members.length + 1;
     const port = await freePort();
     const direct = `127.0.0.1:${port}`;
-    const member = new Member(workshop, {
+    const member = new Member(scope, {
       id,
       port,
       address: between === undefined ? direct : await between(id, direct),
-      directory: join(workshop.directory, `${name.replaceAll(/\W+/g, "-")}-${id}`),
+      directory: join(scope.directory, `${name.replaceAll(/\W+/g, "-")}-${id}`),
       certificate,
       found: id === 1,
       ...(encrypted ? { encryptionKey: this.#key } : {}),

@@ -11,14 +11,14 @@ const valueBytes = 256;
 
 /** Measures a snapshot transfer to a new member while clients keep writing. */
 export async function measureSnapshot(bench: BenchContext): Promise<BenchResults> {
-  const { workshop, certificate, quick } = bench;
+  const { scope, certificate, quick } = bench;
   const megabytes = quick ? 50 : 500;
   const ballastBytes = megabytes * 1e6;
   const name = "snapshot";
   const system = await RaftSystem.start({
     name,
     encrypted: true,
-    workshop,
+    scope,
     certificate,
     ballastBytes,
     snapshotEntries,

@@ -19,8 +19,8 @@ export async function measureStability(bench: BenchContext): Promise<BenchResult
   const rows: Cell[][] = [];
   for (const { label, seconds, begin } of listDisturbances(bench.quick)) {
     bench.progress(`calm: ${label}, ${seconds} s`);
-    const { workshop, certificate, client } = bench;
-    const system = await RaftSystem.start({ name: label, encrypted: true, workshop, certificate });
+    const { scope, certificate, client } = bench;
+    const system = await RaftSystem.start({ name: label, encrypted: true, scope, certificate });
     const { setup, worker } = await system.waitForLeader();
     const { path, addresses } = system;
     const targets = [setup.address, ...addresses.filter((address) => address !== setup.address)];
@@ -56,10 +56,10 @@ function listDisturbances(quick: boolean): readonly Disturbance[] {
 }
 
 /** Runs one endless loop per core, at the same priority as the members and the clients. */
-function keepCoresBusy({ workshop }: BenchContext): Promise<() => void> {
+function keepCoresBusy({ scope }: BenchContext): Promise<() => void> {
   const loops = Array.from({ length: availableParallelism() }, () => {
     const loop = spawn(process.execPath, ["--eval", "for (;;) {}"], { stdio: "ignore" });
-    workshop.adopt(loop);
+    scope.adopt(loop);
     return loop;
   });
   return Promise.resolve(() => {

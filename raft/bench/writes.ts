@@ -21,12 +21,12 @@ interface Workload {
  * are reported.
  */
 export async function measureWrites(bench: BenchContext): Promise<BenchResults> {
-  const { workshop, certificate, quick } = bench;
+  const { scope, certificate, quick } = bench;
   const etcd = ensureEtcd();
-  const raft = await RaftSystem.start({ name: "raft-ts", encrypted: true, workshop, certificate });
-  const plain = await RaftSystem.start({ name: "raft-ts, unencrypted log", encrypted: false, workshop, certificate });
+  const raft = await RaftSystem.start({ name: "raft-ts", encrypted: true, scope, certificate });
+  const plain = await RaftSystem.start({ name: "raft-ts, unencrypted log", encrypted: false, scope, certificate });
   const systems: System[] = [raft, plain];
-  if ("version" in etcd) systems.push(await EtcdSystem.start({ workshop, certificate }));
+  if ("version" in etcd) systems.push(await EtcdSystem.start({ scope, certificate }));
   for (const system of systems) system.sleep();
   const [rounds, seconds] = quick ? [3, 1] : [9, 2];
   const rows: Cell[][] = [];
@@ -65,8 +65,8 @@ export async function measureWrites(bench: BenchContext): Promise<BenchResults> 
 
 /** Runs the clients in the leader's process, to measure the library without a service in front of it. */
 export async function measureInProcess(bench: BenchContext): Promise<BenchResults> {
-  const { workshop, certificate, quick } = bench;
-  const system = await RaftSystem.start({ name: "inside", encrypted: true, workshop, certificate });
+  const { scope, certificate, quick } = bench;
+  const system = await RaftSystem.start({ name: "inside", encrypted: true, scope, certificate });
   const leader = await system.waitForLeader();
   const seconds = quick ? 2 : 5;
   const rows: Cell[][] = [];

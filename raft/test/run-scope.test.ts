@@ -10,7 +10,7 @@ const command = `
 import { spawn } from "node:child_process";
 const { exitOnSignals, RunScope } = await import(${JSON.stringify(new URL("./run-scope.ts", import.meta.url).href)});
 exitOnSignals();
-const scope = new RunScope("raft-workshop-");
+const scope = new RunScope("raft-run-scope-");
 const child = spawn(process.execPath, ["--eval", "setInterval(() => {}, 1000)"]);
 scope.adopt(child);
 child.once("spawn", () => {

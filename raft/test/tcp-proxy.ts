@@ -35,10 +35,10 @@ export class TcpProxy {
   static async to(
     target: string,
     options: TcpProxyOptions = {},
-  ): Promise<{ readonly hop: TcpProxy; readonly address: string }> {
+  ): Promise<{ readonly proxy: TcpProxy; readonly address: string }> {
     const server = createServer();
-    const hop = new TcpProxy(target, server, options);
-    server.on("connection", (near) => hop.#accept(near));
+    const proxy = new TcpProxy(target, server, options);
+    server.on("connection", (near) => proxy.#accept(near));
     const [host = "", port = ""] = (options.listen ?? "127.0.0.1:0").split(":");
     await new Promise<void>((resolve, reject) => {
       server.on("error", reject);
@@ -46,7 +46,7 @@ export class TcpProxy {
     });
     const bound = server.address();
     const boundPort = typeof bound === "object" && bound !== null ? bound.port : 0;
-    return { hop, address: `${host}:${boundPort}` };
+    return { proxy, address: `${host}:${boundPort}` };
   }
 
   freeze(): void {

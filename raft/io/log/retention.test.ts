@@ -47,13 +47,13 @@ const large = Buffer.alloc(100_000, "x");
 
 /** Partitions member 3 until it is 60 entries behind. Returns the number of snapshots that it restored. */
 async function catchUp(options: { readonly keepBytes: number }): Promise<number> {
-  const hops: TcpProxy[] = [];
+  const proxies: TcpProxy[] = [];
   let snapshotIndex = 0;
   let losses = 0;
   const cluster = await TestCluster.create(async (_id, address) => {
-    const { hop, address: own } = await TcpProxy.to(address);
-    hops.push(hop);
-    return own;
+    const { proxy, address: proxyAddress } = await TcpProxy.to(address);
+    proxies.push(proxy);
+    return proxyAddress;
   });
   const log = (_level: string, message: string, fields: Record<string, unknown>): void => {
     if (message === "took a snapshot") snapshotIndex = Number(fields["index"]);
@@ -65,20 +65,20 @@ async function catchUp(options: { readonly keepBytes: number }): Promise<number>
     const leader = await cluster.bootstrap({ ...all, log });
     await cluster.join(all);
     const slow = await cluster.join(all);
-    hops[2]?.freeze();
-    hops[2]?.cut();
+    proxies[2]?.freeze();
+    proxies[2]?.cut();
     // Messages stay queued until a reconnect attempt fails. Only then does the leader consider them lost.
     await eventually(() => losses >= 2, "the reconnect attempt to fail");
     for (let at = 0; at < 60; at += 1) await leader.running.propose(large);
     await eventually(() => snapshotIndex >= 40, "snapshots to be taken");
-    hops[2]?.cut();
-    hops[2]?.thaw();
+    proxies[2]?.cut();
+    proxies[2]?.thaw();
     await eventually(() => slow.recorder.values.length === 60, "the follower to catch up");
     return slow.recorder.restores;
   } finally {
-    for (const hop of hops) hop.thaw();
+    for (const proxy of proxies) proxy.thaw();
     await cluster.close();
-    for (const hop of hops) hop.close();
+    for (const proxy of proxies) proxy.close();
   }
 }
 

@@ -8,27 +8,27 @@ import { type FileLayer, realFiles } from "../files.ts";
 const mebibyte = 1024 * 1024;
 
 let cluster: TestCluster;
-let hops: Map<number, TcpProxy>;
+let proxies: Map<number, TcpProxy>;
 let logged: { readonly member: number; readonly level: string; readonly message: string }[];
 /** Resolved after each test to unblock hanging snapshots. */
 let release: PromiseWithResolvers<void>;
 
 beforeEach(async () => {
-  hops = new Map();
+  proxies = new Map();
   logged = [];
   release = Promise.withResolvers();
   cluster = await TestCluster.create(async (id, address) => {
-    const { hop, address: own } = await TcpProxy.to(address);
-    hops.set(id, hop);
-    return own;
+    const { proxy, address: proxyAddress } = await TcpProxy.to(address);
+    proxies.set(id, proxy);
+    return proxyAddress;
   });
 });
 
 afterEach(async () => {
   release.resolve();
-  for (const hop of hops.values()) hop.thaw();
+  for (const proxy of proxies.values()) proxy.thaw();
   await cluster.close();
-  for (const hop of hops.values()) hop.close();
+  for (const proxy of proxies.values()) proxy.close();
 });
 
 /** A state machine that pads its snapshots to make them large. */
@@ -116,18 +116,18 @@ function listFiles(member: TestMember): Promise<readonly string[]> {
 
 test("resumes a transfer after a disconnect and a receiver restart while writes continue", async () => {
   const { leader, newcomer: newMember } = await startTransfer();
-  const hop = hops.get(newMember.id);
-  hop?.cutAfter([6 * mebibyte, 4 * mebibyte]);
+  const proxy = proxies.get(newMember.id);
+  proxy?.cutAfter([6 * mebibyte, 4 * mebibyte]);
   const joining = leader.running.addMember({ id: newMember.id, address: newMember.address });
   await eventually(() => hasLogged(1, "snapshot transfer interrupted; retrying"), "the first cut");
-  await leader.running.propose(bytes("meanwhile"));
+  await leader.running.propose(bytes("during"));
   await newMember.stop();
   await newMember.start(createOptions(2));
   await joining;
   await eventually(() => newMember.recorder.values.length === 26, "the new member to catch up");
   expect(newMember.recorder.values).toEqual(leader.recorder.values);
   expect(newMember.recorder.restores).toBe(1);
-  expect(hop?.forwardedBytes).toBeLessThan(16 * mebibyte + 3 * 4 * mebibyte + mebibyte);
+  expect(proxy?.forwardedBytes).toBeLessThan(16 * mebibyte + 3 * 4 * mebibyte + mebibyte);
 });
 
 test("replaces the old leader's partial snapshot with the new leader's snapshot", async () => {
@@ -136,16 +136,16 @@ test("replaces the old leader's partial snapshot with the new leader's snapshot"
   successor.makeRecorder = () => new PaddedRecorder();
   await successor.start(createOptions(3));
   await leader.running.addMember({ id: successor.id, address: successor.address });
-  const hop = hops.get(newMember.id);
+  const proxy = proxies.get(newMember.id);
   const joining = leader.running.addMember({ id: newMember.id, address: newMember.address });
   const outcome = expect(joining).rejects.toBeDefined();
-  hop?.cutAfter([8 * mebibyte]);
-  await eventually(() => (hop?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
-  hop?.freeze();
+  proxy?.cutAfter([8 * mebibyte]);
+  await eventually(() => (proxy?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
+  proxy?.freeze();
   await leader.running.transferLeadership(successor.id);
   await outcome;
-  hop?.cut();
-  hop?.thaw();
+  proxy?.cut();
+  proxy?.thaw();
   await successor.running.addMember({ id: newMember.id, address: newMember.address });
   await successor.running.propose(bytes("new times"));
   await eventually(() => newMember.recorder.values.at(-1) === "new times", "the new member to catch up");
@@ -169,8 +169,8 @@ test("stops immediately while sending a snapshot", async () => {
   const { leader, newcomer: newMember } = await startTransfer();
   const joining = leader.running.addMember({ id: newMember.id, address: newMember.address });
   const outcome = expect(joining).rejects.toMatchObject({ code: "STOPPED" });
-  await eventually(() => (hops.get(newMember.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
-  hops.get(newMember.id)?.freeze();
+  await eventually(() => (proxies.get(newMember.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
+  proxies.get(newMember.id)?.freeze();
   await leader.stop();
   await outcome;
   expect((await listFiles(leader)).every((name) => name.endsWith(".snap"))).toBe(true);
@@ -180,8 +180,8 @@ test("stops immediately while sending a snapshot", async () => {
 test("stops immediately and closes the file while receiving a snapshot", async () => {
   const { leader, newcomer: newMember } = await startTransfer();
   const joining = leader.running.addMember({ id: newMember.id, address: newMember.address }).catch(() => undefined);
-  await eventually(() => (hops.get(newMember.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
-  hops.get(newMember.id)?.freeze();
+  await eventually(() => (proxies.get(newMember.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
+  proxies.get(newMember.id)?.freeze();
   await newMember.stop();
   expect(await openFilesIn(newMember.directory)).toEqual([]);
   expect(newMember.fatal).toEqual([]);

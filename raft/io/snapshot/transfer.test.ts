@@ -23,7 +23,7 @@ const never = new AbortController().signal;
 
 let root: string;
 let server: grpc.Server;
-let hop: TcpProxy;
+let proxy: TcpProxy;
 let peer: Peer;
 let receiver: SnapshotReceiver;
 let stopping: AbortController;
@@ -68,7 +68,7 @@ beforeEach(async () => {
     server.bindAsync("127.0.0.1:0", credentials, (error, bound) => (error === null ? resolve(bound) : reject(error)));
   });
   const through = await TcpProxy.to(`127.0.0.1:${port}`);
-  hop = through.hop;
+  proxy = through.proxy;
   peer = {
     self: { id: 1, address: "127.0.0.1:1" },
     id: 2,
@@ -81,8 +81,8 @@ beforeEach(async () => {
 
 afterEach(async () => {
   stopping.abort(new Error("the test is over"));
-  hop.thaw();
-  hop.close();
+  proxy.thaw();
+  proxy.close();
   server.forceShutdown();
   await receiver.idle();
   for (const reader of readers) await reader.close();
@@ -169,22 +169,22 @@ test("resends only in-flight data when the connection breaks repeatedly", async 
   const snapshot = await createSnapshot(content);
   const cuts = [0, 1, 100, 20_000, 8 * mebibyte, 8 * mebibyte + 1, 9 * mebibyte];
   const left = [...cuts];
-  hop.cutAfter(left);
+  proxy.cutAfter(left);
   await deliver(snapshot);
   expect(left).toEqual([]);
   expect(await installedDigest()).toBe(digestOf(content));
   const lost = cuts.reduce((sum, cut) => sum + Math.min(cut, windowBytes), 0);
   // Allow one percent for call setup and message framing.
-  expect(hop.forwardedBytes).toBeLessThan(content.length * 1.01 + lost);
-  expect(hop.forwardedBytes).toBeGreaterThan(content.length);
+  expect(proxy.forwardedBytes).toBeLessThan(content.length * 1.01 + lost);
+  expect(proxy.forwardedBytes).toBeGreaterThan(content.length);
 });
 
 test("resumes after an interruption instead of starting over", async () => {
   const content = randomBytes(12 * mebibyte);
-  hop.cutAfter([10 * mebibyte]);
+  proxy.cutAfter([10 * mebibyte]);
   await deliver(await createSnapshot(content));
   expect(await installedDigest()).toBe(digestOf(content));
-  expect(hop.forwardedBytes).toBeLessThan(content.length * 1.01 + windowBytes);
+  expect(proxy.forwardedBytes).toBeLessThan(content.length * 1.01 + windowBytes);
 });
 
 /** Sends the snapshot until the receiver has `enough` bytes, then breaks the connection. */
@@ -193,7 +193,7 @@ async function attemptUpTo(snapshot: SnapshotReader, enough: number): Promise<vo
   const onProgress = (bytes: number): void => {
     if (bytes < enough || cut) return;
     cut = true;
-    hop.cut();
+    proxy.cut();
   };
   await expect(attempt(snapshot, onProgress)).rejects.toThrow();
   await eventually(() => logged.includes("failed to receive a snapshot"), "the receiver to notice");
@@ -301,7 +301,7 @@ test("limits unacknowledged data and times out when the receiver stalls", async 
   };
   const counted = { header, id, totalBytes, digest, pieces };
   const onProgress = (bytes: number): void => {
-    if (bytes >= 4 * mebibyte) hop.freeze();
+    if (bytes >= 4 * mebibyte) proxy.freeze();
   };
   const sending = sendSnapshot(peer, { term: 5, snapshot: counted, onProgress, signal: never, stallMs: 300 });
   await expect(sending).rejects.toThrow("timed out after");
@@ -315,17 +315,17 @@ test("replaces an active transfer when the same sender calls again", async () =>
   const first = attempt(snapshot, (bytes) => {
     if (bytes < 4 * mebibyte || stuck) return;
     stuck = true;
-    hop.freeze();
+    proxy.freeze();
   });
   const failed = expect(first).rejects.toThrow();
   await eventually(() => stuck, "the first call to be stuck");
-  hop.allowNewConnections();
+  proxy.allowNewConnections();
   const from: number[] = [];
   await attempt(snapshot, (bytes) => from.push(bytes));
   expect(from[0]).toBeGreaterThanOrEqual(4 * mebibyte);
   expect(await installedDigest()).toBe(digestOf(content));
-  hop.thaw();
-  hop.cut();
+  proxy.thaw();
+  proxy.cut();
   await failed;
 });
 
@@ -353,9 +353,9 @@ test("sends two snapshots concurrently and queues the rest", async () => {
 test("does not resend an accepted file when only the response was lost", async () => {
   const snapshot = await createSnapshot(randomBytes(2 * mebibyte));
   await attempt(snapshot);
-  const before = hop.forwardedBytes;
+  const before = proxy.forwardedBytes;
   await attempt(snapshot);
-  expect(hop.forwardedBytes - before).toBeLessThan(snapshotChunkBytes);
+  expect(proxy.forwardedBytes - before).toBeLessThan(snapshotChunkBytes);
   expect(installed).toHaveLength(1);
 });
 

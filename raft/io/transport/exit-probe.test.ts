@@ -17,24 +17,24 @@ test("treats only a refused connection as a process exit", async () => {
 });
 
 let cluster: TestCluster;
-let hops: Map<number, TcpProxy>;
+let proxies: Map<number, TcpProxy>;
 /** The log messages of all members. */
 let logged: { readonly member: number; readonly message: string }[];
 
 beforeEach(async () => {
-  hops = new Map();
+  proxies = new Map();
   logged = [];
   cluster = await TestCluster.create(async (id, address) => {
-    const { hop, address: own } = await TcpProxy.to(address);
-    hops.set(id, hop);
-    return own;
+    const { proxy, address: proxyAddress } = await TcpProxy.to(address);
+    proxies.set(id, proxy);
+    return proxyAddress;
   });
 });
 
 afterEach(async () => {
-  for (const hop of hops.values()) hop.thaw();
+  for (const proxy of proxies.values()) proxy.thaw();
   await cluster.close();
-  for (const hop of hops.values()) hop.close();
+  for (const proxy of proxies.values()) proxy.close();
 });
 
 // These options make the election timeout two minutes, so it cannot be the cause of a leader change.
@@ -71,7 +71,7 @@ async function waitForNewLeader(others: readonly TestMember[]): Promise<void> {
 test("replaces the leader immediately when its process exits", async () => {
   const { leader, others } = await threeMembers();
   // Close connections and ports without a final message, as the kernel does for a killed process.
-  hops.get(leader.id)?.close();
+  proxies.get(leader.id)?.close();
   await leader.stop();
   await waitForNewLeader(others);
 });
@@ -87,13 +87,13 @@ test("does not start an early election on broken connections or a silent leader"
   const { term } = leader.running.status();
   const losses = (): number => logged.filter(({ message }) => message === "lost the connection to a peer").length;
   const before = losses();
-  hops.get(leader.id)?.cut();
+  proxies.get(leader.id)?.cut();
   await eventually(() => losses() >= before + 2, "both to lose the leader");
   await leader.running.propose(bytes("on"));
-  hops.get(leader.id)?.freeze();
-  hops.get(leader.id)?.cut();
+  proxies.get(leader.id)?.freeze();
+  proxies.get(leader.id)?.cut();
   await eventually(() => losses() >= before + 4, "both to lose the leader again");
-  hops.get(leader.id)?.thaw();
+  proxies.get(leader.id)?.thaw();
   await leader.running.propose(bytes("and on"));
   for (const other of others) await eventually(() => other.recorder.values.length === 3, "the entries on all members");
   expect(listExitReports()).toEqual([]);

@@ -3,34 +3,34 @@ import { bytes, eventually, TestCluster } from "../../test/cluster.ts";
 import { TcpProxy } from "../../test/tcp-proxy.ts";
 
 let cluster: TestCluster;
-let hops: Map<number, TcpProxy>;
+let proxies: Map<number, TcpProxy>;
 
 beforeEach(async () => {
-  hops = new Map();
+  proxies = new Map();
   cluster = await TestCluster.create(async (id, address) => {
-    const { hop, address: own } = await TcpProxy.to(address);
-    hops.set(id, hop);
-    return own;
+    const { proxy, address: proxyAddress } = await TcpProxy.to(address);
+    proxies.set(id, proxy);
+    return proxyAddress;
   });
 });
 
 afterEach(async () => {
-  for (const hop of hops.values()) hop.thaw();
+  for (const proxy of proxies.values()) proxy.thaw();
   await cluster.close();
-  for (const hop of hops.values()) hop.close();
+  for (const proxy of proxies.values()) proxy.close();
 });
 
 test("replaces a leader that receives no messages, which then rejoins as a follower", async () => {
   for (const start of [() => cluster.bootstrap(), () => cluster.join(), () => cluster.join()]) await start();
   const isolated = await cluster.leader();
   await isolated.running.propose(bytes("before"));
-  hops.get(isolated.id)?.freeze();
+  proxies.get(isolated.id)?.freeze();
   await eventually(() => isolated.running.status().role !== "leader", "the isolated leader to step down");
   const others = cluster.members.filter((member) => member !== isolated);
   await eventually(() => others.some((member) => member.running.status().role === "leader"), "another leader");
   const next = others.find((member) => member.running.status().role === "leader");
   await next?.running.propose(bytes("during"));
-  hops.get(isolated.id)?.thaw();
+  proxies.get(isolated.id)?.thaw();
   await eventually(() => isolated.recorder.values.length === 2, "the old leader to catch up");
   expect(isolated.recorder.values).toEqual(["before", "during"]);
   expect(isolated.running.status().role).toBe("follower");
@@ -39,13 +39,13 @@ test("replaces a leader that receives no messages, which then rejoins as a follo
 test("acknowledges nothing during a total partition, and recovers afterwards", async () => {
   for (const start of [() => cluster.bootstrap(), () => cluster.join(), () => cluster.join()]) await start();
   const leader = await cluster.leader();
-  for (const hop of hops.values()) hop.freeze();
+  for (const proxy of proxies.values()) proxy.freeze();
   const outcome = leader.running.propose(bytes("lost?")).then(
     () => "acknowledged",
     (error: { code?: string }) => error.code,
   );
   await expect(outcome).resolves.toBe("OUTCOME_UNKNOWN");
-  for (const hop of hops.values()) hop.thaw();
+  for (const proxy of proxies.values()) proxy.thaw();
   const next = await cluster.leader(15_000);
   await next.running.propose(bytes("on"));
   expect(next.recorder.values.at(-1)).toBe("on");
@@ -60,7 +60,7 @@ test("serves lease reads without contacting peers while the lease is valid", asy
   const written = await leader.running.propose(bytes("before"));
   // The first lease read has no lease yet, so it contacts a quorum, whose responses establish the lease.
   await leader.running.readIndex({ consistency: "lease" });
-  for (const hop of hops.values()) hop.freeze();
+  for (const proxy of proxies.values()) proxy.freeze();
   await expect(leader.running.readIndex({ consistency: "lease" })).resolves.toBe(written);
   const pendingRead = new AbortController();
   const quorum = leader.running.readIndex({ signal: pendingRead.signal });

@@ -16,7 +16,7 @@ let directory: string;
 let authority: TestCa;
 let foreignAuthority: TestCa;
 let cluster: TestCluster;
-let hops: Map<number, TcpProxy>;
+let proxies: Map<number, TcpProxy>;
 /** The client certificate of each member, by member ID. */
 let clientCertificates: Map<number, Certificate>;
 /** The certificate serial numbers that member 1 has seen, by member ID. */
@@ -26,13 +26,13 @@ let refused: (from: number) => boolean;
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "raft-tls-"));
   authority = new TestCa(directory, "authority");
-  foreignAuthority = new TestCa(directory, "stranger");
+  foreignAuthority = new TestCa(directory, "foreign");
 });
 
 afterAll(() => rm(directory, { recursive: true, force: true }));
 
 beforeEach(async () => {
-  hops = new Map();
+  proxies = new Map();
   clientCertificates = new Map();
   seenSerials = new Map();
   refused = () => false;
@@ -40,9 +40,9 @@ beforeEach(async () => {
   const pair = { private_key: key, cert_chain: certificate };
   cluster = await TestCluster.create(
     async (id, address) => {
-      const { hop, address: own } = await TcpProxy.to(address);
-      hops.set(id, hop);
-      return own;
+      const { proxy, address: proxyAddress } = await TcpProxy.to(address);
+      proxies.set(id, proxy);
+      return proxyAddress;
     },
     () => grpc.ServerCredentials.createSsl(authority.certificate, [pair], true),
   );
@@ -50,7 +50,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await cluster.close();
-  for (const hop of hops.values()) hop.close();
+  for (const proxy of proxies.values()) proxy.close();
 });
 
 function getSerial(certificate: Buffer): string {
@@ -110,7 +110,7 @@ test("uses a renewed certificate for the next connection without a restart", asy
   await threeMembers();
   const renewed = authority.issue(peerName);
   clientCertificates.set(2, renewed);
-  hops.get(1)?.cut();
+  proxies.get(1)?.cut();
   await eventually(() => seenSerials.get(2)?.at(-1) === getSerial(renewed.certificate), "the renewed certificate");
   await commit("on");
   await eventually(() => cluster.members[1]?.recorder.values.length !== 0, "the entry at the renewed member");
@@ -140,7 +140,7 @@ test("accepts a rejected peer again once it is authorized", async () => {
   await threeMembers();
   const leading = () => cluster.members.map(({ running }) => running.status()).find(({ role }) => role === "leader");
   refused = (from) => from === 3;
-  hops.get(1)?.cut();
+  proxies.get(1)?.cut();
   await eventually(
     () => leading()?.members.every(({ id, reachable }) => reachable === (id !== 3)) ?? false,
     "the leader to reach all other members",

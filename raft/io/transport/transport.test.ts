@@ -46,7 +46,7 @@ function listen(server: grpc.Server): Promise<string> {
 async function listener(
   id: number,
   formerIds: readonly number[] = [],
-): Promise<{ readonly hop: TcpProxy; readonly address: string; readonly heard: ReceivedMessage[] }> {
+): Promise<{ readonly proxy: TcpProxy; readonly address: string; readonly heard: ReceivedMessage[] }> {
   const received: ReceivedMessage[] = [];
   const stopping = new AbortController();
   const receiver: Receiver = {
@@ -67,7 +67,7 @@ async function listener(
     createRaftHandlers(() => receiver),
   );
   const through = await TcpProxy.to(await listen(server));
-  cleanups.push(() => through.hop.close());
+  cleanups.push(() => through.proxy.close());
   return { ...through, heard: received };
 }
 
@@ -113,19 +113,19 @@ function heartbeat(read: number): OutgoingMessage {
 }
 
 test("does not queue heartbeats behind entries", async () => {
-  const { hop, address, heard: received } = await listener(2);
+  const { proxy, address, heard: received } = await listener(2);
   const { link } = linkTo(2, address);
   link.send(heartbeat(1));
   link.flush();
   await eventually(() => received.length === 1, "the connection");
-  hop.freeze();
+  proxy.freeze();
   for (let index = 1; index <= 16; index += 1) {
     link.send(append(index, mebibyte));
     link.flush();
   }
   link.send(heartbeat(2));
   link.flush();
-  hop.thaw();
+  proxy.thaw();
   await eventually(() => received.length === 18, "all messages");
   // Heartbeats use a separate connection, so they overtake even appends that are already in transit.
   expect(received.findIndex((message) => message.heartbeat === 2)).toBeLessThan(2);
@@ -141,7 +141,7 @@ test("bounds memory for a stalled peer, reports it to the core, and does not del
     link.flush();
   }
   await eventually(() => frozen.heard.length + fast.heard.length === 2, "the connections");
-  frozen.hop.freeze();
+  frozen.proxy.freeze();
   let most = 0;
   for (let index = 1; index <= 100; index += 1) {
     slowLink.link.send(append(index, mebibyte));
@@ -156,22 +156,22 @@ test("bounds memory for a stalled peer, reports it to the core, and does not del
 });
 
 test("keeps committing while one of three members is stalled with a backlog", async () => {
-  const hops: TcpProxy[] = [];
+  const proxies: TcpProxy[] = [];
   const cluster = await TestCluster.create(async (_id, address) => {
-    const { hop, address: own } = await TcpProxy.to(address);
-    hops.push(hop);
-    cleanups.push(() => hop.close());
-    return own;
+    const { proxy, address: proxyAddress } = await TcpProxy.to(address);
+    proxies.push(proxy);
+    cleanups.push(() => proxy.close());
+    return proxyAddress;
   });
   cleanups.push(() => cluster.close());
   const leader = await cluster.bootstrap();
   await cluster.join();
   const frozen = await cluster.join();
-  hops[2]?.freeze();
+  proxies[2]?.freeze();
   const data = Buffer.alloc(mebibyte, "x");
   for (let at = 0; at < 24; at += 1) await leader.running.propose(data);
   expect(leader.running.status()).toMatchObject({ role: "leader", leaderId: leader.id });
-  hops[2]?.thaw();
+  proxies[2]?.thaw();
   await eventually(() => frozen.recorder.values.length === 24, "the frozen member to catch up", 30_000);
 });
 
@@ -323,28 +323,28 @@ test.each([
 
 test("reaches a member at its new address after it moves at run time", async () => {
   const targets = new Map<number, string>();
-  const hops = new Map<number, TcpProxy>();
+  const proxies = new Map<number, TcpProxy>();
   const cluster = await TestCluster.create(async (id, address) => {
-    const { hop, address: own } = await TcpProxy.to(address);
+    const { proxy, address: proxyAddress } = await TcpProxy.to(address);
     targets.set(id, address);
-    hops.set(id, hop);
-    cleanups.push(() => hop.close());
-    return own;
+    proxies.set(id, proxy);
+    cleanups.push(() => proxy.close());
+    return proxyAddress;
   });
   cleanups.push(() => cluster.close());
   const leader = await cluster.bootstrap();
   const moving = await cluster.join();
   await cluster.join();
-  const { hop, address } = await TcpProxy.to(targets.get(moving.id) ?? "");
-  cleanups.push(() => hop.close());
+  const { proxy, address } = await TcpProxy.to(targets.get(moving.id) ?? "");
+  cleanups.push(() => proxy.close());
   await leader.running.updateMember({ id: moving.id, address });
-  hops.get(moving.id)?.close();
+  proxies.get(moving.id)?.close();
   await leader.running.propose(bytes("moved"));
   await eventually(() => moving.recorder.values.length === 1, "the entry at the new address");
   for (const { running } of cluster.members) {
     await until(running, ({ members }) => members.some((member) => member.address === address));
   }
-  expect(hop.forwardedBytes).toBeGreaterThan(0);
+  expect(proxy.forwardedBytes).toBeGreaterThan(0);
   await leader.running.transferLeadership(moving.id);
   expect(moving.running.status().role).toBe("leader");
 });

@@ -14,8 +14,8 @@ export class Network {
 
   /** Puts a proxy in front of a member. Peers connect to the proxy at `listen`. */
   async add(id: number, options: { readonly listen: string; readonly target: string }): Promise<void> {
-    const { hop } = await TcpProxy.to(options.target, { listen: options.listen, callerOf: parseCallerId });
-    this.#proxies.set(id, hop);
+    const { proxy } = await TcpProxy.to(options.target, { listen: options.listen, callerOf: parseCallerId });
+    this.#proxies.set(id, proxy);
     this.#hold();
   }
 
@@ -36,11 +36,11 @@ export class Network {
   }
 
   close(): void {
-    for (const hop of this.#proxies.values()) hop.close();
+    for (const proxy of this.#proxies.values()) proxy.close();
   }
 
   #hold(): void {
-    for (const [id, hop] of this.#proxies) hop.hold((flow) => this.#cuts.has(toKey(getDirection(flow, id))));
+    for (const [id, proxy] of this.#proxies) proxy.hold((flow) => this.#cuts.has(toKey(getDirection(flow, id))));
   }
 }
 

@@ -23,7 +23,7 @@ export const leaseMutants: readonly Mutant[] = [
     name: "lease renewed by a single response",
     description: "One member's promise renews the lease, although a majority may have elected another leader.",
     file: "core/leader.ts",
-    find: "const since = tracker.quorumOf((id) => (id === state.id ? lease.ownPromiseAt : lease.promisedAt(id)));",
+    find: "const since = tracker.getQuorumValue((id) => (id === state.id ? lease.ownPromiseAt : lease.promisedAt(id)));",
     replace: "const since = Math.max(...[...tracker.progress.keys()].map((id) => lease.promisedAt(id)));",
   },
   {

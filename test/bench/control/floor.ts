@@ -20,7 +20,7 @@ const connectionsPerJoin = 2;
 export async function measureFloor(workshop: RunScope, add: (line: Line) => void): Promise<void> {
   const certificate = createCertificate(workshop.directory);
   const front = fileURLToPath(new URL("./floor-front.ts", import.meta.url));
-  const system = await RaftSystem.start({ name: "floor", encrypted: true, workshop, certificate, front });
+  const system = await RaftSystem.start({ name: "floor", encrypted: true, scope: workshop, certificate, front });
   const { setup } = await system.waitForLeader();
   const rest = new RestClient(getSocket(setup.directory), clients);
   await createsPerSecond({ rest }, clients, 4_000);
