@@ -52,7 +52,7 @@ export const recipes: readonly Recipe[] = [
   { matches: /service logs .*(--follow|-f) /, replace: [[/^.* service logs .*(--follow|-f) .*/, "follow $&"]] },
   {
     matches: /^skein service update --force migrate/,
-    before: [`${createService} --name migrate --mode replicated-job ${idleContainer}`],
+    before: [`docker service create --detach --no-resolve-image --name migrate --mode replicated-job ${idleContainer}`],
   },
   // In-memory containers never exit on their own, so a job would never complete.
   { matches: /^skein service (create|update) .*\bmigrate\b/, replace: [[/service (create|update)/, "$& --detach"]] },
