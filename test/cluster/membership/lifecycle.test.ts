@@ -134,7 +134,7 @@ describe("nodes and tasks", () => {
     );
     // Emulates a host shutdown: the engine stops first, so skeind cannot announce that it will return.
     worker.engine.setUnavailable(true);
-    await until("skeind to notice", async () => cluster.logs.includes("the engine is unavailable"));
+    await until("skeind to notice", async () => cluster.logs.includes("Docker Engine is unavailable"));
     await worker.stop();
     await until("the node to be marked down", async () => (await nodeNamed(manager, worker))?.Status.State === "down");
     expect((await nodeNamed(manager, worker))?.Status.Message).toBe("heartbeat failure");

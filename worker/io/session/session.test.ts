@@ -285,7 +285,7 @@ test("does not announce a restart when the engine stopped first, because the hos
   await until("a session", () => worker.leader() !== undefined);
   engine.setUnavailable(true);
   await until("the worker to notice", () =>
-    harness.warnings.some((warning) => warning.startsWith("the engine is unavailable")),
+    harness.warnings.some((warning) => warning.startsWith("Docker Engine is unavailable")),
   );
   await worker.stop();
   expect(harness.leader.leaveReasons).toEqual([]);
