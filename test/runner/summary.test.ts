@@ -23,7 +23,7 @@ test("lists skipped tests and steps, and passes outside CI", () => {
 test("fails in CI when a test or a step is skipped", () => {
   const { text, exitCode } = summarize(skips, { isCi: true, seconds: 60 });
   expect(text).toContain("\n1 passed, 2 failed, 0 skipped\n");
-  expect(text).toContain("── what failed\na.test.ts > needs root\n");
+  expect(text).toContain("── failures\na.test.ts > needs root\n");
   expect(text).toContain("not run: needs Linux");
   expect(exitCode).toBe(1);
 });
