@@ -64,7 +64,7 @@ test("the engine client reads large documents and JSON lines", async () => {
 test("the network driver reads a large call when the first packet ends inside the request line", async () => {
   const directory = temporaryDirectory();
   const methods = { "/NetworkDriver.Join": (body: unknown) => body };
-  const plugin = await listenAsPlugin({ folder: directory, name: "large", methods, log: () => undefined });
+  const plugin = await listenAsPlugin({ directory, name: "large", methods, log: () => undefined });
   const proxy = await startRechunkProxy(join(directory, "large.sock"));
   const sent = request({ socketPath: proxy.path, method: "POST", path: "/NetworkDriver.Join" }).end(
     JSON.stringify({ note }),
@@ -78,7 +78,7 @@ test("the network driver reads a large call when the first packet ends inside th
 test("the external CA client reads a large response, and rejects a response above 1 MB", async () => {
   const url = await startEchoServer({ host: "127.0.0.1", port: 0 });
   expect(await postJson(url, { note }, { timeoutMs: 20_000 })).toEqual({ note });
-  await expect(postJson(url, [note, note, note], { timeoutMs: 20_000 })).rejects.toThrow("too long");
+  await expect(postJson(url, [note, note, note], { timeoutMs: 20_000 })).rejects.toThrow("too large");
 });
 
 test("a webhook receives a large message intact", async () => {
