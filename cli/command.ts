@@ -23,7 +23,7 @@ export interface CommandHelp {
   readonly summary: string;
   /** The full description for --help. */
   readonly about: string;
-  readonly examples: readonly (readonly [line: string, what: string])[];
+  readonly examples: readonly (readonly [line: string, description: string])[];
   /** A suggested next step, shown at the end of --help. */
   readonly next?: string;
 }

@@ -63,7 +63,7 @@ export function computeConvergence(input: {
   const service = isOld ? withoutStatus : input.service;
   const tasks = input.tasks.filter((task) => isCurrentIteration(service, task));
   const slots = buildSlotViews(service, tasks, nodes);
-  const { running, wanted: desired } = countTasks(service, tasks, slots);
+  const { running, desired } = countTasks(service, tasks, slots);
   if (isStopped(service)) return computeStopProgress(service, tasks);
   const monitorNanos = service.Spec.UpdateConfig?.Monitor ?? defaultMonitorNanos;
   return {
@@ -163,14 +163,14 @@ function countTasks(service: Service, tasks: readonly Task[], slots: readonly Sl
   const completed = tasks.filter((task) => task.Status.State === "complete");
   if (mode.ReplicatedJob !== undefined) {
     const desired = mode.ReplicatedJob.TotalCompletions ?? mode.ReplicatedJob.MaxConcurrent ?? 1;
-    return { running: completed.length, wanted: desired };
+    return { running: completed.length, desired };
   }
   if (mode.GlobalJob !== undefined) {
-    return { running: completed.length, wanted: new Set(tasks.map((task) => task.NodeID)).size };
+    return { running: completed.length, desired: new Set(tasks.map((task) => task.NodeID)).size };
   }
   const running = slots.filter((slot) => slot.isRunning).length;
-  if (mode.Global !== undefined) return { running, wanted: slots.length };
-  return { running, wanted: mode.Replicated?.Replicas ?? 1 };
+  if (mode.Global !== undefined) return { running, desired: slots.length };
+  return { running, desired: mode.Replicated?.Replicas ?? 1 };
 }
 
 function evaluateStatus(

@@ -64,7 +64,7 @@ export const deploy = command({
       disabled,
       plan,
       options: values,
-      ...(values["with-registry-auth"] && { loginFor: getRegistryAuth }),
+      ...(values["with-registry-auth"] && { getRegistryAuth }),
     };
     return values["dry-run"] === true ? printPreview(context, request) : deployStack(context, request);
   },

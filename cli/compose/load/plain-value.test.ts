@@ -5,7 +5,7 @@ import { createParseBudget } from "./parse-budget.ts";
 import { readYaml } from "./read-yaml.ts";
 
 function read(text: string): unknown {
-  const diagnostics = { problems: [], warnings: [], budget: createParseBudget() };
+  const diagnostics = { errors: [], warnings: [], budget: createParseBudget() };
   const setting = { directory: "/", variables: {}, readText: () => undefined, ...diagnostics };
   return readYaml({ name: "compose.yml", path: "/compose.yml", text }, setting).value;
 }
