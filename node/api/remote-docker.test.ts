@@ -24,7 +24,7 @@ interface CommandResult {
   readonly err: string;
 }
 
-function start({ folder: directory }: ClientFiles, ...argv: readonly string[]): ChildProcess {
+function start({ directory }: ClientFiles, ...argv: readonly string[]): ChildProcess {
   const env = {
     DOCKER_HOST: `tcp://127.0.0.1:${port}`,
     DOCKER_TLS_VERIFY: "1",

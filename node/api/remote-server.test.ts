@@ -111,7 +111,7 @@ describe("over TLS", () => {
   });
 
   test("rejects a node certificate, even if --tlscacert is the swarm's root CA", async () => {
-    const port = await endpoint.listen({ clientCa: `${endpoint.client("any").folder}/ca.pem` });
+    const port = await endpoint.listen({ clientCa: `${endpoint.client("any").directory}/ca.pem` });
     const { certificate: cert, key } = endpoint.node.credentials ?? {};
     expect(await requestOverTls(port, "/services", { cert, key })).toMatchObject({ status: 401 });
   });

@@ -30,7 +30,7 @@ class RemoteNode extends FakeNode {
 
 /** A directory for DOCKER_CERT_PATH. */
 export interface ClientFiles {
-  readonly folder: string;
+  readonly directory: string;
   readonly cert: string;
   readonly key: string;
   /** The public key digest, in the format stored in a grant. */
@@ -115,7 +115,7 @@ export class RemoteEndpoint {
     execFileSync("openssl", ["req", "-x509", "-subj", `/CN=${name}`, ...kind, "-out", cert, ...by], { stdio: "pipe" });
     writeFileSync(`${directory}/ca.pem`, this.root.certificate);
     const { publicKey } = new X509Certificate(readFileSync(cert));
-    return { folder: directory, cert, key, digest: sha256(publicKey.export({ type: "spki", format: "der" })) };
+    return { directory, cert, key, digest: sha256(publicKey.export({ type: "spki", format: "der" })) };
   }
 
   #nodeCredentials(): Credentials {
