@@ -131,9 +131,9 @@ export async function runSuites(chosen: readonly Suite[]): Promise<readonly Outc
 }
 
 /** Returns the suite with only the given files. */
-export function withFiles(waitUntilConverged: Suite, files: readonly string[]): Suite {
-  const command = waitUntilConverged.command.filter((arg) => !waitUntilConverged.files.includes(arg));
-  return { ...waitUntilConverged, files, command: [...command, ...files] };
+export function withFiles(original: Suite, files: readonly string[]): Suite {
+  const command = original.command.filter((arg) => !original.files.includes(arg));
+  return { ...original, files, command: [...command, ...files] };
 }
 
 interface SuiteOptions {
