@@ -150,7 +150,7 @@ export class DamagedError extends RaftError {
  * a copy could elect a second leader.
  */
 const replaceMember =
-  "Do not repair the file or restore an older copy. Remove this member from the cluster, empty its " +
+  "Do not repair the file or replace it with an older copy. Remove this member from the cluster, empty its " +
   "directory and rejoin it with a new ID; the other members have all acknowledged entries. If they are permanently " +
   "lost, use the state machine content of a backup to bootstrap a new cluster, in a new directory and with new IDs.";
 
