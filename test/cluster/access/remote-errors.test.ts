@@ -96,5 +96,5 @@ withDocker("a manager that has left responds that it is not part of a swarm", as
 withDocker("the certificate error names the reason when a node was never in a swarm", async () => {
   const api = await serve(await cluster.start("new"));
   const errors = await errorsOf(api, createRoot(realClock.now(), realRandom).certificate);
-  for (const error of errors) expect(error).toContain("this node is not part of a swarm: create or join one");
+  for (const error of errors) expect(error).toContain("this node is not part of a swarm: create or join a swarm");
 });
