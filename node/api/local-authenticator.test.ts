@@ -14,9 +14,9 @@ describe("over a real socket", () => {
   const callerOf = createLocalAuthenticator(new FakeNode());
   const agent = new Agent({ keepAlive: true });
   const callers: Caller[] = [];
-  const server = createServer((asked, response) => {
-    callers.push(callerOf(asked));
-    response.end(JSON.stringify(callerOf(asked)));
+  const server = createServer((incoming, response) => {
+    callers.push(callerOf(incoming));
+    response.end(JSON.stringify(callerOf(incoming)));
   });
   let directory = "";
 
