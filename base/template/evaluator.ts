@@ -21,7 +21,7 @@ export interface Dialect<Value> {
   countOutput(length: number): void;
 }
 
-export interface Argument<Value> {
+interface Argument<Value> {
   readonly value: Value;
   /** True if the value is written in the template instead of read from the data. */
   readonly isLiteral: boolean;

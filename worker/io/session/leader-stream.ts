@@ -232,7 +232,7 @@ export class LeaderStream {
   #tick(periodMs: number): void {
     this.#missed += 1;
     if (this.#missed >= missed.lost) {
-      this.close("the leader does not answer any more");
+      this.close("the leader stopped responding");
       return;
     }
     this.#send({ heartbeat: {} });
