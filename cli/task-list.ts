@@ -39,7 +39,7 @@ export const taskListFlags = {
   quiet: boolFlag("Only display IDs", "q"),
 };
 
-export interface TaskListOptions {
+interface TaskListOptions {
   readonly now: number;
   readonly isTruncated: boolean;
   /** Table output marks the older tasks of each slot. */
@@ -49,7 +49,7 @@ export interface TaskListOptions {
 }
 
 /** Builds the same table as `docker service ps`: sorted by name, newest task first, with older tasks marked ` \_ `. */
-export function buildTaskListing(tasks: readonly Task[], options: TaskListOptions): Listing {
+function buildTaskListing(tasks: readonly Task[], options: TaskListOptions): Listing {
   const named = tasks
     .map((task) => ({ task, name: getTaskName(task, options.serviceNames) }))
     .toSorted(

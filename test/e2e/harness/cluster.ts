@@ -158,7 +158,7 @@ export async function fetchFromClient(url: string): Promise<string | undefined> 
   return output.code === 0 ? output.stdout : undefined;
 }
 
-export interface LoadReport {
+interface LoadReport {
   readonly answered: number;
   /** The number of pages without a count, because their task could not reach redis by name in time. */
   readonly uncounted: number;
