@@ -12,7 +12,7 @@ import type { DesiredState, TaskState } from "../task/task.ts";
 export interface LiveNode {
   readonly id: string;
   readonly name: string;
-  /** The desired role. `isManager` reflects the current role. */
+  /** The desired role. `isManager` is the node's current role. */
   readonly role: Role;
   readonly isManager: boolean;
   readonly availability: Availability;
@@ -98,7 +98,7 @@ export type LiveRow = LiveRows[keyof LiveRows];
 
 /** A current problem, with its cause and a suggested command. */
 export interface Problem {
-  /** Stable for as long as the problem lasts. */
+  /** Stays the same for as long as the problem lasts. */
   readonly id: string;
   readonly level: "error" | "warning";
   readonly about: { readonly kind: "service" | "node" | "swarm"; readonly id: string; readonly name: string };
@@ -116,7 +116,9 @@ export interface LiveManager {
 
 export type LiveLine =
   | { readonly kind: "caller"; readonly caller: Caller; readonly version: string }
-  /** The client must discard all rows. The full state follows, ending with `complete`. */
+  /**
+   * The client must discard all stored objects. The server then sends the full state, followed by a `complete` line.
+   */
   | { readonly kind: "reset" }
   | { readonly kind: "complete" }
   | {
@@ -127,8 +129,8 @@ export type LiveLine =
     }
   | { readonly kind: "problems"; readonly problems: readonly Problem[] }
   /**
-   * A heartbeat sent every ten seconds so that the client can detect stale data. Includes the reason if there is no
-   * leader.
+   * A heartbeat, sent every ten seconds so that the client can detect stale data. If the cluster has no leader,
+   * `leaderless` gives the reason.
    */
   | {
       readonly kind: "alive";

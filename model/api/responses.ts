@@ -76,7 +76,10 @@ export interface Task extends Meta {
   readonly NetworksAttachments?: readonly {
     readonly Network: AttachedNetwork;
     readonly Addresses?: readonly string[];
-    /** Skein extension. Kept separate from `Addresses`, because proxies connect to every address listed there. */
+    /**
+     * Skein extension. IPv6 addresses are not included in `Addresses`, because reverse proxies connect to every address
+     * in that list.
+     */
     readonly IPv6Addresses?: readonly string[];
   }[];
   readonly GenericResources?: readonly GenericResource[];
@@ -88,7 +91,7 @@ export interface TaskStatus {
   readonly State: TaskState;
   readonly Message: string;
   readonly Err?: string;
-  /** Skein extension. Also copied to `Err` if the task has no error. */
+  /** Skein extension. The warning is also copied to `Err` if the task has no error. */
   readonly ImageWarning?: string;
   readonly ContainerStatus?: { readonly ContainerID: string; readonly PID: number; readonly ExitCode: number };
   readonly PortStatus: { readonly Ports?: readonly PortConfig[] };
@@ -154,7 +157,10 @@ export interface Network {
   readonly Name: string;
   readonly Id: string;
   readonly Created: string;
-  /** Usually "swarm". Network lists also include the responding node's engine networks, which have other scopes. */
+  /**
+   * Usually "swarm". Network lists also include the local Docker networks of the node that serves the request, and
+   * those networks have other scopes.
+   */
   readonly Scope: string;
   readonly Driver: string;
   readonly EnableIPv4: boolean;
@@ -169,7 +175,7 @@ export interface Network {
   readonly Ingress: boolean;
   readonly ConfigFrom: { readonly Network: string };
   readonly ConfigOnly: boolean;
-  /** The containers on the responding node, as reported by its Docker Engine. */
+  /** The containers on the node that serves the request, as reported by its Docker Engine. */
   readonly Containers: unknown;
   readonly Options: Labels;
   readonly Labels: Labels;
@@ -194,7 +200,7 @@ export interface Swarm extends Cluster {
   readonly JoinTokens: { readonly Worker: string; readonly Manager: string };
 }
 
-/** The responding node's Docker Engine information and swarm membership. */
+/** Docker Engine information and swarm membership of the node that serves the request. */
 export interface Info {
   readonly ID?: string;
   readonly Name?: string;
@@ -255,7 +261,10 @@ export interface Warnings {
 }
 
 export interface ServiceUpdateResponse extends Warnings {
-  /** Skein extension: the pinned image that the service kept because the requested tag could not be resolved. */
+  /**
+   * Skein extension. Set if the requested image tag could not be resolved. The value is the pinned image that the
+   * service continues to use.
+   */
   readonly KeptImage?: string;
 }
 
@@ -273,7 +282,10 @@ export interface JobRun {
 export interface Revision {
   readonly Revision: number;
   readonly CreatedAt: string;
-  /** Absent if the user is unknown or the managers created the revision automatically. */
+  /**
+   * The user who created the revision. Absent if the user is unknown or the managers created the revision
+   * automatically.
+   */
   readonly By?: string;
   readonly Running: boolean;
   readonly Changes: readonly string[];
@@ -291,7 +303,9 @@ export interface AuditedChange {
   readonly Details: string;
   /** The reason the request was rejected. Absent if it succeeded. */
   readonly Error?: string;
-  /** The number of rejections since `First`. `Time` is the most recent rejection. */
+  /**
+   * How many times the request was rejected since the time in `First`. `Time` is the time of the most recent rejection.
+   */
   readonly Count?: number;
   readonly First?: string;
 }
@@ -331,7 +345,10 @@ export interface Outage {
   readonly KeepsMajority: boolean;
   /** The other managers that currently do not count towards quorum, each with the reason. */
   readonly UnhealthyManagers?: readonly string[];
-  /** Set if a drain was simulated. Older leaders always simulate a failure, regardless of the request. */
+  /**
+   * Set if a drain was simulated. A leader that runs an older version simulates a node failure even if a drain was
+   * requested.
+   */
   readonly Drain?: true;
   readonly Services: readonly ServiceOutage[];
 }
@@ -375,7 +392,7 @@ export interface Grant {
   readonly Credential: CredentialKind;
   readonly CreatedAt: string;
   readonly ExpiresAt?: string;
-  /** Determined by the managers' clock. */
+  /** Whether the grant has expired according to the managers' clock. */
   readonly Expired?: true;
 }
 

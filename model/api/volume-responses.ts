@@ -1,15 +1,15 @@
 import type { VolumeContent } from "../cluster/volume.ts";
 
-/** One copy in the responses of `GET /skein/v1/volumes` and `GET /skein/v1/volumes/{name}`. */
+/** One node's copy of a named volume, as returned by `GET /skein/v1/volumes` and `GET /skein/v1/volumes/{name}`. */
 export interface VolumeCopy {
   readonly Name: string;
   readonly NodeID: string;
   readonly Hostname: string;
   readonly Availability: "available" | "unreachable" | "missing" | "removed";
   readonly Content: VolumeContent;
-  /** A user has abandoned this copy. */
+  /** True if a user has marked this copy as abandoned. */
   readonly Stale: boolean;
-  /** A user has chosen this copy, and no task has run on it yet. */
+  /** True if a user has selected this copy for future tasks, and no task has used the copy yet. */
   readonly Chosen: boolean;
   /** In bytes. Absent if the node could not measure the volume. */
   readonly Size?: number;
@@ -18,7 +18,10 @@ export interface VolumeCopy {
   readonly Services: readonly string[];
   /** The tasks that mount this copy now. */
   readonly Tasks: readonly { readonly ID: string; readonly Name: string }[];
-  /** The containers that mount this copy, standalone containers included. Only for a single volume. */
+  /**
+   * The containers that mount this copy, including standalone containers. Present only when a single volume is
+   * inspected.
+   */
   readonly Containers?: readonly string[];
 }
 

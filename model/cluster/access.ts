@@ -20,7 +20,10 @@ export interface Caller extends Permissions {
   readonly name: string;
   /** The origin of the request, such as the client's IP address. */
   readonly from?: string;
-  /** Absent on the local socket and for client certificates signed by an external CA. */
+  /**
+   * The access grant that authenticated the caller. Absent on the local socket and for client certificates signed by an
+   * external CA.
+   */
   readonly grantId?: GrantId;
 }
 

@@ -1,8 +1,8 @@
 import type { Meta } from "./meta.ts";
 
 /**
- * The audit records of one planning cycle, written in the same Raft entry as the changes. Also used for a rejected
- * change.
+ * The audit log records of one planning cycle. They are written in the same Raft entry as the changes that they
+ * describe. A rejected change is also recorded as a batch.
  */
 export interface AuditBatch {
   readonly id: string;
@@ -21,7 +21,7 @@ export interface AuditedChange {
   readonly asked: string;
   /** A summary such as "image web:1 → web:2, env TOKEN". Never includes environment variable values or secret data. */
   readonly details: string;
-  /** The ids of the changed objects. Their events include the caller's name. */
+  /** The ids of the changed objects. Events for these objects include the caller's name. */
   readonly objects: readonly string[];
   /**
    * Absent if the change succeeded. Similar rejections are merged into one record with the latest reason and a count.
@@ -29,7 +29,10 @@ export interface AuditedChange {
   readonly refused?: { readonly reason: string; readonly count: number };
 }
 
-/** Requests denied by role-based access control before they became commands. `asked` is the HTTP method and path. */
+/**
+ * API requests that role-based access control denied before they were converted to commands. `asked` holds the HTTP
+ * method and path.
+ */
 export interface DeniedRequest extends Pick<AuditedChange, "by" | "from" | "asked"> {
   readonly reason: string;
   readonly count: number;

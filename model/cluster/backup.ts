@@ -21,7 +21,10 @@ export interface RestoreResult {
   readonly SuspendedJobs: readonly string[];
   /** Whether restarting the manager requires the unlock key that was current when the backup was taken. */
   readonly Autolock: boolean;
-  /** Whether this address belonged to a manager before, in which case the other nodes reconnect to it automatically. */
+  /**
+   * Whether the restored manager's address belonged to a manager of the backed-up cluster. If so, the other nodes
+   * reconnect automatically.
+   */
   readonly IsKnownAddress: boolean;
   readonly OtherNodes: readonly RestoredNode[];
 }
@@ -30,6 +33,9 @@ export interface RestoredNode {
   readonly ID: string;
   readonly Hostname: string;
   readonly WasManager: boolean;
-  /** Whether the restored manager has this node's hostname, and has inherited its labels. */
+  /**
+   * Whether the restored manager replaces this node, which means that the manager has the same hostname and has
+   * inherited the node's labels.
+   */
   readonly IsReplaced: boolean;
 }

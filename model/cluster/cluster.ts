@@ -13,21 +13,24 @@ export interface Cluster {
   readonly nextRoot?: NextRoot;
   /** Previous root CAs that nodes or clients may still trust, oldest first. */
   readonly formerRoots?: readonly PreviousRoot[];
-  /** The window over which nodes spread their certificate renewals. Set by the first CA rotation. */
+  /**
+   * The time window over which nodes spread their certificate renewals during a CA rotation. Set by the first CA
+   * rotation.
+   */
   readonly rootMoveMs?: number;
   readonly joinTokens: { readonly worker: string; readonly manager: string };
   readonly defaultAddressPool: readonly string[];
   readonly subnetSize: number;
   readonly dataPathPort: number;
   /**
-   * Each node gets a /24 from this /16 for its gateway network. When the /16 is full, the following /16 blocks are
-   * used.
+   * The /16 address pool from which each node gets a /24 for its gateway network. When the pool is full, the next /16
+   * blocks are used.
    */
   readonly meshPool: string;
   readonly encryption?: ClusterEncryption;
   /**
-   * The latest expiry of the certificates issued before the certificate lifetime was shortened. Absent if it was never
-   * shortened.
+   * Set when the certificate lifetime is shortened: the time at which the last certificate with the longer lifetime
+   * expires.
    */
   readonly olderCertificatesUntil?: Instant;
   /**
@@ -37,12 +40,12 @@ export interface Cluster {
   readonly unlockKeys?: readonly string[];
   /**
    * The newest unlock key that was shown to a user. Managers never encrypt their state with a key that no user has
-   * seen, because it would be unrecoverable after a power failure. Empty after autolock is disabled.
+   * seen, because nobody could unlock them after a power failure. Empty after autolock is disabled.
    */
   readonly toldUnlockKey?: string;
   /**
-   * Set by a restore until a user resumes the schedules. Scheduled jobs are suspended so that a test restore has no
-   * side effects.
+   * Set when a backup is restored, and cleared when a user resumes the schedules. Scheduled jobs are suspended in
+   * between so that a test restore has no side effects.
    */
   readonly schedulesSuspendedAt?: Instant;
   /** Removed nodes. Their certificates are rejected until they expire. */
@@ -65,7 +68,7 @@ export interface NextRoot extends RootCa {
 
 interface PreviousRoot {
   readonly certificate: string;
-  /** The next root's certificate, cross-signed by this root. */
+  /** The certificate of the root CA that replaced this root, cross-signed by this root. */
   readonly successor: string;
 }
 
@@ -102,6 +105,9 @@ export interface ExternalCa {
   readonly Protocol: "cfssl";
   readonly URL: string;
   readonly Options?: Labels;
-  /** The root certificate that the external CA signs for. Defaults to the swarm's current root. */
+  /**
+   * The root certificate under which the external CA issues certificates. Defaults to the swarm's current root
+   * certificate.
+   */
   readonly CACert?: string;
 }

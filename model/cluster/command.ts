@@ -14,8 +14,9 @@ import type { RootChange } from "./root-ca.ts";
 import type { VolumeInventory } from "./volume.ts";
 
 /*
- * A request to the leader from a user (through the API) or a node (joining or renewing a certificate). Specs are
- * already parsed. Network and secret names are still unresolved wherever Docker resolves them on the server.
+ * A request to the leader, either from a user through the API or from a node that is joining or renewing its
+ * certificate. Specs are already parsed. Network and secret names are not yet resolved to ids in the places where
+ * Docker resolves them on the server.
  */
 
 export type Command = CommandKind & {
@@ -65,20 +66,23 @@ type CommandKind =
   | { readonly kind: "restartService"; readonly id: ServiceId }
   | {
       readonly kind: "attach";
-      /** An existing attachment on the node whose networks are replaced. Its ports are kept. */
+      /**
+       * The id of an existing attachment on the node. The command replaces that attachment's networks and keeps its
+       * ports.
+       */
       readonly id?: ServiceId;
       /** Set when attaching an existing container. */
       readonly containerId?: string;
       readonly nodeId: NodeId;
-      /** In the container's order, with its aliases on each network. */
+      /** The container's networks in order, each with the container's DNS aliases on that network. */
       readonly networks: readonly NetworkAttachmentConfig[];
-      /** Sent by older nodes, whose containers keep their ports while stopped. */
+      /** Sent by nodes that run an older version, where a stopped container keeps its ports reserved. */
       readonly ports: readonly PortConfig[];
-      /** Replaces `ports`. */
+      /** Newer nodes send this field instead of `ports`. */
       readonly bindings?: readonly PortBinding[];
       /**
-       * "start": the container is about to start. "stopped": the container is not running, so conflicts are checked at
-       * its next start.
+       * "start": the container is about to start. "stopped": the container is not running, so the check for conflicts
+       * is deferred until the container starts.
        */
       readonly phase?: "start" | "stopped";
     }
@@ -102,8 +106,8 @@ type CommandKind =
     }
   | {
       /**
-       * Completes a CA rotation by making the next root the only root. Has no effect if `certificate` is no longer the
-       * next root.
+       * Completes a CA rotation by making the new root CA the only root. Has no effect if `certificate` is no longer
+       * the target of the rotation.
        */
       readonly kind: "finishRoot";
       readonly certificate: string;
@@ -115,7 +119,7 @@ type CommandKind =
       readonly nodes: readonly NodeId[];
       readonly tls: TlsDescription;
     }
-  /** Sent before the unlock key is shown to a user. */
+  /** Records that the unlock key is about to be shown to a user. */
   | { readonly kind: "tellUnlockKey"; readonly unlockKey: string }
   | { readonly kind: "createSecret"; readonly spec: SecretOrConfigSpec }
   | {
@@ -133,7 +137,7 @@ type CommandKind =
       readonly spec: SecretOrConfigSpec;
     }
   | { readonly kind: "removeConfig"; readonly id: ConfigId }
-  /** Sent by the leader with a node's reply. */
+  /** Issued by the leader when a node replies with its list of volumes. */
   | { readonly kind: "reportVolumes"; readonly nodeId: NodeId; readonly inventory: VolumeInventory }
   | { readonly kind: "useVolume"; readonly name: string; readonly nodeId: NodeId; readonly allowEmpty: boolean }
   | { readonly kind: "forgetVolume"; readonly name: string; readonly nodeId: NodeId }
@@ -149,7 +153,7 @@ type CommandKind =
   | { readonly kind: "noteRefusedRequests"; readonly requests: readonly DeniedRequest[] }
   /** Records a backup in the audit log, and changes nothing else. */
   | { readonly kind: "noteBackup"; readonly recipients: readonly string[] }
-  /** Executed on the state from a backup, before the restored manager starts. */
+  /** Applied to the cluster state from a backup before the restored manager starts. */
   | {
       readonly kind: "restoreBackup";
       readonly node: JoinCommand;
@@ -165,7 +169,7 @@ type CommandKind =
       readonly manager?: { readonly raftId: number; readonly address: string };
     }
   | {
-      /** Forces a new single-manager cluster after loss of quorum. The lost managers rejoin as workers. */
+      /** Forces a new single-manager cluster after loss of quorum. The managers listed in `lost` rejoin as workers. */
       readonly kind: "takeOver";
       readonly nodeId: NodeId;
       readonly manager: { readonly raftId: number; readonly address: string };
@@ -174,8 +178,8 @@ type CommandKind =
   | { readonly kind: "setRole"; readonly nodeId: NodeId; readonly role: Role; readonly issued?: IssuedCertificate };
 
 /**
- * Creates the node object for a newly issued certificate, using the node id in the certificate. Idempotent for the same
- * id.
+ * Creates the node object when a joining node is issued a certificate. The node id is taken from the certificate.
+ * Repeating the command with the same id is safe.
  */
 export interface JoinCommand {
   readonly kind: "joinNode";

@@ -3,8 +3,8 @@ import type { CommandResult } from "./command.ts";
 import type { Meta } from "./meta.ts";
 
 /**
- * An idempotency key. A client that lost the response can resend the request; the change is applied once and returns
- * the same result each time.
+ * An idempotency key, which lets a client resend a request when the response was lost. The change is applied only once,
+ * and every attempt returns the same result.
  */
 export interface IdempotencyKey {
   readonly id: string;

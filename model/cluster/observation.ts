@@ -8,12 +8,14 @@ import type { TaskReport } from "../task/assignment.ts";
  */
 export type Observation =
   | { readonly kind: "reports"; readonly nodeId: NodeId; readonly reports: readonly TaskReport[] }
-  /** A manager's Raft log disk in `fullDirectory` is full, or has free space again. */
+  /**
+   * Reports that the disk with a manager's Raft log is full, or has free space again if `fullDirectory` is undefined.
+   */
   | { readonly kind: "logDisk"; readonly nodeId: NodeId; readonly fullDirectory: string | undefined }
   | {
       /**
-       * `ready`: a session was opened. `disconnected`: a locked manager opened a session. `down`: the node's lease
-       * expired. `unknown`: the leader changed.
+       * `ready`: the node opened a session. `disconnected`: the node opened a session, but is a manager that is waiting
+       * for its unlock key. `down`: the node's lease expired. `unknown`: the leader changed.
        */
       readonly kind: "nodeStatus";
       readonly nodeId: NodeId;

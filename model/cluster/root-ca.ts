@@ -2,7 +2,7 @@ import type { CaConfig, Cluster, ExternalCa, NextRoot, RootCa } from "./cluster.
 
 type Roots = Pick<Cluster, "rootCa" | "nextRoot">;
 
-/** Returns the root CA that currently signs certificates. During a CA rotation, this is the next root. */
+/** Returns the root CA that currently signs certificates. During a CA rotation, this is the new root CA. */
 export function getSigningRoot({ rootCa, nextRoot }: Roots): RootCa {
   return nextRoot ?? rootCa;
 }
@@ -14,18 +14,21 @@ export function getTrustedRoots({ rootCa, nextRoot }: Roots): string {
 
 /** The effect of a CA configuration change on the root certificate. */
 export type RootChange =
-  /** Starts a rotation to this root. `from` is the certificate of the root that cross-signed it. */
+  /** Starts a CA rotation to `root`. `from` is the certificate of the old root CA, which cross-signed the new root. */
   | { readonly kind: "next"; readonly root: NextRoot; readonly from: string }
   /** Keeps the current root and cancels any rotation in progress. The root's key may change. */
   | { readonly kind: "stay"; readonly root: RootCa };
 
 export interface PreparedCa {
-  /** The settings to store: without the user's key and certificate, and with the root of each external CA filled in. */
+  /**
+   * The CA settings to store. The user's signing key and certificate are removed, and each external CA has its root
+   * certificate filled in.
+   */
   readonly config: CaConfig;
   readonly root?: RootChange;
 }
 
-/** The external CAs that sign for this root (PEM). */
+/** Returns the external CAs that issue certificates under the given root certificate (PEM). */
 export function findExternalCas(all: readonly ExternalCa[] = [], root: string): readonly ExternalCa[] {
   return all.filter(({ CACert = "" }) => isSamePem(CACert, root));
 }

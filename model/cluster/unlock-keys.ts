@@ -12,8 +12,8 @@ export function getActiveUnlockKeys({ spec, unlockKeys = [], toldUnlockKey = "" 
 }
 
 /**
- * Returns the unlock key to show to users, or undefined if autolock is off. Managers start using the key once `isTold`
- * is true.
+ * Returns the unlock key to show to users, or undefined if autolock is off. `isTold` is true once a user has seen the
+ * key; only then do the managers start using the key.
  */
 export function getNewestUnlockKey(
   cluster: AutolockFields,

@@ -31,17 +31,17 @@ export interface Rows {
 }
 export type TableName = keyof Rows;
 
-/** A change to one row. If `row` is absent, the row was deleted. */
+/** A change to one stored object. If `row` is absent, the object was deleted. */
 export type Change = {
   readonly [Table in TableName]: { readonly table: Table; readonly id: string; readonly row?: Rows[Table] };
 }[TableName];
 
 /**
- * Read access to the cluster state: either the committed state or a draft on top of it. Rows are immutable, so callers
- * may keep references.
+ * Read access to the cluster state: either the committed state, or a draft that adds uncommitted changes to it. Stored
+ * objects are immutable, so callers may keep references to them.
  */
 export interface View {
-  /** Absent only before the first entry of a new cluster. */
+  /** Returns undefined only until the first Raft entry of a new cluster is applied. */
   cluster(): Cluster | undefined;
   node(id: NodeId): Node | undefined;
   nodes(): Iterable<Node>;

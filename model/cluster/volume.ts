@@ -2,21 +2,32 @@ import type { NodeId } from "../../base/id.ts";
 import type { Node } from "../node/node.ts";
 import type { Meta } from "./meta.ts";
 
-/** One node's copy of a named volume. docs/guides/volumes.md explains how placement follows the copies. */
+/**
+ * One node's copy of a named volume. See docs/guides/volumes.md for how these copies determine where tasks are placed.
+ */
 export interface Volume extends ReportedVolume {
   /** See `volumeId`. */
   readonly id: string;
   readonly meta: Meta;
-  /** The row is kept after the node is removed, so that no task starts with an empty volume on another node. */
+  /**
+   * The volume record is kept even after this node is removed, so that no task starts with an empty volume on another
+   * node.
+   */
   readonly nodeId: NodeId;
   readonly hostname: string;
-  /** The volume store that held the copy when it was last reported. Absent if the node has never reported volumes. */
+  /**
+   * Identifies the Docker data directory that contained the copy when it was last reported. Absent if the node has
+   * never reported volumes.
+   */
   readonly storeId?: string;
-  /** The ids that the same host had before it left and joined again, newest first. */
+  /** The node ids that the same host had before it left the swarm and rejoined, newest first. */
   readonly formerNodeIds?: readonly NodeId[];
-  /** A user has abandoned this copy. Placement ignores the copy. */
+  /** True if a user has marked this copy as abandoned. The scheduler ignores such a copy. */
   readonly isStale?: boolean;
-  /** A user has chosen this copy, which may be empty or not exist yet. Cleared when a task runs on the copy. */
+  /**
+   * True if a user has selected this copy for future tasks. The copy may be empty or may not exist yet. Cleared when a
+   * task uses the copy.
+   */
   readonly isChosen?: boolean;
 }
 
@@ -33,12 +44,15 @@ export interface ReportedVolume {
  */
 export type VolumeContent = "data" | "mounted" | "empty" | "remote";
 
-/** The named volumes of one engine. */
+/** The named volumes of one Docker Engine. */
 export interface VolumeInventory {
-  /** Identifies the engine's data directory. It survives leaving the swarm, but not a new disk or another host. */
+  /**
+   * Identifies the Docker Engine's data directory. The id stays the same when the node leaves the swarm, but is
+   * different on a new disk or another host.
+   */
   readonly storeId: string;
   readonly volumes: readonly ReportedVolume[];
-  /** The engine has more than `volumesPerNodeMax` named volumes. */
+  /** True if the list is incomplete because the engine has more than `volumesPerNodeMax` named volumes. */
   readonly isPartial?: boolean;
 }
 
@@ -48,13 +62,15 @@ export interface VolumeReport extends Omit<VolumeInventory, "volumes"> {
   readonly meta: Meta;
 }
 
-/** Keeps a node's first report within one Raft entry. */
+/** Limits the number of reported volumes so that a node's first report fits in one Raft entry. */
 export const volumesPerNodeMax = 5_000;
 
-/** The engine label with the `storeId`. Each node that reports volumes adds the label to its description. */
+/**
+ * The engine label that contains the `storeId`. Each node that reports volumes adds this label to its node description.
+ */
 export const volumeStoreLabel = "skein.volume-store";
 
-/** Undefined for a node of a version that does not report volumes. */
+/** Returns undefined if the node runs an older version that does not report volumes. */
 export function getVolumeStoreId(node: Node | undefined): string | undefined {
   return node?.description?.engineLabels?.[volumeStoreLabel];
 }

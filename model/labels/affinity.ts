@@ -15,7 +15,10 @@ export interface Affinity {
 
 /** `service==db` matches nodes that run a task of db. `service!=db` matches nodes that do not. */
 export interface AffinityTerm {
-  /** Candidate service names, most likely first. The stack prefix is optional within a stack. */
+  /**
+   * The service names that the term may refer to, most likely first. There can be two, because the stack prefix is
+   * optional within a stack.
+   */
   readonly names: readonly string[];
   readonly isTogether: boolean;
 }

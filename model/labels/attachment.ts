@@ -8,9 +8,9 @@ export const managedLabel = "skein.managed";
  */
 export const attachmentLabel = "skein.attachment";
 /**
- * Endpoint driver option for a network that provides outbound access. "false" means that another network provides the
- * default route, so this network is used only to reach Skein's DNS server. "override" means that this network replaces
- * another network's default route.
+ * Driver option for a container's endpoint on a network that provides outbound access. "false" means that another
+ * network provides the default route, so this network is used only to reach Skein's DNS server. "override" means that
+ * this network replaces another network's default route.
  */
 export const defaultRouteOption = "skein.default-route";
 /**
@@ -19,13 +19,13 @@ export const defaultRouteOption = "skein.default-route";
  */
 export const connectedOption = "skein.connected";
 /**
- * Driver option on an endpoint that replaces a running task's lost endpoint. The task's namespace already has nftables
- * rules.
+ * Driver option on an endpoint that is created when a running task has lost its original endpoint. The task's network
+ * namespace already has nftables rules.
  */
 export const reconnectedOption = "skein.reconnected";
 /**
- * Label in an attachment task's spec. The value is the id of a container that was connected after creation and
- * therefore has no Skein labels.
+ * Label in the spec of the task that represents a standalone container. The value is the container id. It is needed for
+ * a container that was connected after creation, because such a container has no Skein labels.
  */
 export const containerLabel = "skein.container";
 

@@ -25,15 +25,15 @@ export interface Autoscale {
 /** Records how the replica count of an autoscaled service was set. Stored with the service. */
 export interface ScaleState {
   /**
-   * The replica count that the user last requested. Requesting it again, such as by redeploying the same compose file,
-   * has no effect.
+   * The replica count that the user last requested. Requesting the same count again, for example by redeploying the
+   * same compose file, has no effect.
    */
   readonly asked: number;
   /** The time and reason of the autoscaler's last change. */
   readonly chosen?: { readonly at: Instant; readonly reason: string };
 }
 
-/** Undefined for services without autoscaling. */
+/** Returns undefined if the service is not autoscaled. */
 export function parseAutoscale({ Labels }: Pick<ServiceSpec, "Labels">): Autoscale | undefined {
   const range = parseRange(Labels);
   if (range === undefined) return undefined;
@@ -61,8 +61,9 @@ export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): v
 }
 
 /**
- * Returns the requested spec with the effective replica count. For an autoscaled service, a requested count is ignored
- * if it is missing or equals the previously requested or current count. `service` is the service being updated.
+ * Returns the requested spec with the replica count that takes effect. An autoscaled service keeps its current count if
+ * the request has no count, or repeats the current or previously requested count. `service` is the service being
+ * updated.
  */
 export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pick<Service, "spec" | "scale"> {
   const range = parseAutoscale(spec);
@@ -71,7 +72,7 @@ export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pi
   if (range === undefined) return { spec: withReplicas(spec, mode.replicas) };
   const before = service === undefined ? undefined : getMode(service.spec.Mode);
   const current = before?.kind === "replicated" ? before.replicas : undefined;
-  // The service may have a stale `scale` from when it was last autoscaled.
+  // If autoscaling is off, ignore `scale`, which may be left over from when the service was last autoscaled.
   const scale = service !== undefined && parseAutoscale(service.spec) !== undefined ? service.scale : undefined;
   const requested = spec.Mode.Replicated?.Replicas;
   const keepsCurrent =
@@ -99,8 +100,8 @@ export function withReplicas(spec: ServiceSpec, replicas: number): ServiceSpec {
 }
 
 /**
- * A count of 0 is kept regardless of the range until the user changes it, so that a service can be scaled to zero for a
- * migration.
+ * A replica count of 0 is allowed even though it is outside the autoscaling range, so that a user can scale a service
+ * to zero for a migration.
  */
 function clampUnlessZero(replicas: number, range: Autoscale): number {
   return replicas === 0 ? 0 : clamp(replicas, range);

@@ -104,7 +104,7 @@ export function validateContainerLabels(labels: Labels): void {
   }
 }
 
-/** `/dev/a`, `/dev/a:/dev/b`, `/dev/a:rw` or `/dev/a:/dev/b:rw`. */
+/** Parses a device in one of these formats: `/dev/a`, `/dev/a:/dev/b`, `/dev/a:rw` or `/dev/a:/dev/b:rw`. */
 function parseDevice(text: string): Device | undefined {
   const [, pathOnHost, pathInContainer, permissions] =
     /^(\/[^:]+)(?::(\/[^:]+))?(?::([rwm]{1,3}))?$/.exec(text.trim()) ?? [];

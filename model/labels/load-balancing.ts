@@ -22,7 +22,10 @@ function isBlock(text: string): boolean {
   return text.length <= limits.addressLengthMax && (isIpv4Block(text) || isIpv6Block(text));
 }
 
-/** Service label: `client-ip` sends all connections from one address to the same task for as long as that task runs. */
+/**
+ * Service label: `client-ip` sends all connections from the same client address to the same task, for as long as that
+ * task runs.
+ */
 export const stickyLabel = "skein.sticky";
 
 export function isSticky(labels: Labels): boolean {

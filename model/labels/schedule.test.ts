@@ -9,7 +9,7 @@ function nextRuns(expression: string, timezone: string, after: string, count: nu
   return times.slice(1).map((time) => new Date(time).toISOString().slice(0, 16));
 }
 
-describe("steps with a start value", () => {
+describe("cron steps with a start value", () => {
   test.each([
     ["0/5 * * * *", ["2026-01-01T00:05", "2026-01-01T00:10", "2026-01-01T00:15"]],
     ["7,50/5 * * * *", ["2026-01-01T00:07", "2026-01-01T00:50", "2026-01-01T00:55"]],
@@ -31,7 +31,7 @@ describe("steps with a start value", () => {
 });
 
 describe("daylight saving", () => {
-  test("runs once, right after the change, when the scheduled time is skipped", () => {
+  test("runs once, right after the clock change, when daylight saving skips the scheduled time", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-03-27T12:00:00Z", 3)).toEqual([
       "2026-03-28T01:30",
       "2026-03-29T01:00",
@@ -39,7 +39,7 @@ describe("daylight saving", () => {
     ]);
   });
 
-  test("runs only at the first occurrence when the scheduled time is repeated", () => {
+  test("runs only the first time when the clock is set back and the scheduled time occurs twice", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-10-23T12:00:00Z", 3)).toEqual([
       "2026-10-24T00:30",
       "2026-10-25T00:30",
@@ -75,7 +75,7 @@ test.each([
   ["@yearly", "2027-01-01T00:00"],
   ["0 9 * * MON-FRI", "2026-01-01T09:00"],
   ["0 0 L * *", "2026-01-31T00:00"],
-])("computes the next runs of %s after the first minute of 2026", (expression, next) => {
+])("computes the next run times of %s, starting from the first minute of 2026", (expression, next) => {
   expect(nextRuns(expression, "UTC", "2026-01-01T00:00:00Z", 1)).toEqual([next]);
 });
 

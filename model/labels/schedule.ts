@@ -6,7 +6,7 @@ import type { Labels } from "../cluster/meta.ts";
 
 /** A job's schedule, parsed from its service labels. */
 export interface Schedule {
-  /** Five fields, or one of the short forms such as `@hourly`. */
+  /** A cron expression with five fields, or a short form such as `@hourly`. */
   readonly expression: string;
   readonly timezone: string;
   /** The policy for a run that is due while the previous run is still in progress. */
@@ -65,8 +65,8 @@ export function getNextRun(schedule: Schedule, after: Instant): Instant | undefi
 }
 
 /**
- * Scans the due times starting at `first`. `last` is the latest due time after `since` and up to `now`. `next` is the
- * first due time after `now`.
+ * Iterates over the scheduled run times, starting at `first`. Returns `last`, the latest run time between `since`
+ * (exclusive) and `now`, and `next`, the first run time after `now`.
  */
 export function scanDueTimes(
   schedule: Schedule,
@@ -98,7 +98,10 @@ function createCron({ expression, timezone }: Schedule): Cron {
 /** The highest minute, hour, day of the month, month and day of the week. */
 const fieldMax: readonly number[] = [59, 23, 31, 12, 6];
 
-/** Rewrites a step from a start value, `0/5`, as `0-59/5`. Most cron implementations accept both; croner needs the range. */
+/**
+ * Rewrites a step with a start value, such as `0/5`, as `0-59/5`. Most cron implementations accept both forms, but the
+ * croner library requires the range.
+ */
 function withExplicitRanges(expression: string): string {
   const fields = expression.split(/\s+/).map((field, index) =>
     field.replace(/(?<=^|,)(\d+|[a-z]{3})(?=\/)/gi, (start) => {

@@ -21,7 +21,8 @@ export interface BackOff {
   /** The upper bound of the restart delay. */
   readonly maxDelayMs: number;
   /**
-   * A task that ran this long is not in a crash loop. Defaults to the restart policy's window, or to a built-in value.
+   * A task that has run for this long is not considered to be in a crash loop. Defaults to the restart policy's window,
+   * or to a built-in value.
    */
   readonly stableAfterMs?: number;
 }
@@ -44,7 +45,9 @@ export type NodeLossPolicy =
   | { readonly kind: "replace"; readonly afterMs: number }
   /** Do not replace the task until the node returns or is removed. */
   | { readonly kind: "keep" }
-  /** Like `keep`, but a slot's next task also never starts until the previous task is confirmed to have stopped. */
+  /**
+   * Like `keep`. In addition, a replica's new task never starts until its previous task is confirmed to have stopped.
+   */
   | { readonly kind: "fence" };
 
 export function parseOnLost(labels: Labels): NodeLossPolicy {

@@ -9,8 +9,8 @@ import { isStopped } from "./stopped.ts";
 import { keepsVolumes } from "./volume-affinity.ts";
 
 /**
- * Returns the settings in a service's labels. Specs are immutable, so each label is parsed lazily and cached per spec.
- * Reading a setting throws INVALID if its stored label is invalid.
+ * Returns the settings that are configured through a service's labels. Specs are immutable, so each label is parsed on
+ * first use and cached per spec. Reading a setting throws INVALID if the label's value is invalid.
  */
 export function getServiceSettings(spec: ServiceSpec): ServiceSettings {
   const cached = settings.get(spec);

@@ -5,8 +5,9 @@ import { minAvailableLabel } from "./min-available.ts";
 import { getServiceSettings } from "./settings.ts";
 
 /**
- * Returns the effective update order. The configured order is overridden in two cases to avoid a deadlock: start-first
- * if all replicas must stay available, and stop-first if two tasks of a slot must never overlap.
+ * Returns the effective update order. To avoid a deadlock, the configured order is overridden in two cases: start-first
+ * is used if all replicas must stay available, and stop-first is used if the old and new task of a replica must never
+ * run at the same time.
  */
 export function getUpdateOrder(
   spec: ServiceSpec,
@@ -29,7 +30,9 @@ export function startsReplacementFirst(spec: ServiceSpec): boolean {
   );
 }
 
-/** Throws INVALID if the label does not apply to the service or would block all updates. */
+/**
+ * Throws INVALID if the `skein.min-available` label does not apply to this kind of service or would block all updates.
+ */
 export function validateMinAvailable(spec: ServiceSpec): void {
   const text = spec.Labels[minAvailableLabel];
   if (text === undefined) return;

@@ -3,7 +3,7 @@ import type { Labels } from "../cluster/meta.ts";
 import type { Mount, ServiceSpec, TaskSpec } from "../service/spec.ts";
 
 /**
- * Returns whether the service's slots are pinned to their nodes because they use named local volumes. The
+ * Returns whether each replica of the service is pinned to its node because it uses named local volumes. The
  * `skein.volume-affinity=off` label disables pinning.
  */
 export function keepsVolumes({ Labels, TaskTemplate }: Pick<ServiceSpec, "Labels" | "TaskTemplate">): boolean {
@@ -36,8 +36,9 @@ export function validateVolumeAffinity({ Labels }: Pick<ServiceSpec, "Labels">):
 export const volumeAffinityLabel = "skein.volume-affinity";
 
 /**
- * Returns whether the mount is a named, node-local volume. Anonymous volumes are removed with their container. Volumes
- * that use other drivers or remote file systems look the same on all nodes.
+ * Returns whether the mount is a named volume whose data is stored on the node. Anonymous volumes are excluded because
+ * they are removed with their container. Volumes with other drivers or remote file systems are excluded because they
+ * have the same content on all nodes.
  */
 function isNodeLocal({ Type, Source = "", VolumeOptions }: Mount): boolean {
   const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};

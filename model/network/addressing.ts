@@ -8,7 +8,10 @@ export interface Pool {
 }
 
 export interface Ipv6Pool extends Pool {
-  /** The IPv6 address that maps to the lowest address of the first IPv4 subnet. See overlay-net/ipam/dual-stack.ts. */
+  /**
+   * The IPv6 address that corresponds to the lowest address of the network's first IPv4 subnet. See
+   * overlay-net/ipam/dual-stack.ts.
+   */
   readonly first: string;
 }
 
@@ -21,7 +24,7 @@ export interface ExtraSubnets {
 
 export type Addressing = Pool & ExtraSubnets;
 
-/** The kernel disables IPv6 on an interface with a smaller MTU. */
+/** The minimum MTU for IPv6. The kernel disables IPv6 on an interface with a smaller MTU. */
 export const ipv6MtuMin = 1_280;
 
 /** Returns an empty list if the network's addresses are assigned by each Docker Engine. */
@@ -47,7 +50,7 @@ export function getIpamConfigs({ IPAM }: NetworkSpec, family: IpFamily): Network
   return IPAM.Config.filter(({ Subnet = "" }) => getFamily(Subnet) === family);
 }
 
-/** An IPv6 subnet implies IPv6, because `docker stack deploy` cannot send EnableIPv6. */
+/** Specifying an IPv6 subnet also enables IPv6, because `docker stack deploy` cannot send EnableIPv6. */
 export function requestsIpv6(spec: NetworkSpec): boolean {
   return spec.EnableIPv6 || getIpamConfigs(spec, 6).length > 0;
 }

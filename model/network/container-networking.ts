@@ -16,17 +16,17 @@ export interface EngineNetwork extends ExtraSubnets {
 }
 
 /**
- * A container's attachment to one network. The container is created with its first attachment, and the rest are
- * connected before it starts.
+ * A container's attachment to one network. The container is created with its first attachment, and the remaining
+ * networks are connected before the container starts.
  */
 export interface EngineAttachment {
   readonly network: EngineNetwork;
-  /** Without prefix length. */
+  /** The IPv4 address, without a prefix length. */
   readonly address: string;
   readonly ipv6Address?: string;
   /** The user's options for the network's driver. */
   readonly driverOptions?: Labels;
-  /** DNS aliases for the container that the engine resolves. */
+  /** The container's DNS aliases, which the Docker Engine resolves. */
   readonly aliases?: readonly string[];
 }
 
@@ -40,8 +40,8 @@ export interface ContainerNetworking {
   /** Options for HostConfig.DnsOptions. They precede the user's options. */
   readonly dnsOptions?: readonly string[];
   /**
-   * Set for a container that uses only engine networks. The container needs this attachment if it publishes a port or
-   * the engine has no bridge.
+   * The attachment to the node's gateway network, set for a container that uses only networks provided by the Docker
+   * Engine. Such a container needs this attachment if it publishes a port or if the engine has no bridge.
    */
   readonly gateway?: EngineAttachment;
 }

@@ -17,8 +17,8 @@ export const doctorChecks = [
 export type DoctorCheck = (typeof doctorChecks)[number];
 
 /**
- * The maximum number of nodes that probe each other. Larger swarms are split into groups because the number of pairs
- * grows quadratically.
+ * The maximum number of nodes that probe each other. Larger swarms are split into groups, because the number of node
+ * pairs grows quadratically.
  */
 export const doctorGroupMax = 32;
 
@@ -27,7 +27,7 @@ export type DoctorStep = { readonly step: "prepare" } | ProbeStep | { readonly s
 
 export interface ProbeStep {
   readonly step: "probe";
-  /** The ids of the nodes in the group that completed the prepare step. */
+  /** The ids of the nodes in this probe group that completed the prepare step. */
   readonly nodes: readonly string[];
   readonly managers: readonly (Destination & { readonly id: string })[];
   /** The destination for the egress check. Defaults to the node's nameservers. */
@@ -69,7 +69,7 @@ export type ProbeKind = keyof typeof probeKinds;
 
 export interface ProbeResult {
   readonly kind: ProbeKind;
-  /** The id of the other node. */
+  /** The id of the node at the other end of the probe. */
   readonly peer?: string;
   /** The probe target in human-readable form: a port, an address or a name. */
   readonly subject: string;
@@ -110,7 +110,7 @@ export interface CheckSummary {
 export interface Finding {
   readonly Check: DoctorCheck;
   readonly Severity: "error" | "warning";
-  /** The node's name. For a finding about a pair of nodes, this is the sender. */
+  /** The node's name. If the finding concerns traffic between two nodes, this is the sending node. */
   readonly Node: string;
   readonly To?: string;
   readonly Cause: string;

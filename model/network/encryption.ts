@@ -5,9 +5,12 @@ import type { View } from "../cluster/view.ts";
 import type { Node } from "../node/node.ts";
 import type { TaskSpec } from "../service/spec.ts";
 
-/** Swarm-wide encryption settings. They are stored as spec labels because Docker clients drop unknown fields. */
+/**
+ * The names of the swarm-wide encryption settings. The settings are stored as labels in the swarm spec, because Docker
+ * clients drop unknown fields.
+ */
 export const encryptionLabels = {
-  /** "true": the mesh and all new networks are encrypted. */
+  /** If this label is "true", the routing mesh and all new networks are encrypted. */
   everything: "skein.encrypt",
   port: "skein.encryption-port",
   /** Changing this number rotates all keys. */
@@ -16,13 +19,16 @@ export const encryptionLabels = {
 
 /** The cluster's encryption state. Present once encryption has been used. */
 export interface ClusterEncryption {
-  /** "mesh" includes encrypted networks. With "nothing", nodes do not run WireGuard. */
+  /**
+   * The traffic that is encrypted. "mesh" covers both the routing mesh and encrypted networks. With "nothing", nodes do
+   * not run WireGuard.
+   */
   readonly covers: "nothing" | "networks" | "mesh";
   /** WireGuard's UDP port on every node. */
   readonly port: number;
-  /** Nodes regenerate their key pair if it belongs to a different generation. */
+  /** A node regenerates its key pair if the pair was created for a different generation number. */
   readonly generation: number;
-  /** A random secret used to derive the preshared key of each node pair. Empty when redacted. */
+  /** A random secret from which the preshared key for each pair of nodes is derived. Empty when redacted. */
   readonly secret: string;
 }
 
@@ -38,7 +44,10 @@ export interface NodeEncryption {
 /** A node's WireGuard details, as sent to its peers. */
 export interface PeerEncryption {
   readonly publicKey: string;
-  /** Absent while the node is not ready, so that key rotation does not wait for it. */
+  /**
+   * The generation of the node's key. Absent while the node is not ready, so that key rotation does not wait for the
+   * node.
+   */
   readonly generation?: number;
   /** The node's public address as seen by the managers, if the node is behind NAT. */
   readonly translatedTo?: string;
@@ -50,8 +59,8 @@ export function requestsEncryption(options: Labels): boolean {
 }
 
 /**
- * Returns whether the network is encrypted. Encrypted networks have a negated VXLAN identifier. Versions without
- * encryption reject a negative identifier, whereas they would ignore a new field and run the network unencrypted.
+ * Returns whether the network is encrypted, which is indicated by a negated VXLAN identifier. Older versions without
+ * encryption support reject a negative identifier. They would ignore a separate flag and run the network unencrypted.
  */
 export function isEncrypted(network: { readonly vni: number } | undefined): boolean {
   return network !== undefined && network.vni < 0;
@@ -66,12 +75,18 @@ export function isMeshEncrypted(holder: Pick<Cluster, "encryption"> | undefined)
   return holder?.encryption?.covers === "mesh";
 }
 
-/** Returns the encryption settings of the cluster or SelfItem, or undefined if nothing is encrypted. */
+/**
+ * Returns the encryption settings from the cluster object or from a node's `SelfItem` assignment, or undefined if
+ * nothing is encrypted.
+ */
 export function getEncryption(holder: Pick<Cluster, "encryption"> | undefined): ClusterEncryption | undefined {
   return holder?.encryption?.covers === "nothing" ? undefined : holder?.encryption;
 }
 
-/** Returns a copy of the cluster or SelfItem with the encryption secret redacted, for storage on disk or display. */
+/**
+ * Returns a copy of the cluster object or `SelfItem` assignment with the encryption secret redacted, so that the copy
+ * can be stored on disk or displayed.
+ */
 export function withoutSecret<Holder extends Pick<Cluster, "encryption">>(holder: Holder): Holder {
   return holder.encryption === undefined ? holder : { ...holder, encryption: { ...holder.encryption, secret: "" } };
 }
@@ -87,8 +102,8 @@ export function isOnEncryptedNetwork({ Networks = [] }: TaskSpec, view: View): b
 }
 
 /**
- * Returns whether a task needs a node that can encrypt. With an encrypted mesh every task does, because ports can be
- * published without replacing tasks.
+ * Returns whether a task must run on a node that supports encryption. If the routing mesh is encrypted, this is true
+ * for every task, because a service can publish ports later without replacing its tasks.
  */
 export function needsEncryption(spec: TaskSpec, view: View): boolean {
   const cluster = view.cluster();

@@ -21,8 +21,8 @@ export function hasManagedAddresses({ kind, subnet }: Network): boolean {
 }
 
 /**
- * Returns whether the task uses networks that older versions do not support: local networks, or `bridge` combined with
- * another network.
+ * Returns whether the task uses networks that older Skein versions do not support: node-local networks (such as
+ * macvlan), or `bridge` combined with another network.
  */
 export function needsLocalNetworks({ Networks = [] }: TaskSpec, view: View): boolean {
   const kinds = Networks.map(({ Target }) => view.network(asId(Target))?.kind);

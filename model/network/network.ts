@@ -16,8 +16,8 @@ export interface Network extends ExtraSubnets {
   readonly subnet: string;
   readonly gateway: string;
   /**
-   * The subnet offset at which the search for a free address starts. It advances so that addresses are not reused
-   * immediately.
+   * The offset within the subnet at which the search for a free address starts. The offset advances so that released
+   * addresses are not reused immediately.
    */
   readonly nextHost: number;
   /**

@@ -16,8 +16,9 @@ interface Requirement {
 }
 
 /**
- * The kernel does not fragment VXLAN packets over IPv6, so the path must also fit 70 bytes of headers. Inside
- * WireGuard, VXLAN runs over IPv4.
+ * The minimum path MTU for dual-stack networks when nodes communicate over IPv6. The kernel does not fragment VXLAN
+ * packets over IPv6, so the path must also fit 70 bytes of headers. This does not apply inside WireGuard, where VXLAN
+ * runs over IPv4.
  */
 const ipv6PathMin = ipv6MtuMin + 70;
 
@@ -59,7 +60,8 @@ const requirements = {
     },
   },
   reachability: {
-    // Probes use the routing mesh, so they apply to an encrypted network only if the mesh is encrypted too.
+    // Reachability probes are sent over the routing mesh, so their result is valid for an encrypted network only if the
+    // mesh is also encrypted.
     appliesTo: (spec, view, ports) =>
       ports.some(({ PublishMode }) => PublishMode === "ingress") ||
       getOverlays(spec, view).some((network) => !isEncrypted(network) || isMeshEncrypted(view.cluster())),
@@ -87,11 +89,14 @@ function getOverlays({ Networks = [] }: TaskSpec, view: View): readonly Network[
 }
 
 type RequirementName = keyof typeof requirements;
-/** The object form is the `reachability` requirement with one node exempted. */
+/** `{ reachableOr }` is the `reachability` requirement with an exemption for the given node. */
 export type NetworkRequirement = RequirementName | { readonly reachableOr: NodeId };
 const names = Object.keys(requirements) as readonly RequirementName[]; // Object.keys returns exactly these keys.
 
-/** `nodes` lets the planner pass its index, because listing the nodes of a modified draft copies all of them. */
+/**
+ * The planner passes its own node index as `nodes`, because `view.nodes()` copies every node if the view has
+ * uncommitted changes.
+ */
 export function getNetworkRequirements(
   spec: TaskSpec,
   view: View,

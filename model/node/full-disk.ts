@@ -1,10 +1,11 @@
 import type { Node } from "./node.ts";
 
-/** The directories of a node that have no space or no inodes left. Empty on a healthy node. */
+/** Returns the node's directories whose disk has no space or no inodes left. The list is empty on a healthy node. */
 export function getExhaustedDirectories({ description, fullLogDirectory }: Node): readonly string[] {
   const reported = description?.exhaustedDisks ?? none;
   if (fullLogDirectory === undefined) return reported;
-  // The Raft log is in skeind's state directory.
+  // The Raft log is inside skeind's state directory, so omit the log directory if the state directory is already
+  // listed.
   return reported.some((directory) => fullLogDirectory.startsWith(`${directory}/`))
     ? reported
     : [...reported, fullLogDirectory];

@@ -22,7 +22,10 @@ export interface Node {
   readonly manager?: { readonly raftId: number; readonly address: string };
   /** The manager's Raft log directory, set while its disk is full. The leader sets and clears this field. */
   readonly fullLogDirectory?: string;
-  /** The node index: unique and starting at 1. The node's /24 mesh subnet starts at the pool base plus index × 256. */
+  /**
+   * The node index, which is unique and starts at 1. The node's /24 mesh subnet starts at the first address of the mesh
+   * pool plus index × 256.
+   */
   readonly slice: number;
   /** Absent if all of the node's certificates were issued by an older version. */
   readonly certificate?: CertificateRecord;
@@ -45,14 +48,14 @@ export const drainLabel = "skein.drain";
 export const imageLimitLabel = "skein.image-limit";
 
 /**
- * Engine label with the node's Skein version. Each node adds it to its description so that leaders of any version
- * display it.
+ * Engine label with the node's Skein version. Each node adds this label to its description, so that the version is
+ * displayed even by a leader that runs an older version.
  */
 export const versionLabel = "skein.version";
 
 /**
- * Engine label with a manager's remote API addresses in order of preference, such as `tcp://192.0.2.10:2376`. Each node
- * adds it to its description.
+ * Engine label with a manager's remote API addresses in order of preference, such as `tcp://192.0.2.10:2376`. The node
+ * itself adds this label to its description.
  */
 export const apiLabel = "skein.api";
 
@@ -66,14 +69,18 @@ export function isImmediateDrain({ spec }: Pick<Node, "spec">): boolean {
   return spec.Availability === "drain" && spec.Labels[drainLabel] === "now";
 }
 
-/** Whether the node is down, or is a locked manager. Such a node neither votes nor renews its certificate. */
+/**
+ * Returns whether the node is down, or is a manager that is waiting for its unlock key. Such a node neither votes nor
+ * renews its certificate.
+ */
 export function isDownOrLocked({ status }: Pick<Node, "status">): boolean {
   return status.state === "down" || status.state === "disconnected";
 }
 
 export interface NodeStatus {
   /**
-   * `disconnected` is a locked manager whose worker still has a session. It keeps its tasks but receives no new tasks.
+   * `disconnected` means that the node is a manager that is waiting for its unlock key, but whose worker still has a
+   * session. The node keeps its tasks but receives no new tasks.
    */
   readonly state: "unknown" | "down" | "ready" | "disconnected";
   readonly message: string;
@@ -83,7 +90,7 @@ export interface NodeStatus {
   readonly downSince?: Instant;
 }
 
-/** The details that a node reports about itself. */
+/** When the node was marked down. The timeout after which its tasks are orphaned is measured from this time. */
 export interface NodeDescription {
   readonly hostname: string;
   readonly architecture: string;
@@ -101,17 +108,23 @@ export interface NodeDescription {
    * address.
    */
   readonly networks?: readonly string[];
-  /** The smallest MTU of the node's interface and its paths to other nodes. Older versions do not measure it. */
+  /**
+   * The minimum of the node's interface MTU and its path MTUs to the other nodes. Older versions do not measure this
+   * value.
+   */
   readonly pathMtu?: number;
   /** The host's local IPv4 address, if the data path address is not assigned to the host (1:1 NAT). */
   readonly localAddress?: string;
-  /** Absent in versions that do not probe. */
+  /**
+   * The result of the node's reachability probes over the routing mesh. Absent in older versions, which do not send
+   * probes.
+   */
   readonly meshReach?: MeshReachability;
-  /** The engine's and skeind's data directories, if their disk is nearly full. */
+  /** The data directories of the Docker Engine and skeind that are on a nearly full disk. */
   readonly fullDisks?: readonly string[];
   /**
-   * The engine's and skeind's data directories, if their disk has no space or inodes left. Such a node accepts no new
-   * tasks.
+   * The data directories of the Docker Engine and skeind that are on a disk with no space or inodes left. A node with
+   * such a disk accepts no new tasks.
    */
   readonly exhaustedDisks?: readonly string[];
   /** The resource settings that the kernel cannot enforce: see unsupported-limits.ts. */
@@ -120,17 +133,20 @@ export interface NodeDescription {
   readonly canLock?: boolean;
   /** Whether the kernel supports IPv6. Absent in versions that support only one subnet per network. */
   readonly hasIpv6?: boolean;
-  /** Set by versions that support local networks and can attach tasks on engine networks to overlays and the mesh. */
+  /**
+   * Set by versions that support node-local networks (such as macvlan). These versions can also connect a task on a
+   * Docker Engine network to overlay networks and the routing mesh.
+   */
   readonly hasLocalNetworks?: boolean;
   /** Absent in versions without encrypted networks. */
   readonly encryption?: NodeEncryption;
-  /** From the node's certificate, for the TLS status in `node ls`. */
+  /** Taken from the node's certificate, and used for the TLS status in `node ls`. */
   readonly tls?: TlsDescription;
-  /** Whether the node follows a CA rotation automatically. Older versions do not. */
+  /** Whether the node switches to the new root CA automatically during a CA rotation. Older versions do not. */
   readonly followsRoot?: boolean;
 }
 
-/** The `pathMtu` of a node that has not measured a limit yet. */
+/** The `pathMtu` value that a node reports until it has measured a lower limit. */
 export const pathMtuMax = 65_535;
 
 /** Returns undefined only if the node is known to run an older version. */
@@ -151,6 +167,9 @@ export interface TlsDescription {
 /** The managers' record of the last certificate issued to a node. */
 export interface CertificateRecord {
   readonly issuedAt: Instant;
-  /** Digests of the node's accepted public keys: the new certificate's key and the key it presented before. */
+  /**
+   * Digests of the public keys that the node may authenticate with: the key in the new certificate, and the key that
+   * the node presented before.
+   */
   readonly keys: readonly string[];
 }

@@ -27,9 +27,9 @@ export function getNatSourceAddresses(node: Node): readonly string[] {
 }
 
 /**
- * Returns the reason the node is unreachable on the data plane, or undefined if it is reachable or too old to probe. A
- * node behind NAT needs a response from a manager, because peers behind the same router prove nothing. Any other node
- * is considered reachable until its probes fail.
+ * Returns the reason why the node is unreachable on the data plane, or undefined if the node is reachable or its
+ * version does not send probes. A node behind NAT needs a response from a manager, because a responding worker may be
+ * behind the same router. Any other node is considered reachable until its probes fail.
  */
 export function getUnreachableReason(node: Node): string | undefined {
   const reach = node.description?.meshReach;
@@ -45,8 +45,9 @@ export function getUnreachableReason(node: Node): string | undefined {
 }
 
 /**
- * Returns the manager that still accepts tasks when every node is unreachable. Without this fallback, a second manager
- * with a closed UDP port would stop all scheduling. Tasks on a single node need no cross-node traffic.
+ * Returns the manager that still accepts tasks when every node is unreachable on the data plane. Without this fallback,
+ * adding a second manager with a closed UDP port would stop all scheduling. The fallback is safe because tasks on a
+ * single node need no cross-node traffic.
  */
 export function findFallbackManager(nodes: Iterable<Node>): Node | undefined {
   let found: Node | undefined;

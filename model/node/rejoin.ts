@@ -2,20 +2,24 @@ import { getHostname } from "./description.ts";
 import type { Node } from "./node.ts";
 
 /*
- * A host that leaves the swarm and joins again gets a new node id. Its previous entry stays, with the same hostname, until a user removes
- * that entry.
+ * A host that leaves the swarm and joins again gets a new node id. The old node entry remains, with the same hostname,
+ * until a user removes it.
  */
 
-/** The entries that a hostname refers to. More than one entry means that the hostname is ambiguous. */
+/**
+ * Returns the node entries that a hostname currently refers to. More than one entry means that the hostname is
+ * ambiguous.
+ */
 export function findCurrentEntries(nodes: Iterable<Node>, hostname: string): readonly Node[] {
   const named = [...nodes].filter((node) => getHostname(node) === hostname);
   const live = named.filter(({ status }) => status.state !== "down");
   const candidates = live.length > 0 ? live : named;
-  // The previous entry is not down yet if the host left without reaching a manager. Both entries are down if the host has failed since.
+  // The node state alone cannot identify the old entry of a host that rejoined. The old entry is not down yet if the
+  // host left without reaching a manager, and both entries are down if the host failed after rejoining.
   return candidates.filter((node) => !candidates.some((other) => isRejoinOf(other, node)));
 }
 
-/** The entries whose hostname now refers to another entry. */
+/** Returns the outdated node entries, whose hostname now refers to a different entry. */
 export function findPreviousEntries(nodes: Iterable<Node>): ReadonlySet<Node> {
   const groups = [...Map.groupBy(nodes, getHostname)].filter(([name, named]) => name !== "" && named.length > 1);
   return new Set(
@@ -26,7 +30,7 @@ export function findPreviousEntries(nodes: Iterable<Node>): ReadonlySet<Node> {
   );
 }
 
-/** Whether `node` is the host of `previous` under a newer id. */
+/** Returns whether `node` is the same host as `previous`, rejoined under a new node id. */
 export function isRejoinOf(node: Node, previous: Node): boolean {
   return (
     node.dataPathAddress !== "" &&

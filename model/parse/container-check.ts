@@ -12,8 +12,9 @@ import { validateProcess } from "./process-check.ts";
 import { validateSeccomp } from "./seccomp-check.ts";
 
 /**
- * Throws INVALID for a container spec that every engine rejects, and 501 for features that Skein does not support.
- * Specs that only some nodes reject are accepted. worker/engine/test/field-bounds.ts lists the boundary values.
+ * Throws INVALID for a container spec that every Docker Engine rejects, and 501 for features that Skein does not
+ * support. A spec is accepted if at least some nodes could run it. worker/engine/test/field-bounds.ts lists the
+ * boundary values.
  */
 export function validateContainerSpec(spec: ContainerSpec): void {
   if (spec.Image === "") throw invalid("ContainerSpec: image reference must be provided");
@@ -107,7 +108,10 @@ function validateConfigs(spec: ContainerSpec): void {
 
 const modeMax = 0o7777;
 
-/** Docker Swarm leaves these checks to the node, which rejects every task. Clients send a missing owner as "". */
+/**
+ * Docker Swarm runs these checks only on the node, where an invalid value fails every task. Clients send "" if UID or
+ * GID is not set.
+ */
 function validateFile(kind: "secret" | "config", name: string, file: FileTarget): void {
   const { UID, GID, Mode } = file;
   const path = getContainerPath(kind, file);

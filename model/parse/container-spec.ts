@@ -120,7 +120,7 @@ const configReference: Field<ConfigReference> = objectSchema<ConfigReference>(
   { defaults: { ConfigID: "", ConfigName: "" } },
 );
 
-/** TaskTemplate.ContainerSpec as Docker's clients write it. */
+/** The parser for TaskTemplate.ContainerSpec, in the format that Docker clients send. */
 export const containerSpec: Field<ContainerSpec> = objectSchema<ContainerSpec>(
   {
     Image: boundedString(limits.imageLengthMax),

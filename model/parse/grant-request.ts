@@ -4,7 +4,7 @@ import { invalid } from "../../base/error.ts";
 import { type AccessRole, accessRoles, type Grant } from "../cluster/access.ts";
 import { choice, count, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
 
-/** Limited because each caller's permissions are checked against every object. */
+/** The number of stacks per grant is limited because each caller's permissions are checked against every object. */
 const stacksMax = 100;
 
 /** The body of `POST /skein/v1/access`. */

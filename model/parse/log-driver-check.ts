@@ -3,8 +3,8 @@ import { parseSize } from "../../base/size.ts";
 import type { TaskSpec } from "../service/spec.ts";
 
 /**
- * Throws INVALID for options that the engine's built-in log drivers never accept. Other drivers may be plugins on some
- * nodes, and omitted options may be set in the engine's configuration.
+ * Throws INVALID for options that Docker's built-in log drivers never accept. Unknown drivers are allowed because they
+ * may be plugins on some nodes. Missing options are allowed because they may be set in the engine's configuration.
  */
 export function validateLogDriver(driver: TaskSpec["LogDriver"]): void {
   const { Name = "", Options = {} } = driver ?? {};

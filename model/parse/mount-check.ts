@@ -18,8 +18,8 @@ export function validateMounts(mounts: readonly Mount[]): void {
 }
 
 /**
- * Docker Swarm accepts invalid paths and then fails every task, so Skein rejects them up front. Templates are expanded
- * only on the node.
+ * Docker Swarm accepts invalid paths and then fails every task, so Skein rejects such paths up front. Paths may still
+ * contain templates, which are expanded only on the node.
  */
 function validatePaths({ Type, Target, Source = "" }: Mount): void {
   if (Target === "") throw invalid("ContainerSpec: mount target must be provided");
@@ -64,7 +64,8 @@ function checkVolumeMount({ Type, Source = "", ReadOnly, VolumeOptions: options 
   if (Source === "" && ReadOnly) return "an anonymous volume cannot be ReadOnly, because it would always be empty";
   if (Subpath !== "" && Source === "") return "VolumeOptions.Subpath requires a named volume";
   if (!staysInsideVolume(Subpath)) return `VolumeOptions.Subpath "${Subpath}" must be a path inside the volume`;
-  // If no driver is named, the volume may already exist on the node with any driver.
+  // Check the name only if the `local` driver is specified. Without a driver, the name may refer to an existing volume
+  // that uses any driver.
   if (driver?.Name === "local" && Source !== "" && !/^[a-z\d][\w.-]+$/i.test(Source) && !Source.includes("{{")) {
     return `"${Source}" is not a valid local volume name; use two or more characters from a-z, A-Z, 0-9, "_", "." and "-"`;
   }

@@ -46,7 +46,8 @@ function validateIpv6(spec: NetworkSpec): void {
 }
 
 function validateOptions(spec: NetworkSpec): void {
-  // Skein's network driver reads `skein.*` options and would mistake the network for the node's mesh network.
+  // Skein's network driver reads `skein.*` options. With such an option, the driver would mistake this network for the
+  // node's mesh network.
   const reserved = Object.keys(spec.Options).find((key) => key.startsWith("skein."));
   if (reserved !== undefined) throw invalid(`Options.${reserved} is reserved for internal use; remove it`);
   const { "com.docker.network.driver.mtu": mtu = "0" } = spec.Options; // 0 selects the driver's default.

@@ -49,11 +49,11 @@ describe("node description", () => {
     ["engineLabels", { a: 1 }, "engineLabels.a must be a string"],
     ["plugins", [5], "plugins[0] must be an object"],
     ["tls", "x", "tls must be an object"],
-  ])("rejects the field %s with value %j and gives the reason", (field, value, reason) => {
+  ])("rejects the field %s with value %j and reports the reason", (field, value, reason) => {
     expect(() => parseDescription(bytes({ ...validDescription, [field]: value }))).toThrow(reason);
   });
 
-  test("replaces control characters so that they cannot reach node listings", () => {
+  test("replaces control characters so that they never appear in node listings", () => {
     const { hostname, engineLabels } = parseDescription(
       bytes({ ...validDescription, hostname: "w9\u001b[2J", engineLabels: { a: "b\u009b" } }),
     );

@@ -26,10 +26,11 @@ import {
 import { genericResource, port } from "./service-spec.ts";
 
 /*
- * Parses the reports that nodes send about themselves and their tasks. Managers store, display and plan with this data,
- * so it is validated like user input: a certificate proves a node's identity, not that it is well-behaved. Values of
- * the wrong type are rejected with BAD_REQUEST. Strings come from the engine and should never lock a node out, so
- * unprintable characters are replaced and long strings are truncated.
+ * Parses the reports that nodes send about themselves and their tasks. Managers store this data, display it and use it
+ * for scheduling, so it is validated like user input: a certificate proves a node's identity, but not that the node
+ * behaves correctly. Values of the wrong type are rejected with BAD_REQUEST. Strings are sanitized instead of rejected,
+ * so that an unusual string from the Docker Engine cannot lock a node out: unprintable characters are replaced and long
+ * strings are truncated.
  */
 
 /** Throws BAD_REQUEST. */
@@ -61,8 +62,8 @@ export function parseReplyJson(json: Uint8Array): unknown {
 }
 
 /**
- * Sanitizes a log line's timestamp. Clients print it before the line, so anything not in the engine's format becomes
- * "".
+ * Sanitizes the timestamp of a log line. Clients print the timestamp verbatim, so a value that is not in Docker's
+ * format is replaced with "".
  */
 export function sanitizeTimestamp(text: string): string {
   return /^[\d:.TZ+-]{0,40}$/.test(text) ? text : "";
@@ -80,7 +81,7 @@ const sanitizedLabels: Field<Labels> = {
   ...labels,
   read: (value, path) =>
     Object.fromEntries(
-      // `map` preserves the length of each pair.
+      // The cast is safe because `map` preserves the length of each key-value pair.
       Object.entries(labels.read(value, path) ?? {}).map((pair) => pair.map(sanitizeText)) as [string, string][],
     ),
 };

@@ -18,7 +18,7 @@ export interface Field<Value> {
   /** The plural description, used in "a list of …". */
   readonly expectedPlural: string;
   read(value: unknown, path: string): Value | undefined;
-  /** If this is absent, zero values are kept. */
+  /** If this method is absent, zero values are kept. */
   isZero?(value: Value): boolean;
 }
 
@@ -36,7 +36,8 @@ interface ObjectOptions<Value> {
 export function objectSchema<Value extends object>(fields: Fields<Value>, options: ObjectOptions<Value>): Field<Value> {
   const names = Object.keys(fields);
   const entries = getFieldEntries(fields).map(([name, field]) => ({ name, field }));
-  // Most keys use Docker's exact casing, so indexing both forms avoids lowercasing every key.
+  // Index each field by both its exact and its lowercase name. Most requests use Docker's exact casing, so most lookups
+  // need no lowercasing.
   const known = new Map(
     entries.flatMap((element) => [element.name, element.name.toLowerCase()].map((key) => [key, element])),
   );
@@ -56,7 +57,7 @@ export function objectSchema<Value extends object>(fields: Fields<Value>, option
     // Uses the schema's key order instead of the client's, so that equivalent specs serialize identically.
     const result: Record<string, unknown> = {};
     for (const name of names) if (name in given) result[name] = given[name];
-    return result as Value; // The defaults cover the required fields, and every other field was validated by its parser.
+    return result as Value; // The cast is safe: the defaults cover the required fields, and every other field was validated by its parser.
   };
   return { expected: "an object", expectedPlural: "objects", read };
 }
@@ -187,7 +188,7 @@ function readEntries(value: unknown, path: string): [string, unknown][] {
 }
 
 function getFieldEntries<Value>(fields: Fields<Value>): [string, Field<unknown>][] {
-  // Every property of Fields is a Field, whatever Value is.
+  // The cast is safe because every property of `Fields<Value>` is a `Field`.
   return Object.entries(fields) as [string, Field<unknown>][];
 }
 

@@ -8,8 +8,8 @@ import { validateLogDriver } from "./log-driver-check.ts";
 import { validateName } from "./name.ts";
 
 /**
- * Throws INVALID for an invalid spec, and 501 for features that Skein does not support. References to other objects are
- * validated elsewhere.
+ * Throws INVALID for an invalid spec, and 501 for features that Skein does not support. References to networks, secrets
+ * and other objects are validated elsewhere.
  */
 export function validateServiceSpec(spec: ServiceSpec): void {
   validateName(spec.Name);
@@ -70,7 +70,8 @@ const mebibyte = 1024 * 1024;
 /** The smallest limits that engines accept for a container. */
 const limitsMin = { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte };
 /**
- * Docker Swarm's minimum reservations. They can be below the engine's minimums because only the scheduler uses them.
+ * The minimum reservations that Docker Swarm accepts. They can be lower than the engine's minimum limits because only
+ * the scheduler uses reservations.
  */
 const reservationsMin = { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte };
 
