@@ -20,8 +20,8 @@ import { getQuarantineReason } from "./quarantine/quarantine.ts";
 import { getTaskSpec } from "./reconcile/outdated.ts";
 
 /**
- * Explains, for every node, why it would reject the service's next task or pending successor. It recomputes all loads
- * from the rows, which is slow, so it runs only on user request and never in a planning cycle.
+ * Lists, for every node, the reasons why the node cannot run the service's next task (or its pending replacement task).
+ * This recomputes the load of every node, which is slow, so it runs only on user request and never in a planning cycle.
  */
 export function explainService(view: View, service: Service): readonly NodeFit[] {
   const quarantineReasons = [...view.tasksOfService(service.id)].map((task) => getQuarantineReason(task.status?.error));
@@ -37,7 +37,7 @@ export function explainService(view: View, service: Service): readonly NodeFit[]
       evaluate ??= createNodeEvaluator(view, service);
       return evaluate(node);
     } catch (error) {
-      return reject(`failed to evaluate the node: ${findSchemaViolation(node) ?? getErrorMessage(error)}`); // The planner cannot evaluate this node either.
+      return reject(`failed to evaluate the node: ${findSchemaViolation(node) ?? getErrorMessage(error)}`); // The planner would fail on this node too, so report the error as the reason.
     }
   });
 }
@@ -72,7 +72,7 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
       ...undecided,
       ...elsewhere.map(([home, slots]) => describeVolumeNode(slots, view.node(home))),
     ];
-    // Add this reason for the volume's own node only if that node also rejects the task.
+    // If this node holds the volume data, mention the data only if the node also rejects the task for another reason.
     const slots = awaiting.get(node.id);
     if (slots !== undefined && reasons.length > 0) reasons.push(describeVolumeNode(slots, node));
     const hostname = node.description?.hostname ?? "";

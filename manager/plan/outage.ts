@@ -55,10 +55,11 @@ function isServing(task: Task, view: IndexedView): boolean {
 }
 
 function withOutage(node: Node, cause: OutageCause, now: Instant): Node {
-  // Stay just under a day, after which even tasks that wait for the node's return would be orphaned.
+  // Simulate a downtime of just under a day. After a full day, even tasks that are configured to wait for the node
+  // would be orphaned.
   if (cause === "failure")
     return { ...node, status: { ...node.status, state: "down", downSince: now - times.orphanMs + 1 } };
-  // A gradual drain needs the same capacity as an immediate drain, which a single plan can simulate.
+  // Simulate an immediate drain. It needs the same capacity as a gradual drain, and a single plan can compute it.
   return {
     ...node,
     spec: { ...node.spec, Availability: "drain", Labels: { ...node.spec.Labels, "skein.drain": "now" } },

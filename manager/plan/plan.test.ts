@@ -15,7 +15,10 @@ function cluster(count: number): TestLeader {
   return world;
 }
 
-/** Runs cycles without inputs while the plan requests another immediately. Returns the number of cycles. */
+/**
+ * Runs planning cycles without inputs for as long as the planner requests another cycle immediately. Returns the number
+ * of cycles.
+ */
 function finish(world: TestLeader): number {
   let turns = 0;
   for (; world.wakeAt <= world.now; turns += 1) {
@@ -123,14 +126,14 @@ test("creates a service of the maximum size over consecutive cycles", () => {
   }
 });
 
-test("writes no other service when one service changes", () => {
+test("does not write other services when one service changes", () => {
   const world = cluster(3);
   for (const name of ["a", "b", "c"]) world.mustRun({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
   const { changes } = world.mustRun({ kind: "createService", spec: serviceSpec("d", ["replicas=2"]) });
   expect(changes.map(({ change }) => change.table).sort()).toEqual(["service", "task", "task"]);
 });
 
-test("limits a node's tasks to the size of its mesh subnet, and reports that reason", () => {
+test("limits the number of tasks on a node to the size of its mesh subnet, and reports that as the reason", () => {
   const world = cluster(1);
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=255", "constraint=node.role==worker"]) });
   finish(world);

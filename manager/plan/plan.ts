@@ -31,7 +31,7 @@ import { reconcileHalt } from "./reconcile/stop.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
 import { trackVolumes } from "./track-volumes.ts";
 
-/** The objects to reconcile in addition to the rows changed in this cycle's draft. A new leader passes "everything". */
+/** The objects to reconcile in addition to those changed in this planning cycle. A new leader passes "everything". */
 export type DirtySet =
   | "everything"
   | { readonly services: ReadonlySet<ServiceId>; readonly nodes: ReadonlySet<NodeId> };
@@ -45,8 +45,9 @@ export interface PlanOptions {
 }
 
 /**
- * Reconciles services and schedules tasks, writing the results to the draft. Returns the time of the next plan if
- * nothing else changes. Throws UnplannableError, which identifies the nodes and services that could not be planned.
+ * Reconciles services and schedules tasks, and writes the results to `draft`, the uncommitted changes of this cycle.
+ * Returns when to plan again if nothing else changes. Throws UnplannableError, which identifies the nodes and services
+ * that could not be planned.
  */
 export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Instant } {
   const cache = options.cache ?? new PlanCache();
@@ -110,8 +111,8 @@ function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
 }
 
 /**
- * The maximum reconciliation passes per service and cycle. A pass may leave work for the next pass (a rollback, a
- * promotion), and a few passes cover all known cases.
+ * The maximum number of reconciliation passes per service in one planning cycle. A pass may leave work for the next
+ * pass, such as a rollback or starting a prepared task. A few passes cover all known cases.
  */
 const passesMax = 6;
 /** A service that fails to converge for more consecutive cycles than this indicates a bug. */
@@ -210,7 +211,8 @@ function reap(
 }
 
 /**
- * Marks the slots affected by changes to these nodes: the slots of their tasks, and each global service's slot on them.
+ * Marks as dirty the replica slots that changes to these nodes may affect: every slot with a task on one of the nodes,
+ * and the slot that each global service has for each of the nodes.
  */
 function touchSlots(draft: Draft, clusterIndex: ClusterIndex, nodes: readonly NodeId[]): void {
   const everywhere = nodes.length === 0 ? [] : draft.find("service", "trait", "everywhere");
@@ -246,7 +248,7 @@ function getScope(
     if (change.table === "service") services.add(asId(change.id));
     if (change.table === "task" && change.row !== undefined) services.add(change.row.serviceId);
     if (change.table === "node") for (const id of [change.id, ...findReplacedIds(draft, change)]) nodes.add(asId(id));
-    // A terminated task frees capacity for the `crowded` tasks on its node.
+    // On an overcommitted node, a terminated task frees capacity for the tasks that did not fit (marked `crowded`).
     const nodeId = change.table === "task" ? change.row?.nodeId : undefined;
     if (nodeId !== undefined && clusterIndex.overcommitted.has(nodeId)) nodes.add(nodeId);
   }
@@ -261,8 +263,8 @@ function getScope(
 }
 
 /**
- * Whether the change requires reconciling all services. Services depend on the cluster spec, but not on join tokens or
- * removed nodes.
+ * Whether the change requires reconciling all services. A change to the cluster spec does, but a change to the join
+ * tokens or to the list of removed nodes does not.
  */
 function affectsAllServices(draft: Draft, change: Change): boolean {
   if (change.table !== "cluster") return false;

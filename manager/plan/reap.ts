@@ -13,8 +13,8 @@ import { releaseStandaloneContainers } from "./standalone-containers.ts";
 
 /**
  * Deletes the rows that a service no longer needs: terminated tasks marked for removal, tasks beyond the history limit,
- * and finally the removed service itself. `tasks` must contain complete slots. Returns false if the next cycle must
- * continue.
+ * and finally the removed service itself. `tasks` must contain all tasks of each slot that it covers. Returns false if
+ * the next cycle must continue.
  */
 export function reapService(draft: Draft, service: Service, tasks: readonly Task[], cycle: PlanContext): boolean {
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
@@ -29,13 +29,16 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
   return gone.length === due.length;
 }
 
-/** Orphans the tasks that did not fit into the entry that removed their node. Returns true if there are none. */
+/**
+ * Marks the tasks of removed nodes as orphaned. Such tasks remain if the Raft entry that removed the node had no space
+ * for all of them. Returns true if no such task was found.
+ */
 function orphanOnRemovedNodes(
   draft: Draft,
   tasks: readonly Task[],
   { budget, now, clusterIndex }: PlanContext,
 ): boolean {
-  // The index is checked first, so that the usual case reads no node.
+  // Check the in-memory index first, so that the usual case does not read the node row.
   const isOnRemovedNode = ({ nodeId }: Task): boolean =>
     nodeId !== undefined && clusterIndex.fleet.get(nodeId) === undefined && draft.node(nodeId) === undefined;
   const left = tasks.filter((task) => isAssigned(task) && !isTerminal(task) && isOnRemovedNode(task));
@@ -97,15 +100,16 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   return [...Map.groupBy(dead, slotOf)].flatMap(([slot, history]) => {
     const spare = history.sort(byEnd).slice(0, Math.max(0, history.length - limit));
     const required = findRequiredTask(service, history);
-    // In a slot without a desired task, keep the last terminated task as evidence that the slot already ran.
+    // If the slot has no task that should be running, keep its last terminated task as evidence that the slot has
+    // already run.
     const last = filled.has(slot) ? undefined : history.at(-1);
     return spare.filter((task) => task !== required && task !== last);
   });
 }
 
 /**
- * Returns the terminated task that must be kept because reconciliation depends on it: the task that completed a job's
- * slot or, during an update, the slot's last task created by that update.
+ * Returns the terminated task that must stay in a slot's history because reconciliation depends on it. For a job, this
+ * is the task that completed. During an update, it is the last task that the update created in this slot.
  */
 function findRequiredTask(service: Service, history: readonly Task[]): Task | undefined {
   const { updateStatus, jobIteration } = service;

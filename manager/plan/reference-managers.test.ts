@@ -9,7 +9,10 @@ import { MeshReachabilityMonitor } from "../../overlay-net/io/mesh/reachability.
 import { Assigner } from "../assign/assigner.ts";
 import { joinCommand, nodeStatus, TestLeader } from "./scenario/leader.ts";
 
-/* Covers the path from m1's assignments, through its probes and its report, to task placement. */
+/*
+ * These tests cover the whole sequence: manager m1 receives its assignments, probes its peers and reports the result,
+ * which then affects task placement.
+ */
 
 const [m1, m2] = [asId<"node">("m1"), asId<"node">("m2")];
 let world: TestLeader;

@@ -5,19 +5,22 @@ export interface FaultyRow {
   readonly table: "service" | "node";
   readonly id: string;
   readonly cause: unknown;
-  /** True if retrying is pointless until the row changes. */
+  /** True if planning will keep failing until the row is modified, so timed retries are pointless. */
   readonly isLasting?: boolean;
 }
 
 /**
- * Thrown when rows cannot be planned. The draft must then be discarded and replanned without these rows, so that the
- * rest of the cluster keeps working.
+ * Thrown when corrupt rows or a bug make planning fail. The caller must discard the uncommitted changes and plan again
+ * without these rows, so that the rest of the cluster keeps working.
  */
 export class UnplannableError extends Error {
   override readonly name = "UnplannableError";
   /** Empty if the faulty rows are unknown. */
   readonly faultyRows: readonly FaultyRow[];
-  /** True if the rows were already faulty before this cycle, so none of its inputs is the cause. */
+  /**
+   * True if the rows were already faulty before this planning cycle, so the commands and status reports of this cycle
+   * are not the cause.
+   */
   readonly isOld: boolean;
 
   constructor(faultyRows: readonly FaultyRow[], { cause, isOld = false }: { cause: unknown; isOld?: boolean }) {

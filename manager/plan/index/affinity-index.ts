@@ -25,14 +25,14 @@ export class AffinityIndex {
     return "asked";
   }
 
-  /** Whether the service has affinity rules, or another service has a rule against it. */
+  /** Whether the service has affinity rules, or is the target of another service's anti-affinity rule. */
   appliesTo({ serviceId, serviceName }: { readonly serviceId: ServiceId; readonly serviceName: string }): boolean {
     return this.#withRules.has(serviceId) || this.#apart.has(serviceName);
   }
 
   /**
-   * Returns the services that may have an anti-affinity rule against this name. The caller must verify them, because a
-   * name in a stack can refer to a different service.
+   * Returns the services that may have an anti-affinity rule against this service name. The caller must verify each
+   * match, because within a stack the same name can refer to a different service.
    */
   against(name: string): Iterable<ServiceId> {
     return this.#apart.get(name) ?? [];

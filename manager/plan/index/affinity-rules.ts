@@ -5,7 +5,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { AffinityRules, TaskCounter } from "../../../scheduler/affinity.ts";
 
-/** The lookups that affinity rules need for services and their tasks. */
+/** The service and task lookups that are needed to evaluate affinity rules. */
 export interface AffinityLookup {
   readonly view: View;
   serviceLoad(id: ServiceId): TaskCounter;
@@ -13,7 +13,10 @@ export interface AffinityLookup {
   against(name: string): Iterable<ServiceId>;
 }
 
-/** Returns a service's affinity rules and other services' rules against it, or undefined if there are none. */
+/**
+ * Returns the affinity rules of a service, together with the anti-affinity rules of other services that target this
+ * service. Returns undefined if there are no rules.
+ */
 export function resolveAffinityRules(service: Service, lookup: AffinityLookup): AffinityRules | undefined {
   const { view } = lookup;
   const { affinity } = getServiceSettings(service.spec);

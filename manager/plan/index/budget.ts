@@ -5,27 +5,30 @@ import type { Service } from "../../../model/service/service.ts";
 import { EntrySize, jsonBytes, type SizedTask } from "../../store/entry-size.ts";
 
 /**
- * Limits how much a planning cycle reads and writes, which bounds its entry size and its duration. The next cycle does
- * the rest.
+ * Limits how much a planning cycle reads and writes, which bounds the size of its Raft entry and its duration.
+ * Remaining work is left to the next cycle.
  */
 export interface Budget {
   /**
-   * Returns whether another task row of this size may be written. If so, deducts the task, and the network rows that
-   * its address allocation rewrites.
+   * Returns whether the budget allows writing another task row. If so, deducts the size of the task, and of the network
+   * rows that are rewritten when its addresses are allocated.
    */
   spend(task: SizedTask, networks?: readonly Network[]): boolean;
   /**
-   * Like `spend`, for a service row, which includes previous specs. Each service is deducted once, even if it is
-   * written several times.
+   * Like `spend`, but for a service row, whose size includes its previous specs. Each service is deducted once, even if
+   * it is written several times.
    */
   spendService(service: Service): boolean;
-  /** Whether another service may be reconciled. */
+  /** Whether enough budget remains to reconcile one more service. */
   mayVisit(): boolean;
   /** Deducts the cost of reconciling a service with this many tasks. */
   visited(tasks: number): void;
 }
 
-/** Creates a budget, minus the rows that the cycle's inputs have already written. */
+/**
+ * Creates the budget for a planning cycle. `written` lists the rows that commands and status reports have already
+ * changed, which count against the budget.
+ */
 export function createBudget(written: readonly Change[]): Budget {
   /** Computed lazily, because most cycles write no rows. */
   let size: EntrySize | undefined;
@@ -51,8 +54,8 @@ export function createBudget(written: readonly Change[]): Budget {
     spend(task, networks = []) {
       const open = unlessFull();
       if (open === undefined) return false;
-      // Allow the task together with its networks. Otherwise large networks alone would exhaust the budget in every
-      // cycle.
+      // Write the task even if its networks have just used up the budget. Otherwise, with large network rows, no cycle
+      // would ever write a task.
       spendRows(networks);
       open.addTask(task);
       return true;
@@ -71,7 +74,10 @@ function getSize(changes: readonly Change[]): EntrySize {
   return size;
 }
 
-/** The budget's share of an entry. The rest is reserved for uncounted writes: status changes and deletions. */
+/**
+ * The fraction of a Raft entry that the budget may fill. The rest is reserved for writes that the budget does not
+ * count: status changes and deletions.
+ */
 const share = 0.75;
 /** Visiting this many tasks takes about ten milliseconds. */
 const visitsMax = 20_000;

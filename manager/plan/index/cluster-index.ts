@@ -31,7 +31,7 @@ export class ClusterIndex {
   readonly fleet = new Fleet();
   readonly queue = new PendingQueue();
   readonly affinities = new AffinityIndex();
-  /** The number of `crowded` tasks per node. A node has such tasks when it is overcommitted. */
+  /** For each overcommitted node, the number of tasks that no longer fit on it (marked `crowded`). */
   readonly overcommitted = new Map<NodeId, number>();
   readonly missingVirtualIps = new MissingVirtualIps();
   /** True if an address may have been freed since the last failed allocation. */
@@ -46,8 +46,8 @@ export class ClusterIndex {
   /** The view used to look up predecessors and removed networks. */
   rows: Pick<View, "task" | "networks">;
   /**
-   * Services with at most this many tasks are always fully reconciled, which is faster for them than maintaining a slot
-   * index.
+   * A service with at most this many tasks is always reconciled in full, because that is faster than tracking which of
+   * its replica slots changed.
    */
   readonly wholeMax: number;
   /** Service loads and mesh addresses are computed lazily, because most services and nodes rarely get new tasks. */
@@ -59,8 +59,8 @@ export class ClusterIndex {
   #hasMoved = true;
 
   /**
-   * Rows that cannot be indexed are added to `errors`. The incomplete index can still serve a user's query, but must
-   * not be used for planning.
+   * Rows that cannot be indexed are added to `errors`. The index is then incomplete: it can still be used to answer API
+   * requests, but not for planning.
    */
   constructor(view: View, { wholeMax = 128, errors = new PlanErrors() }: ClusterIndexOptions = {}) {
     this.wholeMax = wholeMax;
@@ -96,7 +96,8 @@ export class ClusterIndex {
     this.queue.change(before, after);
     this.#slotIndexes.get(task.serviceId)?.change(before, after);
     if (before !== undefined && freesAddresses(before, after)) this.addressFreed();
-    // Tasks that reuse a removed network's subnet do not wait for a task that its node failed to kill.
+    // A new error means that the node failed to kill this task. Pending tasks that wait to reuse the subnet of its
+    // removed network can now stop waiting.
     if (after?.desiredState === "remove" && after.status.error !== before?.status.error) this.mayAddress = true;
   }
 
@@ -106,7 +107,8 @@ export class ClusterIndex {
   }
 
   changeNode(id: NodeId, after: Node | undefined): void {
-    // Tasks that reuse a removed network's subnet do not wait for a down node.
+    // Pending tasks that wait to reuse the subnet of a removed network can stop waiting once the node with the old
+    // tasks is down or removed.
     if (after === undefined || after.status.state === "down")
       this.mayAddress ||= [...this.rows.networks()].some(({ removedAt }) => removedAt !== undefined);
     if (this.fleet.setNode(id, after)) this.#hasMoved = true;
@@ -133,12 +135,15 @@ export class ClusterIndex {
     return serviceLoad;
   }
 
-  /** Returns the lookups that affinity rules need for services and their tasks. */
+  /** Returns the service and task lookups that are needed to evaluate affinity rules. */
   affinityLookup(view: View): AffinityLookup {
     return { view, serviceLoad: (id) => this.serviceLoad(view, id), against: (name) => this.affinities.against(name) };
   }
 
-  /** Returns the task that must stop before this task starts, if it holds resources or ports on a node. */
+  /**
+   * Returns the predecessor that must stop before `task` starts, but only if the predecessor holds resources or ports
+   * on a node.
+   */
   predecessorOf(task: Task): Task | undefined {
     const pair = this.#successors.of(task).find(({ successor }) => successor.id === task.id);
     const predecessor = pair?.predecessor;
@@ -189,7 +194,10 @@ export class ClusterIndex {
     this.unconvergedCycles.delete(id);
   }
 
-  /** Returns the hosts whose row or load changed since the last call, or "all" if hosts joined or left. */
+  /**
+   * Returns the hosts whose node object or load has changed since the last call, or "all" if any node has joined or
+   * left.
+   */
   takeTouched(): ReadonlySet<Host> | "all" {
     const touched = this.#hasMoved ? "all" : this.#touched;
     this.#touched = new Set();
@@ -228,7 +236,7 @@ export class ClusterIndex {
   }
 }
 
-/** Throws if the row would later make planning fail or hang for another service. */
+/** Throws if the task row is so corrupt that it would later make the planning of other services fail or hang. */
 function requireReadable({ id, status, desiredState, gatewayAddress }: Task): void {
   const isKnown = taskStates[status.state] !== undefined && taskStates[desiredState] !== undefined;
   if (!isKnown) throw new Error(`task ${id} has an unknown state`);
@@ -240,7 +248,7 @@ function requireReadable({ id, status, desiredState, gatewayAddress }: Task): vo
 function freesAddresses(before: Task, after: Task | undefined): boolean {
   if (before.attachments.length === 0 || isTerminal(before)) return false;
   if (after === undefined || isTerminal(after) || after.attachments.length < before.attachments.length) return true;
-  // The address of a stopped standalone container is available on a full network.
+  // When a network is full, the address of a stopped standalone container can be reclaimed, so it counts as freed.
   return after.status.isStopped === true && before.status.isStopped !== true;
 }
 

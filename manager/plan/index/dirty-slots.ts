@@ -7,12 +7,12 @@ import type { Draft } from "../../store/draft.ts";
 import type { ClusterIndex } from "./cluster-index.ts";
 import type { SlotKey } from "./slot-index.ts";
 
-/** The part of a service that must be reconciled. */
+/** The replica slots of a service that must be reconciled, with their tasks. */
 export interface DirtySlots {
   readonly tasks: readonly Task[];
   /** For a global service, the nodes to reconcile. */
   readonly nodes: Iterable<Node>;
-  /** The remaining slots, which are filled and need no action. */
+  /** All other replica slots. They already have a task and need no action. */
   readonly cleanSlots: CleanSlots;
 }
 
@@ -60,7 +60,7 @@ function getPart(draft: Draft, clusterIndex: ClusterIndex, service: Service): Di
     has: (slot: number) => slotIndex.has(slot) && !slots.has(slot),
   };
   const mode = getMode(service.spec.Mode);
-  // With more slots than replicas, choosing which slots to remove requires all slots.
+  // When scaling down, the reconciler needs to see every slot in order to choose the slots to remove.
   if (mode.kind === "replicated" && slotIndex.size > mode.replicas) return undefined;
   return { tasks, nodes: mode.kind === "global" ? getNodes(draft, slots) : [], cleanSlots };
 }

@@ -27,7 +27,10 @@ export class DueTimes {
     return before;
   }
 
-  /** A stale entry stays in the heap until it is due, which may take months, so the heap is rebuilt periodically. */
+  /**
+   * Adds an entry, and periodically rebuilds the heap. Otherwise a stale entry would stay in the heap until it is due,
+   * which may take months.
+   */
   #add(entry: Entry): void {
     this.#heap.push(entry);
     this.#added += 1;
@@ -69,8 +72,8 @@ export class DueTimes {
 }
 
 /**
- * "place" is for pending tasks. It is due when the last cycle ran out of budget before placing them all, or freed an
- * address.
+ * The kind of work that a timer triggers. "place" schedules pending tasks. It is due when the last cycle ran out of
+ * budget before scheduling all of them, or freed an address.
  */
 export type DueKind = "service" | "node" | "place";
 

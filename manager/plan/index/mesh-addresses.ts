@@ -4,13 +4,17 @@ import { findFreeMeshHost, getNodeGateway } from "../../../overlay-net/ipam/node
 /** Tracks the mesh addresses of one node's tasks by their last byte. */
 export class MeshAddresses {
   /**
-   * Two adjacent counters per last byte: the live tasks that hold it, and all tasks (live or terminated) that hold it.
+   * Two adjacent counters for each value of the last address byte. The first counts live tasks with that address, and
+   * the second also includes terminated tasks.
    */
   readonly #counts = new Uint16Array(2 * 256);
 
   /** The cached address prefix. The pool and the node index rarely change. */
   #net = { meshPool: "", slice: 0, text: "" };
-  /** The last allocated address and its last byte. It is usually the next address to be counted. */
+  /**
+   * Caches the most recently allocated address and its last byte, because `count` is usually called with that address
+   * next.
+   */
   #found = { address: "", host: 0 };
 
   constructor(tasks: Iterable<Task>) {
@@ -56,7 +60,7 @@ function getLastByte(address: string): number {
   let byte = 0;
   for (let position = 0; position < address.length; position += 1) {
     const digit = address.charCodeAt(position) - 48;
-    byte = digit < 0 ? 0 : byte * 10 + digit; // A negative digit is a dot.
+    byte = digit < 0 ? 0 : byte * 10 + digit; // The character code of "." is below that of "0", so a negative value starts a new byte.
   }
   return byte;
 }

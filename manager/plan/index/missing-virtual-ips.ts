@@ -14,8 +14,8 @@ export class MissingVirtualIps {
   }
 
   /**
-   * Ignores a service until its row is written again. Used when its only missing virtual IPs are on networks that have
-   * none.
+   * Ignores a service until its row is written again. Used when the service lacks virtual IPs only on networks that do
+   * not support them.
    */
   forget(id: ServiceId): void {
     this.#services.delete(id);
@@ -25,7 +25,7 @@ export class MissingVirtualIps {
     return this.#services.size;
   }
 
-  /** Oldest first. */
+  /** Returns the service IDs, oldest service first. */
   inOrder(): readonly ServiceId[] {
     const entries = [...this.#services].sort(([left, at], [right, then]) => at - then || (left < right ? -1 : 1));
     return entries.map(([id]) => id);

@@ -26,7 +26,10 @@ export class PlanCache {
     this.#wholeMax = options.wholeMax;
   }
 
-  /** Starts a cycle: syncs the index with the draft and subscribes to its writes. Throws UnplannableError. */
+  /**
+   * Starts a planning cycle: applies the uncommitted changes in `draft` to the index, and subscribes to further writes.
+   * Throws UnplannableError.
+   */
   begin(draft: Draft): ClusterIndex {
     // Restoring a snapshot replaces the state that the index was built from.
     if (this.#base !== draft.base || this.#isInconsistent) this.#clusterIndex = undefined;
@@ -60,7 +63,7 @@ export class PlanCache {
     this.#planned.push({ kind, id, before: this.dueTimes.set(kind, id, at) });
   }
 
-  /** Rolls back the index and the due times after the cycle's entry was not committed. */
+  /** Rolls back the index and the due times. Called when the Raft entry of the planning cycle was not committed. */
   undo(): void {
     const clusterIndex = this.#clusterIndex;
     for (const { kind, id, before } of this.#planned.reverse()) this.dueTimes.set(kind, id, before);
@@ -69,8 +72,8 @@ export class PlanCache {
       for (const write of this.#written.reverse()) updateIndex(clusterIndex, reversed(write));
       // Addresses allocated in this cycle are free again.
       clusterIndex.addressFreed();
-      // The cycle cleared the dirty marks of the slots that it reconciled. A full reconciliation is simpler than
-      // tracking those slots.
+      // The undone cycle marked the slots that it reconciled as clean. Reconciling these services in full is simpler
+      // than restoring the marks.
       clusterIndex.invalidateSlots(this.#planned.filter(({ kind }) => kind === "service").map(({ id }) => asId(id)));
     }
     this.#written = [];
@@ -118,5 +121,5 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
 }
 
 function reversed({ table, id, before, after }: Write): Write {
-  return { table, id, before: after, after: before } as Write; // Cast as in `begin`.
+  return { table, id, before: after, after: before } as Write; // The cast is needed because TypeScript cannot infer that both rows match the table.
 }

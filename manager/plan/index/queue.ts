@@ -6,19 +6,20 @@ import type { PlacementFailure } from "../../../scheduler/placement-failure.ts";
 import { byAge, getGroupKey, getWaitingTask, isSameGroup, WaitingGroup, type WaitingTask } from "./waiting-group.ts";
 
 /**
- * The queue of pending tasks, grouped so that the scheduler's filters run once per group. The group with the oldest
- * task comes first. An unschedulable group is skipped until its tasks change or a host's filter result changes.
+ * The queue of pending tasks. Tasks with the same service and spec form a group, so that the scheduler's filters run
+ * once per group. The group with the oldest task comes first. An unschedulable group is skipped until its tasks change
+ * or the filters give a different result for some node.
  */
 export class PendingQueue {
-  /** The groups of each service, usually one per spec version. */
+  /** The groups of pending tasks for each service. There is usually one group per spec version. */
   readonly #groups = new Map<ServiceId, WaitingGroup[]>();
   readonly #heap = new Heap<Entry>((left, right) => byAge(left.first, right.first) < 0);
   /** Each group's latest heap entry. Older entries remain in the heap and are skipped. */
   readonly #entries = new Map<WaitingGroup, Entry>();
   readonly #unschedulable = new Set<WaitingGroup>();
-  /** The groups that are not queued and depend on volumes. */
+  /** The task groups that depend on volumes and are currently out of the queue. `wakeVolumeUsers` requeues them. */
   readonly #parked = new Set<WaitingGroup>();
-  /** The preassigned tasks of each node, with their groups. */
+  /** For each node, the pending tasks that must run on that node (such as global tasks), each mapped to its group. */
   readonly #expectedOn = new Map<NodeId, Map<TaskId, WaitingGroup>>();
   /**
    * Tasks that still need an address on one of their networks. They are queued for a node only after they have their
@@ -63,7 +64,7 @@ export class PendingQueue {
    * left. Returns true if any group was requeued.
    */
   wake(hosts: ReadonlySet<Host> | "all"): boolean {
-    // Most changes affect no host, and must not cost time per pending service.
+    // Return early. Most changes affect no host, and should not cause a scan of all pending services.
     if (hosts !== "all" && hosts.size === 0) return false;
     const changed = hosts === "all" ? [] : [...hosts];
     let isWoken = false;
@@ -106,13 +107,14 @@ export class PendingQueue {
         this.#dequeued.push(group);
         return group;
       }
-      this.#push(group); // The group's first task has left the group since it was queued.
+      this.#push(group); // The heap entry was ordered by a task that is no longer the oldest in the group, so requeue the group at its new position.
     }
     return undefined;
   }
 
   /**
-   * Ends a placement round. Unschedulable groups wait for a change, and other groups with remaining tasks are requeued.
+   * Ends a placement round. Unschedulable groups stay out of the queue until something changes. All other groups that
+   * still have tasks are requeued.
    */
   finishRound(failures: ReadonlyMap<WaitingGroup, PlacementFailure>): void {
     for (const group of this.#dequeued) {
@@ -178,7 +180,10 @@ export class PendingQueue {
     return group;
   }
 
-  /** Requeues a group, unless it is being placed, in which case its own placement caused the change. */
+  /**
+   * Requeues a group of pending tasks. Does nothing while the group is being placed, because the change then comes from
+   * that placement itself.
+   */
   reopen(group: WaitingGroup): void {
     if (group.isBeingPlaced) return;
     this.#unschedulable.delete(group);
@@ -210,7 +215,7 @@ export class PendingQueue {
 
 interface Entry {
   readonly group: WaitingGroup;
-  /** The group's oldest task when the group was queued. */
+  /** The task that was oldest in the group at the time the group was queued. It determines the heap order. */
   readonly first: WaitingTask;
 }
 

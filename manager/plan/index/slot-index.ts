@@ -13,7 +13,10 @@ export class SlotIndex {
   reconciledFingerprint: string | undefined;
   readonly #slots = new Map<SlotKey, SlotTasks>();
   readonly #touched = new Set<SlotKey>();
-  /** Slots with a task that waits for its start time or its node. They are reconciled whenever the service is. */
+  /**
+   * Slots with a task that is waiting for its start time or for its node. They are included in every reconciliation of
+   * the service.
+   */
   readonly #waiting = new Set<SlotKey>();
   #filled = 0;
 
@@ -37,7 +40,10 @@ export class SlotIndex {
     for (const slot of this.#slots.keys()) this.#touched.add(slot);
   }
 
-  /** Clears the dirty slots, except for the `held` slots, which have a task that could not be stopped yet. */
+  /**
+   * Marks all slots as clean, except for the slots in `held`. Those have a task that the disruption budget does not
+   * allow to stop yet.
+   */
   markClean(held: Iterable<SlotKey>): void {
     this.#touched.clear();
     for (const slot of held) this.#touched.add(slot);
@@ -82,8 +88,8 @@ export class SlotIndex {
 /** Whether a task waits for its start time or for its node. */
 function waits(task: Task): boolean {
   const { desiredState, nodeId, status, away, evacuates, startAfter } = task;
-  if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined; // The slot is retried at that time.
-  if (away !== undefined && evacuates === true) return true; // The task that it replaces is waiting too.
+  if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined; // The task terminated before it was started. Its slot is retried at `startAfter`.
+  if (away !== undefined && evacuates === true) return true; // This is a replacement task on a down node, so the task that it replaces must keep waiting too.
   return desiredState === "ready" || (nodeId !== undefined && status.state === "pending");
 }
 

@@ -3,7 +3,10 @@ import { limits } from "../../../base/limit.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 
-/** The position that one task of a service fills: a number, or a node for a global service. */
+/**
+ * A replica slot: the place of one replica in a service, filled by successive tasks. It is identified by a number, or
+ * by a node for a global service.
+ */
 export interface Slot {
   readonly number: number;
   readonly nodeId?: NodeId;
@@ -14,8 +17,8 @@ export interface Slot {
 }
 
 /**
- * Returns the task's slot number, or its node for a global service. Slot 0 does not imply a global service, because it
- * is also a job's first slot.
+ * Returns the task's slot number, or its node ID for a global service. The service mode must be checked, because both
+ * global tasks and the first slot of a replicated job use slot number 0.
  */
 export function getSlotKey({ spec }: Pick<Service, "spec">, task: Task): number | NodeId | undefined {
   return spec.Mode.Global === undefined && spec.Mode.GlobalJob === undefined ? task.slot : task.nodeId;
@@ -30,8 +33,8 @@ export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
 }
 
 /**
- * Returns the `count` lowest unused numbers starting at `first`, capped at the number that one cycle can place. The
- * next cycle continues from there.
+ * Returns the `count` lowest unused slot numbers, starting at `first`. The result is limited to the number of tasks
+ * that one planning cycle can place, and the next cycle creates the rest.
  */
 export function lowestUnused(first: number, count: number, isUsed: (number: number) => boolean): readonly number[] {
   const wanted = Math.min(count, limits.placementsPerCycleMax);
@@ -40,7 +43,10 @@ export function lowestUnused(first: number, count: number, isUsed: (number: numb
   return numbers;
 }
 
-/** Groups tasks into slots by node. A task without a node cannot belong to a global service. */
+/**
+ * Groups the tasks of a global service into one slot per node. Tasks without a node are ignored, because a global task
+ * always has a node.
+ */
 export function slotsByNode(tasks: readonly Task[]): readonly Slot[] {
   const placed = remaining(tasks).flatMap((task) => (task.nodeId === undefined ? [] : [{ task, nodeId: task.nodeId }]));
   return [...Map.groupBy(placed, ({ nodeId }) => nodeId)].map(([nodeId, entries]) => {

@@ -18,8 +18,8 @@ function successor(id: string, part: Parameters<typeof sampleTask>[1] = {}): Tas
 }
 
 /**
- * Returns the counts of a new cluster index after these rows are written in order. The other task of a pair is looked
- * up among all the rows.
+ * Writes these tasks in order to a new cluster index, and returns its counts. Predecessors are looked up among all
+ * given tasks, including those not yet written.
  */
 function counted(...rows: readonly Task[]) {
   const clusterIndex = new ClusterIndex(createState());
@@ -44,7 +44,7 @@ function counted(...rows: readonly Task[]) {
   return { clusterIndex, w1: of("w1"), w2: of("w2") };
 }
 
-test("counts the predecessor for limits but not for ranking while its successor is unplaced", () => {
+test("counts an old task towards limits but not node ranking while its successor has no node", () => {
   const { clusterIndex, w1 } = counted(old, next);
   expect(w1).toEqual({ cpus: 2, wanted: 0, live: 1, staying: 0 });
   expect(clusterIndex.predecessorOf(next)).toBe(old);
@@ -53,20 +53,23 @@ test("counts the predecessor for limits but not for ranking while its successor 
 test.each([
   ["smaller", 1, 2],
   ["larger", 3, 3],
-])("counts a pair on the same node as one task with the larger reservation: %s", (_, cpus, together) => {
-  const colocated = successor("next", { state: "assigned", node: "w1", spec: reserving(cpus) });
-  const once = { cpus: together, wanted: 1, live: 1, staying: 1 };
-  expect(counted(old, next, colocated).w1).toEqual(once);
-  expect(counted(colocated, old).w1).toEqual(once);
-});
+])(
+  "counts a task and its successor on the same node as one task with the larger reservation: %s",
+  (_, cpus, together) => {
+    const colocated = successor("next", { state: "assigned", node: "w1", spec: reserving(cpus) });
+    const once = { cpus: together, wanted: 1, live: 1, staying: 1 };
+    expect(counted(old, next, colocated).w1).toEqual(once);
+    expect(counted(colocated, old).w1).toEqual(once);
+  },
+);
 
-test("counts each task on its own node when the pair is on different nodes", () => {
+test("counts a task and its successor separately when they are on different nodes", () => {
   const { w1, w2 } = counted(old, next, successor("next", { state: "assigned", node: "w2", spec: reserving(3) }));
   expect(w1).toEqual({ cpus: 2, wanted: 0, live: 1, staying: 0 });
   expect(w2).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
 });
 
-test("counts the remaining task separately once the other has terminated, started or been deleted", () => {
+test("stops pairing a task with its successor once one of them has terminated, started or been deleted", () => {
   const colocated = successor("next", { state: "ready", node: "w1", spec: reserving(3) });
   const ended: Task = { ...old, status: { ...old.status, state: "shutdown" } };
   expect(counted(old, colocated, ended).w1).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
@@ -76,7 +79,7 @@ test("counts the remaining task separately once the other has terminated, starte
   expect(counted(old, colocated, started).w1).toEqual({ cpus: 5, wanted: 2, live: 2, staying: 2 });
 });
 
-test("pairs only the first of two tasks that wait for the same predecessor", () => {
+test("treats only the first task as the successor when two tasks wait for the same predecessor", () => {
   const second = successor("other", { state: "assigned", node: "w1", spec: reserving(2) });
   const { clusterIndex, w1 } = counted(old, next, second);
   expect(w1).toEqual({ cpus: 4, wanted: 1, live: 2, staying: 1 });
@@ -84,7 +87,7 @@ test("pairs only the first of two tasks that wait for the same predecessor", () 
   expect(clusterIndex.predecessorOf(next)).toBe(old);
 });
 
-test("finds a pair from either task until the successor stops waiting", () => {
+test("finds the predecessor-successor pair from either task until the successor stops waiting", () => {
   const successors = new SuccessorIndex();
   const rowOf = () => old;
   successors.change(undefined, next, rowOf);

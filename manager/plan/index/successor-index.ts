@@ -3,8 +3,8 @@ import { isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts"
 import type { SuccessorPair } from "../../../scheduler/service-load.ts";
 
 /**
- * Links tasks to the successors that wait for them to stop. A pair never runs concurrently and counts as one task on
- * its node, so a change to either task must find the other.
+ * Links each task to the successor that is waiting for it to stop. The two tasks never run concurrently and count as
+ * one task on their node, so when either task changes, the planner must be able to find its partner.
  */
 export class SuccessorIndex {
   readonly #byPredecessor = new Map<TaskId, Succession>();
@@ -62,6 +62,6 @@ export class SuccessorIndex {
 
 interface Succession {
   predecessor: Task | undefined;
-  /** Never empty. */
+  /** The successors that wait for this predecessor. Never empty. */
   readonly waiting: Map<TaskId, Task>;
 }

@@ -24,7 +24,8 @@ export class TasksBySlot {
   }
 
   #idsIn(place: SlotKey): readonly Task["id"][] {
-    // The slot index keys tasks in slot 0 by their node, so it cannot look up a job's first slot.
+    // The slot index stores tasks with slot number 0 under their node ID, so it cannot be used for the first slot of a
+    // replicated job, which is also numbered 0.
     const slotIndex = place === 0 ? undefined : this.#clusterIndex.knownSlotIndex(this.#service.id);
     if (slotIndex !== undefined) return slotIndex.tasksIn([place]);
     this.#byPlace ??= Map.groupBy(this.#draft.tasksOfService(this.#service.id), (task) =>

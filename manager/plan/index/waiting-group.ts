@@ -17,7 +17,8 @@ export class WaitingGroup {
    */
   readonly isPreassigned: boolean;
   /**
-   * In a preassigned group, the tasks to evaluate: new tasks, and tasks whose node changed since they were rejected.
+   * If the tasks already have nodes, this is the subset that still needs evaluating: new tasks, and rejected tasks
+   * whose node has changed since.
    */
   readonly open = new Set<TaskId>();
   /** Why no node can run the group's tasks. The scheduler skips the group until this may have changed. */
@@ -32,8 +33,8 @@ export class WaitingGroup {
   isBeingPlaced = false;
   readonly #tasks = new Map<TaskId, WaitingTask>();
   /**
-   * The tasks from index `#next` onwards, oldest first. Tasks that left the group remain in the array and are skipped
-   * on read.
+   * The tasks, oldest first. Entries before index `#next` are obsolete. Tasks that were removed from the group stay in
+   * the array and are skipped when it is read.
    */
   #ordered: WaitingTask[] = [];
   #next = 0;
@@ -56,7 +57,7 @@ export class WaitingGroup {
     return this.#key.serviceId;
   }
 
-  /** Whether a task of the same service belongs to this group. */
+  /** Whether a task with this key belongs to this group. The task must be of the same service. */
   isFor(task: GroupKey): boolean {
     return isSameGroup(this.#key, task);
   }
@@ -109,7 +110,7 @@ interface GroupKey {
   readonly serviceId: ServiceId;
   readonly specVersion: number;
   readonly nodeId: NodeId | undefined;
-  /** The task's predecessor, if the task forms its own group (see isPlacedAlone). */
+  /** The ID of the task's predecessor. Set only for a task that is scheduled individually (see isPlacedAlone). */
   readonly predecessor: TaskId | undefined;
 }
 
@@ -118,7 +119,10 @@ export function getGroupKey(task: Task): GroupKey {
   return { serviceId, specVersion, nodeId, predecessor: isPlacedAlone(task) ? startAfterTask : undefined };
 }
 
-/** Whether a task forms its own group, because its running predecessor's resources are available only to this task. */
+/**
+ * Whether a task must be scheduled individually, rather than in a group. This applies to a successor created by an
+ * update, because no other task may use the resources of its running predecessor.
+ */
 export function isPlacedAlone(task: Task): boolean {
   return task.byUpdate === true && task.nodeId === undefined && isSuccessor(task);
 }

@@ -67,14 +67,14 @@ function allocateAttachments(
       ...driver,
     });
   }
-  // Commit the addresses only now, so that a task takes none if any of its networks is full.
+  // Reserve the addresses only after all were found, so that the task holds no address if any of its networks is full.
   for (const free of found) take(draft, free);
   return { attachments };
 }
 
 /**
- * Allocates a new task's addresses, which makes it ready for placement. Networks in `full` are skipped, and networks
- * found to be full are added to it.
+ * Allocates a new task's addresses, which makes the task ready for placement. `full` caches the networks without free
+ * addresses: they are not searched, and newly found full networks are added.
  */
 export function withAttachments(draft: Draft, service: Service, task: Task, full: Set<NetworkId>): Task {
   const wait = findNetworkReuseWait(draft, service);
@@ -94,7 +94,8 @@ function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
   const before = service.endpoint.ports;
   const chosen = new Set<string>();
   return (service.spec.EndpointSpec?.Ports ?? []).flatMap((port) => {
-    // Host-mode ports belong to tasks. An unspecified port is chosen when the task is assigned to a node.
+    // Host-mode ports are allocated per task, not per service. If no port number is specified, one is chosen when the
+    // task is assigned to a node.
     if (port.PublishMode === "host") return [port];
     const findKept = () => before.find((old) => isSameEntry(old, port) && !chosen.has(portKey(old)));
     const requested = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
@@ -154,9 +155,10 @@ function freeAddress(draft: Draft, given: Network, desired?: string, forTask?: T
 }
 
 /**
- * On a full local network, returns the address of the slot's task on a down node. Users give a service a fixed address
- * with a single-address range, and that address would otherwise be unavailable until the node returns. Reuse is limited
- * to the same slot, where one of the two tasks is stopped when the node returns.
+ * For a full node-local network (such as macvlan), returns the address of an earlier task in the same replica slot
+ * whose node is down. Users give a service a fixed address by configuring a range with a single address, which would
+ * otherwise be unavailable until the node returns. Reuse is limited to the same slot, because one of the slot's two
+ * tasks is stopped when the node returns.
  */
 function findDownNodeAddress(draft: Draft, { serviceId, slot }: Task, network: Network): FreeAddress | undefined {
   if (network.kind !== "local" || network.subnet === "" || slot === 0) return undefined;

@@ -3,8 +3,8 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import type { BlockedReason, Task } from "../../../model/task/task.ts";
 
 /**
- * Returns the task with the reason why it is pending. Returns the same row if it already has that reason, even if an
- * older version wrote it.
+ * Returns a copy of the task whose status records why it is pending. If the task already has that reason, even in the
+ * format of an older version, the task is returned unchanged.
  */
 export function withBlocked(task: Task, blocked: BlockedReason): Task {
   const { status } = task;
@@ -30,8 +30,9 @@ export function lacksAddressOn({ id, spec }: Network, { status }: Task): boolean
 }
 
 /*
- * Older versions did not write `blocked`, so their rows are recognized by these strings, which must never change. Those
- * versions also match them after a downgrade, so the current messages must still contain them.
+ * Older versions did not write `status.blocked`, so the tasks they stored are recognized by these error strings, which
+ * must never change. Older versions also match these strings after a downgrade, so the current messages must still
+ * contain them.
  */
 const legacyErrors = {
   hostPort: "host-mode port already in use",

@@ -8,9 +8,9 @@ import type { Draft } from "../../store/draft.ts";
 import { getNetworks } from "../../store/index.ts";
 
 /*
- * A new network may take the subnet or the VXLAN ID of a removed network whose tasks are still stopping. New tasks wait for those tasks,
- * because a node has one interface per VXLAN ID, Docker Engine rejects overlapping macvlan pools, and two macvlan containers must not
- * share an address.
+ * A new network may reuse the subnet or the VXLAN ID of a removed network whose tasks are still stopping. Tasks on the
+ * new network wait until the old tasks have stopped, because a node has one interface per VXLAN ID, Docker Engine
+ * rejects overlapping macvlan pools, and two macvlan containers must not share an address.
  */
 
 /** The reason why the service's new tasks must wait for a removed network; undefined if they need not wait. */
@@ -31,14 +31,18 @@ export function findNetworkReuseWait(draft: Draft, service: Service): string | u
 
 function findSharedResource(network: Network, removed: Network, service: Service): string | undefined {
   if (network.vni !== 0 && getVni(network) === getVni(removed)) return "VXLAN ID";
-  // `docker run` cannot wait, and does not need to on overlay networks, which are isolated from each other.
+  // A standalone container does not wait for an overlay subnet. `docker run` cannot wait, and overlapping overlay
+  // subnets are harmless because overlay networks are isolated from each other.
   if (service.attachedTo !== undefined && network.kind !== "local") return undefined;
   const subnetsOf = (row: Network) => getIpv4Pools(row).map(({ subnet }) => parseSubnet(subnet));
   const isShared = subnetsOf(network).some((subnet) => subnetsOf(removed).some((other) => overlaps(subnet, other)));
   return isShared ? "subnet" : undefined;
 }
 
-/** A task on a down node, or a task that its node failed to kill, may never stop, so nothing waits for it. */
+/**
+ * Whether the task is expected to stop. A task on a down node, or a task that its node failed to kill, may never stop,
+ * so it is not waited for.
+ */
 function isStopping(draft: Draft, task: Task): boolean {
   if (task.nodeId === undefined || !isAssigned(task) || isTerminal(task)) return false;
   const isUnkillable = !isDesiredAlive(task) && task.status.error !== undefined;

@@ -36,7 +36,7 @@ export function placeWaiting(draft: Draft, cycle: PlanContext): boolean {
   return true;
 }
 
-/** Places each pending group once. Returns false if the budget ran out. */
+/** Tries once to place each group of pending tasks. Returns false if the budget of the planning cycle ran out. */
 function placeRound(draft: Draft, cycle: PlanContext): boolean {
   const { queue } = cycle.clusterIndex;
   const failures = new Map<WaitingGroup, PlacementFailure>();
@@ -53,8 +53,8 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
     }
     if (isDone && placer.failure !== undefined) failures.set(group, placer.failure);
     group.isAwaitingVolumes = isDone && placer.isAwaitingVolumes;
-    // Placing a single task may filter every host, so it costs one visit per host. Each cycle places at least one such
-    // group.
+    // A task that is scheduled individually may run the filters on every host, so charge the budget once per host. The
+    // check comes after placement, so that every cycle places at least one such task.
     if (!placer.isAlone) continue;
     isDone &&= cycle.budget.mayVisit();
     cycle.budget.visited(cycle.clusterIndex.fleet.size);
@@ -138,7 +138,7 @@ function write(
   return true;
 }
 
-/** Places the tasks of one pending group. */
+/** Assigns nodes to one group of pending tasks, which share a service and a spec. */
 class Placer {
   readonly #draft: Draft;
   readonly #cycle: PlanContext;
@@ -147,7 +147,10 @@ class Placer {
   readonly #awaitingVolumes = new Set<TaskId>();
   /** Why no node can run the group's remaining tasks. */
   failure: PlacementFailure | undefined;
-  /** True if the group is a single task (see isPlacedAlone), for which every host may have been filtered. */
+  /**
+   * True if the group is one individually scheduled task (see isPlacedAlone). Placing it may have run the filters on
+   * every host.
+   */
   isAlone = false;
 
   constructor(draft: Draft, cycle: PlanContext, group: WaitingGroup) {
@@ -209,7 +212,8 @@ class Placer {
   }
 
   /**
-   * Returns the task with the node that its volumes require or prefer, or with the reason why it is waiting for them.
+   * Returns the task, placed on the node that its volumes require or prefer. If that node cannot be determined yet, the
+   * returned task records why it is waiting.
    */
   #followVolumes(
     task: Task,
@@ -232,7 +236,10 @@ class Placer {
     return this.#awaitingVolumes.size > 0 && this.#awaitingVolumes.size === this.#group.size;
   }
 
-  /** Assigns each preassigned task whose node passes the filters. Returns false if the budget ran out. */
+  /**
+   * For tasks that are already tied to a node (such as global tasks), assigns each task whose node passes the filters.
+   * Returns false if the budget ran out.
+   */
   confirmEach(): boolean {
     const first = this.#first();
     const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
@@ -311,8 +318,8 @@ function withExplanation(task: Task, { text: error, filters }: Explanation): Tas
 }
 
 /**
- * Claims a task's generic resources. It takes its predecessor's resources first, so that the pair holds no more than
- * the larger of the two.
+ * Claims generic resources, such as GPUs, for a task. The resources of its predecessor are taken first, so that the two
+ * tasks together hold no more than the larger of their reservations.
  */
 function claimResources({ spec }: Task, { node, load }: Host, predecessor?: Task): Task["genericResources"] {
   const demand = getDemand(spec, []);
@@ -326,7 +333,10 @@ function claimResources({ spec }: Task, { node, load }: Host, predecessor?: Task
   return claimGeneric(demand, ordered, isTaken);
 }
 
-/** Assigns each unspecified host-mode port a port that is free on this node and not published by any service. */
+/**
+ * Chooses a port number for each host-mode port that has none. The number is free on this node and is not published by
+ * any service.
+ */
 function assignHostPorts(draft: Draft, ports: readonly PortConfig[], { load }: Host): readonly PortConfig[] {
   if (ports.every((port) => !isOpen(port))) return ports;
   const own = new Set(getHostPorts(ports));
@@ -344,8 +354,8 @@ function isOpen(port: PortConfig): boolean {
 }
 
 /**
- * For start-first updates, returns the old tasks that will stop once the new task in their slot is running. Tasks with
- * a waiting successor are omitted, because they are already discounted.
+ * For start-first updates, returns the old tasks that will stop once the new task in their slot is running. Old tasks
+ * with a waiting successor are omitted, because the node's task count already excludes them.
  */
 function findTasksBeingReplaced(next: Task, tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter(isLive);

@@ -17,9 +17,9 @@ import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { withBlocked } from "./blocked.ts";
 
 /*
- * A slot's home is the node on which the slot last ran. It is derived from the slot's tasks, and is saved in the
- * service row before the last of those tasks is deleted. The home selects between several copies of a volume, and
- * substitutes for volume rows on nodes that do not report volumes.
+ * The "home" of a replica slot is the node on which its task last ran. It is derived from the slot's tasks, and is
+ * saved in the service row before the last of them is deleted. The home decides which copy to use when a volume exists
+ * on several nodes. It also stands in for volume records on nodes that do not report their volumes.
  */
 
 /** Lazily locates the volume data of a service's slots. */
@@ -49,7 +49,8 @@ export class SlotVolumeLocator {
     const tasks = this.#places.in(slot);
     const location = locator.locate(slot, findLatestHome(tasks) ?? this.#service.homes?.[slot]);
     if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
-    // An empty volume left by a failed start must not attract the next attempt.
+    // Do not prefer nodes that this slot has already tried. A failed start leaves an empty volume there, which would
+    // otherwise draw the next attempt to the same node.
     const tried = new Set(tasks.map(({ nodeId }) => nodeId));
     return { ...location, preferred: location.preferred.filter((nodeId) => !tried.has(nodeId)) };
   }
@@ -62,7 +63,7 @@ export function withLocation(task: Task, location: VolumeLocation): Task {
     return task.nodeId === nodeId ? task : { ...task, nodeId, homeId: nodeId };
   }
   if (location.kind === "anywhere") return task.homeId === undefined ? task : omit(task, ["nodeId", "homeId"]);
-  // Keep `homeId`, because this task may be the only record of the slot's home.
+  // Keep `homeId`, because this task may be the only record of the node on which the slot last ran.
   const unpinned = task.nodeId === undefined ? task : omit(task, ["nodeId"]);
   if (task.status.state === "new") return unpinned; // Keep the error that explains why the task has no address.
   return withBlocked(unpinned, { kind: "noNode", filters: [], error: location.reason });
@@ -93,8 +94,8 @@ export function relocateWaiting(
 }
 
 /**
- * Returns the service's updated `homes` if the `gone` tasks are the only record of their slots' homes, or undefined if
- * there is nothing to save. `tasks` must contain complete slots.
+ * Returns the new value of `service.homes` (the node on which each slot last ran) if deleting the tasks in `gone` would
+ * lose that information. Returns undefined if there is nothing to save. `tasks` must contain all tasks of each slot.
  */
 export function getHomesToSave(
   gone: readonly Task[],
@@ -112,8 +113,8 @@ export function getHomesToSave(
 }
 
 /**
- * Whether the task is waiting for its volume's node, regardless of that node's state. The task is lost only if the node
- * leaves the swarm.
+ * Whether the task is waiting for the node that holds its volume, regardless of that node's state. The task stops
+ * waiting only if the node leaves the swarm.
  */
 export function isWaitingForVolumeNode(task: Task, service: Service, view: View): boolean {
   if (task.homeId === undefined || isAssigned(task)) return false;
@@ -134,8 +135,8 @@ export function explainVolumeWait(task: Task, { node }: Host, reason: string): s
 }
 
 /**
- * Returns why the service's tasks are waiting for a decision about their volumes. Empty if any other task is also
- * waiting for a node.
+ * Returns the reasons why the location of the volumes cannot be determined for the service's pending tasks. The result
+ * is empty unless this applies to every task that has no node.
  */
 export function volumeWaitReasons(service: Service, view: View): readonly string[] {
   if (!followsVolumes(service)) return [];
@@ -148,7 +149,10 @@ export function volumeWaitReasons(service: Service, view: View): readonly string
   return reasons.length === waiting.length ? [...new Set(reasons)] : [];
 }
 
-/** Returns the slots that are waiting for each volume node. Empty if any other task of the service is also pending. */
+/**
+ * Maps each node that holds volume data to the slots that are waiting for it. The result is empty if the service also
+ * has a task that is pending for another reason.
+ */
 export function getSlotsAwaitingVolumeNode(service: Service, view: View): ReadonlyMap<NodeId, readonly number[]> {
   const waiting = [...view.tasksOfService(service.id)].filter((task) => isLive(task) && !isAssigned(task));
   const slots = new Map<NodeId, readonly number[]>();

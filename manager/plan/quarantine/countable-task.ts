@@ -8,8 +8,8 @@ import { SlotIndex } from "../index/slot-index.ts";
 const emptyState = createState();
 
 /**
- * Returns the task as the planner must count it on its node, even if its row is corrupt. Returns undefined if the task
- * is not assigned to a node.
+ * Returns the task, or a placeholder if its row is corrupt, so that the planner can still count it towards the load of
+ * its node. Returns undefined if the task is not assigned to a node.
  */
 export function toCountableTask(task: Task): Task | undefined {
   const { nodeId } = task;

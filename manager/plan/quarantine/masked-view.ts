@@ -3,7 +3,10 @@ import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexName } from "../../store/index.ts";
 import { BaseView, type IndexedView, type IsHidden } from "../../store/reads.ts";
 
-/** Masks rows from the planner. It must return the same object each time for the same row. */
+/**
+ * Hides rows from the planner, or replaces them with placeholders. For a given row, it must always return the same
+ * object.
+ */
 export interface RowMask {
   /** Returns undefined if the row is hidden. */
   maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] | undefined;
@@ -11,7 +14,10 @@ export interface RowMask {
   isReadOnly<Name extends TableName>(table: Name, row: Rows[Name]): boolean;
 }
 
-/** A view with masked rows. The names, ports and addresses of hidden rows still count as taken. */
+/**
+ * A view of the cluster state in which some rows are hidden or replaced. The names, ports and addresses of hidden rows
+ * still count as taken.
+ */
 export class MaskedView extends BaseView {
   readonly #source: IndexedView;
   readonly #mask: RowMask;
@@ -51,7 +57,10 @@ export class MaskedDraft extends MaskedView implements Draft {
   readonly #draft: Draft;
   readonly #mask: RowMask;
 
-  /** `base` is the masked base of `draft`. It must be the same object until the base or the mask changes. */
+  /**
+   * `base` is the masked view of the committed state under `draft`. The caller must pass the same object until that
+   * state or the mask changes.
+   */
   constructor(draft: Draft, mask: RowMask, base: IndexedView) {
     super(draft, mask);
     this.#draft = draft;

@@ -7,8 +7,8 @@ import { ScenarioRunner } from "../scenario/runner.ts";
 import { Quarantine } from "./quarantine.ts";
 
 /**
- * Creates a service with a task on each of two nodes and a third, pending task, and a check for whether the planner
- * sees the service.
+ * Creates a service with one task on each of two nodes and a third task that is pending. Also returns a function that
+ * checks whether the service is visible to the planner.
  */
 function setUp() {
   const script = new ScenarioRunner();
@@ -41,7 +41,7 @@ test("retries a modified row immediately, but not in the cycle in which it faile
   expect([quarantine.retry(changes, 0), sees()]).toEqual([true, true]);
 });
 
-test("exposes only the resources of a quarantined service's tasks, and ignores writes to the service", () => {
+test("lets the planner see only the resources held by a quarantined service, and ignores writes to that service", () => {
   const { state, service, aside: quarantine, culprit: faultyRow } = setUp();
   quarantine.add([faultyRow("odd")], state, 0);
   const draft = createDraft(state);

@@ -25,12 +25,17 @@ interface Entry {
   until: Instant;
   /** False while the planner is retrying the row. */
   isQuarantined: boolean;
-  /** True if quarantined in this cycle, so the version written by the cycle's inputs has already been tried. */
+  /**
+   * True if the row was quarantined in the current cycle. A modification in this cycle then triggers no retry, because
+   * the modified row is what failed.
+   */
   isNew: boolean;
 }
 
 const [delayMsMin, delayMsMax] = [10_000, 600_000];
-/** The maximum number of nodes, and of tasks, whose quarantine message is updated per cycle. */
+/**
+ * The maximum number of status messages that are updated per cycle. The limit applies separately to nodes and to tasks.
+ */
 const statusUpdatesMax = 100;
 
 /**
@@ -77,7 +82,10 @@ export class Quarantine implements RowMask {
     return new MaskedDraft(draft, this, this.#base.view);
   }
 
-  /** Quarantines nodes and services. Returns the new reasons, or undefined if all of them were already quarantined. */
+  /**
+   * Quarantines nodes and services. Returns the reasons that are new, or undefined if every given row was already
+   * quarantined.
+   */
   add(culprits: readonly FaultyRow[], view: IndexedView, now: Instant): readonly string[] | undefined {
     const open = culprits.filter(({ table, id }) => !this.#isQuarantined(table, id));
     if (open.length === 0) return undefined;
@@ -172,8 +180,8 @@ export function getQuarantineReason(text: string | undefined): string | undefine
 }
 
 /**
- * Whether a row's status message must be updated. Unrelated messages are kept, and a corrupt row may have no message at
- * all.
+ * Whether the status message of a node or task must be changed to `reason`. Messages unrelated to quarantine are kept.
+ * A corrupt row may have no message at all.
  */
 function needsUpdate(text: string | undefined, reason: string | undefined): boolean {
   const current = getQuarantineReason(text);

@@ -16,7 +16,7 @@ export type Action =
   | { readonly kind: "away"; readonly task: Task; readonly since: Instant }
   | { readonly kind: "updateStatus"; readonly status: UpdateStatus }
   | { readonly kind: "rebalance"; readonly status: RebalanceStatus }
-  /** Updates a standalone container's task to match its service's networks. */
+  /** Updates the task that represents a standalone container, so that its networks match those of its service. */
   | { readonly kind: "connect"; readonly task: Task }
   /** Removes the service, as if a user had removed it. */
   | { readonly kind: "end" }
@@ -29,7 +29,10 @@ export type Action =
 export interface StartAction {
   readonly kind: "start";
   readonly slot: number;
-  /** Set for global services, where the node is the slot, and for a task that is being moved. */
+  /**
+   * The node on which the task must run. Set for global services, which have one slot per node, and for a task that is
+   * being moved.
+   */
   readonly nodeId?: NodeId;
   readonly desired: "ready" | "running" | "complete";
   readonly startAfter?: Instant;

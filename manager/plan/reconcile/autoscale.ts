@@ -7,7 +7,7 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 /** A service's running tasks and their CPU usage. */
 export interface Load {
   readonly running: number;
-  /** The number of running tasks that were sampled. In a large service, only some are. */
+  /** The number of running tasks that were sampled. In a large service, only a subset of the tasks is sampled. */
   readonly sampled: number;
   /** The CPU usage in cores of each task that could be measured. */
   readonly cores: readonly number[];
@@ -21,15 +21,15 @@ export interface Rescale {
 /** Usage may deviate from the target by this fraction before the service is scaled, because usage always fluctuates. */
 const tolerance = 0.1;
 /**
- * In one step, a service at most doubles or gains this many replicas, whichever is more. This lets small services grow
- * quickly.
+ * One scaling step may double the replica count or add this many replicas, whichever is more. This lets small services
+ * grow quickly.
  */
 const stepMin = 4;
 
 /**
- * Computes the replica count that brings each task to its target usage, like the Kubernetes Horizontal Pod Autoscaler.
- * It scales up immediately, and scales down only if fewer replicas sufficed for the whole stabilization window in the
- * service's labels. Each service has its own Autoscaler.
+ * Computes the replica count at which each task reaches its target CPU usage, like the Kubernetes Horizontal Pod
+ * Autoscaler. Scaling up is immediate. Scaling down happens only if fewer replicas were enough for the whole
+ * stabilization window, which a service label sets. Each service has its own Autoscaler.
  */
 export class Autoscaler {
   #needs: { readonly at: Instant; readonly replicas: number }[] = [];

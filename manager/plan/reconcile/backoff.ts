@@ -13,10 +13,10 @@ export interface NextRestart {
 }
 
 /**
- * Returns the restart delay after a task exits. Consecutive failures double the policy's delay, up to a limit. The
- * count resets after a task that ran stably, exited successfully or had a different spec. It is stored in the task
- * rows, so it survives history pruning and leader changes. A policy that limits attempts within a window gets no
- * backoff, because longer delays would keep it from ever reaching the limit.
+ * Returns the restart delay after a task exits. Consecutive failures double the delay of the restart policy, up to a
+ * limit. The failure count resets after a task that ran stably, exited successfully or had a different spec. The count
+ * is stored in the task rows, so it survives history pruning and leader changes. A policy that limits attempts within a
+ * window gets no backoff, because with longer delays the attempts would never reach that limit.
  */
 export function nextRestart(ended: Task, service: Service | undefined): NextRestart {
   const delayMs = restartDelayMs(ended);
@@ -39,8 +39,8 @@ function applyBackoff(delayMs: number, attempt: number, { maxDelayMs }: BackOff)
 }
 
 /**
- * Enough doublings to take one nanosecond past any limit. At 1,024 the factor becomes Infinity, and a zero delay would
- * become NaN.
+ * Enough doublings to raise even a one-nanosecond delay above any maximum. The cap is needed because 2 ** 1024 is
+ * Infinity, which would turn a zero delay into NaN.
  */
 const doublingsMax = 64;
 

@@ -17,7 +17,10 @@ export class DisruptionBudget {
     this.#left = left;
   }
 
-  /** Returns whether all of these tasks may stop now, and deducts them if so. Tasks that are not running are free. */
+  /**
+   * Returns whether all of these tasks may stop now, and deducts them from the budget if so. Tasks that are not running
+   * do not count against the budget.
+   */
   take(tasks: readonly Task[]): boolean {
     const count = tasks.filter(isAvailable).length;
     if (count === 0) return true;
@@ -34,15 +37,15 @@ export class DisruptionBudget {
     this.#left -= tasks.filter(isAvailable).length;
   }
 
-  /** The slots with a task that could not be stopped yet. */
+  /** The replica slots with a task that the budget did not allow to stop. */
   get held(): Iterable<SlotKey> {
     return this.#heldCache;
   }
 }
 
 /**
- * Creates a budget of the running tasks in excess of `skein.min-available`. `count` returns the number of available
- * tasks.
+ * Creates a disruption budget equal to the number of available tasks minus `skein.min-available`. `count` returns the
+ * number of available tasks.
  */
 export function createDisruptionBudget({ spec }: Service, count: () => number): DisruptionBudget {
   const { minAvailable } = getServiceSettings(spec);

@@ -13,16 +13,16 @@ export function getReplacementTime(service: Service, node: Node): Instant {
 }
 
 /**
- * Whether the service still relies on the node: it is up, or has not been down long enough for its tasks to be
- * replaced.
+ * Whether the service keeps its tasks on this node, because the node is up or has not been down long enough for the
+ * tasks to be replaced.
  */
 export function isNodeRetained(service: Service, node: Node, now: Instant): boolean {
   return node.status.state !== "down" || getReplacementTime(service, node) > now;
 }
 
 /**
- * Marks possibly running tasks on down nodes as `away`, so that they receive no traffic. A task's next report clears
- * the mark.
+ * Sets `away` on tasks that may still be running on a down node, so that they receive no traffic. The next status
+ * report for a task clears the field.
  */
 export function markAway(
   evaluations: readonly { readonly task: Task; readonly node: Node | undefined }[],
@@ -34,9 +34,9 @@ export function markAway(
 }
 
 /**
- * Returns the surplus tasks of a slot that was refilled while its task was `away`. The oldest running task that is not
- * away stays, as does its replacement. Older tasks that are still away are kept, because they take precedence if they
- * return.
+ * Returns the surplus tasks of a slot that got a replacement task while the node of its original task was down. The
+ * oldest running task that is not marked `away` stays, as does a task created to replace it. Older tasks that are still
+ * `away` are also kept, because they take precedence if their node returns.
  */
 export function findSurplus(tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => !isTerminal(task));
@@ -53,7 +53,10 @@ function awayAfter(live: readonly Task[], survivor: Task): readonly Task[] {
   return live.slice(live.indexOf(survivor) + 1).filter((task) => task.away !== undefined);
 }
 
-/** For a fenced service, returns the tasks that may still be running, by slot. Empty for any other service. */
+/**
+ * For a service with `skein.on-lost=fence`, returns the tasks that may still be running, by slot. Empty for any other
+ * service.
+ */
 export function getPossibleWriters(service: Service, tasks: readonly Task[]): ReadonlyMap<unknown, readonly Task[]> {
   return isFenced(service) ? Map.groupBy(tasks.filter(mayRun), (task) => getSlotKey(service, task)) : new Map();
 }
@@ -63,8 +66,8 @@ export function isFenced({ spec }: Pick<Service, "spec">): boolean {
 }
 
 /**
- * Whether a task is orphaned after its node has been down for a day. It is not if its service waits for the node to
- * return.
+ * Whether a task becomes orphaned after its node has been down for a day. False if its service is configured to wait
+ * for the node to return.
  */
 export function isOrphanedAfterTimeout(task: Task, service: Service | undefined): boolean {
   if (service === undefined) return true;

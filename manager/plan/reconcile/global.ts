@@ -33,7 +33,7 @@ export function reconcileGlobal(
     ...vacant.map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "running" }) as const),
   ];
   return mergeResults([
-    promote(steady, tasks, input, "running"), // This comes first, because an update may stop one of these tasks in the same cycle.
+    promote(steady, tasks, input, "running"), // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
     updateSlots({
       service,
       slots: kept.filter((slot) => !paused(slot)),
@@ -47,7 +47,10 @@ export function reconcileGlobal(
   ]);
 }
 
-/** Whether an update skips the slot because its node accepts no new tasks. An already assigned successor continues. */
+/**
+ * Whether an update must skip this slot because its node accepts no new tasks. The slot is not skipped if its new task
+ * is already assigned to the node.
+ */
 function isPaused({ wanted }: Slot, node: Node | undefined): boolean {
   const isPrepared = node?.status.state === "ready" && wanted.some((task) => isSuccessor(task) && isAssigned(task));
   const isDiskFull = node !== undefined && getExhaustedDirectories(node).length > 0;
@@ -80,8 +83,8 @@ function leave(slot: Slot, view: View): readonly Action[] {
 }
 
 /**
- * Whether the slot's last task exited on its own and must not be restarted. A task that was stopped or lost is always
- * replaced.
+ * Whether the slot's last task exited on its own and the restart policy forbids a restart. A task that the managers
+ * stopped, or whose node failed, is always replaced.
  */
 function isSettled(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);

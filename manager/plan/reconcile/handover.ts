@@ -10,7 +10,10 @@ import { isUnkillable } from "./stopping.ts";
  * is still running. The new task references the old task in `startAfterTask`.
  */
 
-/** Whether a running task may be stopped because its successor is as prepared as it can be. */
+/**
+ * Whether the old task may be stopped now, because its successor is ready or cannot get any further while the old task
+ * runs.
+ */
 export function mayTakeOver(successor: Task, old: Task, view: View): boolean {
   if (old.status.state !== "running") return true; // The old task is not serving traffic.
   return compareStates(successor.status.state, "ready") >= 0 || needsPredecessorAddress(successor, old, view);
@@ -30,8 +33,9 @@ function needsPredecessorAddress(successor: Task, old: Task, view: View): boolea
 }
 
 /**
- * Whether a start-first successor is unschedulable because of the old task, through a host-mode port conflict or the
- * per-node replica limit. Insufficient resources do not count, because they may be freed without stopping the old task.
+ * Whether, in a start-first update, the old task prevents the new task from being scheduled, through a host-mode port
+ * conflict or the per-node replica limit. Insufficient resources do not count, because they may be freed without
+ * stopping the old task.
  */
 export function isExcludedBy(old: Task, next: Task): boolean {
   if (next.desiredState !== "running" || next.status.state !== "pending" || old.status.state !== "running")
@@ -52,7 +56,8 @@ export function inheritsResourcesFrom(successor: Task, old: Task): boolean {
 }
 
 /**
- * Whether the successor inherits resources from an unkillable task. It then needs a different node, if there is one.
+ * Whether the successor is waiting for the resources of a task that its node failed to kill. The successor then needs a
+ * different node, if there is one.
  */
 export function isBlockedByUnkillableTask(successor: Task, view: View): boolean {
   const { startAfterTask, homeId } = successor;

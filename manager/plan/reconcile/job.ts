@@ -55,7 +55,8 @@ export function reconcileGlobalJob(input: JobInput): JobResult {
   const past = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
   const actions: readonly Action[] = [...past, ...setDesiredStates(left, "shutdown"), ...starts];
   const result = mergeResults([advance(input, kept), { actions, wakeAt: never }]);
-  // A run does not wait for failed nodes. A task still running on such a node continues when the node returns.
+  // A job run can finish without the failed nodes. If such a node returns with its task still running, the task
+  // continues.
   const required = kept.filter(({ nodeId }) => isNodeExpected(suitable.get(nodeId ?? ""), input));
   return required.length === 0 || starts.length > 0 ? result : { ...result, ...getRunOutcome(required) };
 }
@@ -101,20 +102,23 @@ function byIteration({ service, tasks }: JobInput): { readonly current: Task[]; 
   return { current: tasks.filter(isCurrent), outdated: tasks.filter((task) => !isCurrent(task)) };
 }
 
-/** Keeps the tasks of earlier runs, and their logs, if the job still has their slot. */
+/**
+ * Stops the tasks of earlier job runs. A task and its logs are kept as history if its slot still exists in the job, and
+ * are removed otherwise.
+ */
 function retireTasks(tasks: readonly Task[], hasPlace: (task: Task) => boolean): readonly Action[] {
   return tasks.flatMap((task) => setDesiredStates([task], hasPlace(task) ? "shutdown" : "remove"));
 }
 
 /**
- * Whether the slot's last task has finished, successfully or not, and will not be restarted. A slot whose task the
- * managers stopped is still open.
+ * Whether the slot's last task has finished, successfully or not, and will not be restarted. If the managers stopped
+ * the task, the slot has not finished and needs a new task.
  */
 function isFinished(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined) return false;
   if (isDone(slot)) return true;
-  if (slot.nodeId !== undefined && newest.away !== undefined) return false; // The node has returned, so its slot is open again.
+  if (slot.nodeId !== undefined && newest.away !== undefined) return false; // The node was down and has returned, so the slot needs a new task.
   const hasFailed = newest.status.state === "failed" || newest.status.state === "rejected";
   return hasFailed && !shouldRestart(newest, slot.tasks);
 }

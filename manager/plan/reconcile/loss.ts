@@ -20,7 +20,10 @@ export interface ReconcileContext {
   readonly disruptionBudget: DisruptionBudget;
 }
 
-/** Why a desired task must be replaced: it terminated, or its node cannot or should not run it any longer. */
+/**
+ * The reason why a task that should be running must be replaced: the task terminated, or its node cannot or should not
+ * run it any longer.
+ */
 export type Loss = "ended" | "gone" | "down" | "away" | "evicted" | Displacement;
 
 /** The task's node is up and still running it, but the task must move. */
@@ -33,7 +36,7 @@ export interface TaskEvaluation {
   readonly loss: Loss | undefined;
 }
 
-/** Returns the slot's desired tasks, each with the reason why it must be replaced, if any. */
+/** Returns the tasks in the slot that should be running, each with the reason why it must be replaced, if any. */
 export function evaluateSlot(slot: Slot, context: ReconcileContext): readonly TaskEvaluation[] {
   return slot.wanted.map((task) => {
     const node = task.nodeId === undefined ? undefined : context.view.node(task.nodeId);
@@ -69,11 +72,12 @@ function getLossReason(
   const constraints = getConstraints(task.spec);
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
   if (satisfiesConstraints(constraints, node)) return undefined;
-  // If an update only removed the constraint, the task was not replaced and may stay on its node.
+  // The task's own spec may contain a constraint that an update has since removed without replacing the task. In that
+  // case the task may stay on its node.
   return task.specVersion === service.specVersion || isOutdated(task, service, view) ? "unfit" : undefined;
 }
 
-/** Whether the task is cut off from an encrypted network because its node no longer supports encryption. */
+/** Whether the task can no longer reach an encrypted network, because its node has stopped supporting encryption. */
 function lacksEncryption(task: Task, node: Node, view: View): boolean {
   if (getEncryptionProblem(node) === undefined || !isAssigned(task)) return false;
   return node.status.state === "ready" && isOnEncryptedNetwork(task.spec, view);

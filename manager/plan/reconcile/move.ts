@@ -15,15 +15,16 @@ export interface MoveResult extends ReconcileResult {
 
 /**
  * Performs one step of moving a running task off its node without reducing availability. With start-first, the
- * successor starts before the task stops. Otherwise the task stops once enough other tasks are running. Returns
- * undefined if the slot has no such task, or if the task may stop now.
+ * successor starts before the task stops. With stop-first, the task stops once enough other replicas are running.
+ * Returns undefined if no task in the slot has to move, or if the task may stop now.
  */
 export function move(
   slot: Slot,
   evaluations: readonly TaskEvaluation[],
   context: ReconcileContext,
 ): MoveResult | undefined {
-  // Includes `away` tasks that have not been reported since, because they may be running.
+  // This includes tasks whose node was down and has not reported them since (`away`), because they may still be
+  // running.
   const displaced = evaluations
     .filter(({ task, loss }) => isRunning(task) && isDisplaced(loss))
     .map(({ task }) => task);
@@ -39,7 +40,10 @@ export function move(
   return isFirst ? ensureSuccessor(slot, leaving, otherTasks, context) : stopFailedSiblings(slot, otherTasks, context);
 }
 
-/** Creates the leaving task's successor, replaces that successor if it fails or is lost, and otherwise waits for it. */
+/**
+ * Ensures that the task being moved has a successor. Creates the successor, replaces it if it or its node fails, and
+ * otherwise waits for it to run.
+ */
 function ensureSuccessor(
   slot: Slot,
   leaving: Task,
@@ -51,8 +55,8 @@ function ensureSuccessor(
   const last = otherTasks.at(-1);
   const successor = { replaces: leaving.id, evacuates: true } as const;
   if (last !== undefined && exitedOnItsOwn(last) && !otherTasks.some(isLive) && !shouldRestart(last, slot.tasks)) {
-    // The restart policy allows no more attempts, so the last task stays to show the error. An update must still reach
-    // every slot.
+    // The restart policy allows no more attempts, so the last failed successor is kept to show the error. The exception
+    // is an update in progress, which must still reach every slot.
     if (!isUpdating(service) || !isOutdated(leaving, service, view)) return { ...noActions, isMoving: false };
     const again = { ...buildReplacement(slot, last, "ended", context), ...successor };
     return movingResult([markAsUpdateStep(again, leaving, service), ...setDesiredStates(otherTasks, "shutdown")]);
@@ -63,7 +67,8 @@ function ensureSuccessor(
   }
   if (evaluations.some((evaluation) => getRetry(evaluation) > context.now)) return movingResult([], wakeAt);
   const live = otherTasks.filter(isLive);
-  // A task that waits for the leaving task to stop cannot be its start-first successor, because they would deadlock.
+  // Discard outdated successors, and successors that wait for the old task to stop. With start-first, the old task
+  // waits for its successor, so the two would deadlock.
   const stale = live.filter((task) => isOutdated(task, service, view) || task.startAfterTask === leaving.id);
   if (stale.length > 0) return movingResult(setDesiredStates(stale, "shutdown"));
   if (live.length > 0) return movingResult([], wakeAt);
@@ -72,7 +77,10 @@ function ensureSuccessor(
   return movingResult([markAsUpdateStep(start, leaving, service)]);
 }
 
-/** While the leaving task must stay, stops the slot's other failed or lost tasks without starting replacements. */
+/**
+ * Used while the task being moved is not yet allowed to stop. Stops the other tasks in its slot that failed or lost
+ * their node, without starting replacements.
+ */
 function stopFailedSiblings(slot: Slot, otherTasks: readonly TaskEvaluation[], context: ReconcileContext): MoveResult {
   const { actions, wakeAt } = repairSlot({ ...slot, wanted: otherTasks.map(({ task }) => task) }, context, otherTasks);
   return movingResult(
@@ -96,7 +104,10 @@ function cancelUnneededMove(evaluations: readonly TaskEvaluation[]): MoveResult 
   return actions.length === 0 ? undefined : movingResult(actions);
 }
 
-/** Whether the restart policy allows a replacement, ignoring the successors attempted since. */
+/**
+ * Whether the restart policy allows replacing the task being moved. Successors that were already attempted do not count
+ * against the policy.
+ */
 function allowsReplacement(leaving: Task, { tasks }: Slot): boolean {
   return shouldRestart(leaving, tasks.slice(0, tasks.indexOf(leaving) + 1));
 }

@@ -8,8 +8,8 @@ import { matchesPlatform } from "../../../scheduler/filter.ts";
 import { getNetworks } from "../../store/index.ts";
 
 /**
- * Whether a task must be replaced because the spec changed. Placement changes that its node still satisfies are
- * ignored, as is a forced restart that was rolled back.
+ * Whether a task must be replaced because the service spec changed. Two changes do not count: new placement rules that
+ * the task's node satisfies, and the rollback of a forced restart.
  */
 export function isOutdated(task: Task, service: Service, view: View): boolean {
   if (task.specVersion === service.specVersion) return false;

@@ -39,7 +39,8 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
   const tasks = [...context.view.tasksOfService(service.id)].filter(isLive);
   const isStable = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
   if (!isStable) return noActions;
-  // Other services' tasks block the moves, and their removal triggers no event here, so check again later.
+  // The service is unbalanced, but tasks of other services prevent any move. Nothing triggers a rebalance when those
+  // tasks are removed, so check again later.
   if (computeMoves(service, tasks, context).length === 0)
     return { actions: [], wakeAt: context.now + times.rebalanceCooldownMs };
   const begun: RebalanceStatus = { state: "running", startedAt: context.now, message: "moving tasks", auto: true };
@@ -95,7 +96,10 @@ function isCreatedBy(task: Task, { startedAt }: RebalanceStatus): boolean {
   return isMove && task.meta.createdAt >= startedAt && task.desiredState !== "remove";
 }
 
-/** Whether the new task's node has been down for too long while the task that it replaces is still live. */
+/**
+ * Whether a move must be abandoned, because the destination node has been down for too long and the original task is
+ * still live.
+ */
 function isAbandoned(task: Task, service: Service, { view, now }: RebalanceContext): boolean {
   const old = task.replaces === undefined ? undefined : view.task(task.replaces);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
@@ -135,8 +139,8 @@ function computeMoves(service: Service, tasks: readonly Task[], context: Rebalan
 }
 
 /**
- * Whether any node has at least two more tasks than an eligible node. A smaller imbalance does not justify an
- * unrequested restart.
+ * Whether some node has at least two more tasks of the service than another node that could run them. A smaller
+ * imbalance does not justify restarting tasks automatically.
  */
 function isUneven(service: Service, context: RebalanceContext): boolean {
   const { view, clusterIndex } = context;

@@ -46,7 +46,7 @@ export function reconcileReplicated(
     ...vacant.map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
   ];
   return mergeResults([
-    promote(steady, tasks, input, "running"), // This comes first, because an update may stop one of these tasks in the same cycle.
+    promote(steady, tasks, input, "running"), // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
     updateSlots({
       service,
       slots: kept,
@@ -90,8 +90,8 @@ function isSettled(slot: Slot, service: Service): boolean {
 }
 
 /**
- * Sorts the slots to keep first. Each node's first task ranks before any node's second task, so the fullest nodes lose
- * tasks first. Ties prefer running tasks, then lower slot numbers.
+ * Sorts slots for scaling down, with the slots to keep at the front. The first task on each node ranks before the
+ * second task on any node, so the fullest nodes lose tasks first. Ties prefer running tasks, then lower slot numbers.
  */
 function sortByKeepPriority(slots: readonly Slot[]): readonly Slot[] {
   const copies = new Map<NodeId, number>();

@@ -18,7 +18,10 @@ import { inheritsResourcesFrom, isBlockedByUnkillableTask } from "./handover.ts"
 import { evaluateSlot, isDisplaced, type Loss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { getPresumedStopTime, isStopping, waitsForAll } from "./stopping.ts";
 
-/** Stops a slot's lost tasks and starts a replacement if the restart policy allows it. */
+/**
+ * Stops the tasks in a replica slot that have terminated or must leave their node, and starts a replacement if the
+ * restart policy allows it.
+ */
 export function repairSlot(
   slot: Slot,
   context: ReconcileContext,
@@ -26,7 +29,8 @@ export function repairSlot(
 ): ReconcileResult {
   const { service, disruptionBudget } = context;
   const lost = evaluations.filter(({ loss }) => loss !== undefined);
-  // An `away` task stays desired. If it is still running when its node returns, it is kept instead of its replacement.
+  // A task on a down node (`away`) keeps its desired state. If it is still running when the node returns, it is kept
+  // instead of its replacement.
   const [ended, staying] = [evaluations.filter(isOver), evaluations.filter((candidate) => !isOver(candidate))];
   const marks = markAway(staying);
   // Do not stop other tasks in the pass that marks a task as `away`.
@@ -38,7 +42,8 @@ export function repairSlot(
   const wakeAt = Math.min(never, ...evaluations.map((candidate) => getRecheckTime(candidate, context)));
   const newest = lost.at(-1);
   const alive = lost.length < slot.wanted.length;
-  // If a global service's node returns without its task, the slot is vacant and is filled elsewhere in the reconciler.
+  // If a node returns without its task of a global service, do not restart the task here. `reconcileGlobal` treats the
+  // slot as vacant and fills it.
   const isOpened = slot.nodeId !== undefined && newest?.loss === "gone";
   if (newest === undefined || alive || isOpened || !shouldRestart(newest.task, slot.tasks)) return { actions, wakeAt };
   const retryAt = getRetry(newest);
@@ -92,7 +97,8 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   if (Condition === "none") return false;
   if (Condition === "on-failure" && task.status.state === "complete") return false;
   if (MaxAttempts === 0) return true;
-  // For a spec restored by a rollback, count only the attempts since the last task with a different spec.
+  // A rollback can restore an earlier spec version, so count only the attempts made after the most recent task with a
+  // different spec.
   const remaining = siblings.filter((candidate) => candidate.specVersion !== task.specVersion);
   const left = remaining.map(({ meta }) => meta.createdAt).filter((at) => at <= task.meta.createdAt);
   const since = maxOf([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
@@ -107,8 +113,8 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
 }
 
 /**
- * Starts the replacements whose delay has elapsed and whose predecessor has stopped. `tasks` must contain complete
- * slots, and `steady` lists the slots that need no other action.
+ * Starts the replacement tasks whose delay has elapsed and whose predecessor has stopped. `tasks` must contain all
+ * tasks of each slot that it covers. `steady` lists the slots that need no other action.
  */
 export function promote(
   steady: readonly Slot[],
@@ -137,24 +143,24 @@ export function promote(
 }
 
 /**
- * Returns when a waiting task may start. `stopping` lists the tasks in its slot that it must wait for in addition to
- * `startAfterTask`.
+ * Returns when a waiting task may start. `stopping` lists the other tasks in the same slot that must stop first, in
+ * addition to `startAfterTask`.
  */
 function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileContext): Instant {
   const { service, view, now } = context;
   const delayedUntil = getStartAfter(task) ?? now;
   const old = task.startAfterTask === undefined ? undefined : view.task(task.startAfterTask);
-  // For a fenced service, `promote` has already checked that no task in the slot can still be running.
+  // With `skein.on-lost=fence`, `promote` has already checked that no task in the slot can still be running.
   if (isFenced(service)) return delayedUntil;
-  if (old !== undefined && isLive(old) && isAwaited(task, old, context)) return never; // The old task is still desired.
-  if (old !== undefined && inheritsResourcesFrom(task, old)) return never; // The old task's worker will eventually stop it.
+  if (old !== undefined && isLive(old) && isAwaited(task, old, context)) return never; // The old task has not been asked to stop yet.
+  if (old !== undefined && inheritsResourcesFrom(task, old)) return never; // The new task needs the old task's resources, so it waits until the worker has stopped the old task.
   const awaited = old === undefined ? stopping : [...stopping, old];
   return maxOf([delayedUntil, ...awaited.map((candidate) => getPresumedStopTime(candidate, context, task.homeId))]);
 }
 
 /**
- * Whether to wait for a live old task. Its node must be in the swarm, and be up, expected to return, or the same as the
- * new task's node.
+ * Whether the new task must wait for an old task that is still live. This is the case if the old task's node is still
+ * in the swarm and is up, is expected to return, or is also the node of the new task.
  */
 function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: ReconcileContext): boolean {
   const node = old.nodeId === undefined ? undefined : view.node(old.nodeId);
@@ -162,8 +168,9 @@ function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: Reconcil
 }
 
 /**
- * Builds the replacement for a lost task. The restart delay applies only if the task itself failed: a moved task is
- * healthy, and a node failure has already had its grace period. The failure count carries over to the replacement.
+ * Builds the replacement for a task that terminated or must leave its node. The restart delay applies only if the task
+ * itself terminated: a moved task is healthy, and after a node failure the grace period has already passed. The failure
+ * count carries over to the replacement.
  */
 export function buildReplacement(
   slot: Slot,

@@ -37,7 +37,7 @@ export function reconcileSchedule({ service, view, now }: ScheduleInput, job: ()
   return decide(service, schedule, runs, { first: due, now });
 }
 
-/** If several runs are due, only the latest may start. */
+/** Starts, queues or skips a run that is due. If several runs are due, only the latest may start. */
 function decide(
   service: Service,
   schedule: Schedule,

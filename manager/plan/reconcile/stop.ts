@@ -5,9 +5,9 @@ import { isDesiredAlive, type Task } from "../../../model/task/task.ts";
 import { type ReconcileResult, setDesiredStates } from "./action.ts";
 
 /**
- * A stopped service runs no tasks, but keeps its history and logs. When it is started again, its earlier tasks are
- * removed, so that neither their failed attempts nor the restart policy can block the start. Returns undefined if there
- * is nothing to do.
+ * Reconciles a service that a user has stopped or started again. A stopped service runs no tasks, but keeps its history
+ * and logs. On start, the earlier tasks are removed, so that their failed attempts and the restart policy cannot block
+ * the new tasks. Returns undefined if there is nothing to do.
  */
 export function reconcileHalt(service: Service, tasks: readonly Task[]): ReconcileResult | undefined {
   if (getServiceSettings(service.spec).isStopped)

@@ -30,23 +30,24 @@ export function isStopping(task: Task): boolean {
 }
 
 /**
- * Returns when a successor may start even though this task's termination has not been reported, or `never` if it must
- * wait for the report. A successor on the node with the slot's volume data (`homeId`) always waits.
+ * Returns when a successor may start even though this task's termination has not been reported, or `never` if the
+ * successor must wait for the report. A successor that is pinned to the node with the volume data (`homeId`) always
+ * waits.
  */
 export function getPresumedStopTime(task: Task, { service, view }: ServiceContext, homeId?: NodeId): Instant {
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (isTerminal(task) || node === undefined) return 0;
   if (node.id === homeId) return never;
   if (node.status.state !== "down") return homeId === undefined ? getUnkillableTime(task) : never;
-  // A user who drains a down node does not expect it to return. A service that keeps tasks until their node returns
-  // does so only for desired tasks.
+  // Do not wait if the down node is drained, because the user does not expect it to return. Do not wait indefinitely
+  // either: `skein.on-lost=keep` applies only to tasks that should still be running.
   const dueAt = getReplacementTime(service, node);
   return node.spec.Availability === "drain" || dueAt === never ? 0 : dueAt;
 }
 
 /**
- * Returns when the task is considered unkillable. Current workers report this. Older workers do not, so they get a day
- * after the grace period.
+ * Returns when a stopping task is considered impossible to kill. Current workers report a failed kill. Workers of older
+ * versions do not, so it is assumed one day after the stop grace period.
  */
 function getUnkillableTime(task: Task): Instant {
   const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = task.spec.ContainerSpec;

@@ -31,7 +31,7 @@ import { isOutdated } from "./outdated.ts";
 
 export interface UpdateInput {
   readonly service: Service;
-  /** All slots that are kept. */
+  /** All replica slots that the service keeps, excluding those that are being scaled away. */
   readonly slots: readonly Slot[];
   /** The slots that need no other action. */
   readonly steady: readonly Slot[];
@@ -50,7 +50,7 @@ export interface UpdateInput {
  */
 export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving = [] } = input;
-  // A handover is possible only in a slot with several tasks.
+  // Only a slot with several tasks can have an old task to stop in favour of a new task.
   const shared = steady.filter(({ wanted }) => wanted.length > 1);
   const handovers = new Map(shared.map((slot) => [slot, handOver(slot, input)]));
   const stopped = { actions: [...handovers.values()].flat(), wakeAt: never };
@@ -63,7 +63,10 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   return mergeResults([stopped, advanceUpdate(input, { dirty, free })]);
 }
 
-/** `dirty` slots still need updating. `free` slots are dirty slots with no handover in progress. */
+/**
+ * `dirty` lists the slots that still need updating. `free` lists the dirty slots in which no old task is being stopped
+ * in this pass.
+ */
 function advanceUpdate(
   input: UpdateInput,
   { dirty, free }: { readonly dirty: readonly Slot[]; readonly free: readonly Slot[] },
@@ -106,9 +109,9 @@ function selectSteps(
 }
 
 /**
- * Stops a slot's old tasks once its new task is prepared or, with start-first, running. After a restart or a placement
- * rule is rolled back, several tasks may match the current spec. The running task is kept, or the older task if both
- * are running.
+ * Stops a slot's old tasks once its new task is prepared or, with start-first, running. Rolling back a forced restart
+ * or a placement change can leave several tasks that match the current spec. In that case the running task is kept, or
+ * the oldest task if several are running.
  */
 function handOver(slot: Slot, { service, view, disruptionBudget }: UpdateInput): readonly Action[] {
   const live = slot.wanted.filter(isLive);
@@ -131,8 +134,8 @@ function handOver(slot: Slot, { service, view, disruptionBudget }: UpdateInput):
   const config = getUpdateConfig(service, service.updateStatus);
   const isOver = (task: Task): boolean => {
     if (survivor.status.state === "running") return true;
-    // Use the successor's own state rather than the current update order. Otherwise a successor that waits for the old
-    // task to stop would wait forever.
+    // Decide by the successor's desired state, not by the update order, which may have changed since the successor was
+    // created. Otherwise a successor that waits for the old task to stop would wait forever.
     if (survivor.desiredState === "ready") return mayTakeOver(survivor, task, view);
     return config.Order !== "start-first";
   };
@@ -143,15 +146,15 @@ function handOver(slot: Slot, { service, view, disruptionBudget }: UpdateInput):
   );
 }
 
-/** Returns the successors with a superseded spec whose predecessor is still live. */
+/** Returns the waiting successors whose spec is already outdated and whose predecessor is still live. */
 function findSupersededSuccessors(old: readonly Task[]): readonly Task[] {
   return old.filter((task) => isSuccessor(task) && old.some(({ id }) => id === task.startAfterTask));
 }
 
 /**
- * Returns the slot's surplus up-to-date tasks. A task that is being moved stops once its successor is running.
- * Otherwise all tasks except the survivor stop. If any task is `away`, only the moved task may stop, because the
- * survivor is not yet known.
+ * Returns the tasks to stop when a slot has several up-to-date tasks. A task that is being moved stops once its
+ * successor is running. Without a move, all tasks except `survivor` stop. While any task is on a down node (`away`),
+ * only a moved task may stop, because it is not yet known which task will be kept.
  */
 function findSurplusTasks(clean: readonly Task[], survivor: Task): readonly Task[] {
   const reachable = clean.filter((task) => task.away === undefined);
@@ -199,7 +202,10 @@ function buildSuccessor({ number, nodeId }: Slot): StartAction {
   return { kind: "start", slot: number, ...place, byUpdate: true, desired: "ready" };
 }
 
-/** After a successor fails before taking over, the next successor waits for the restart delay. */
+/**
+ * Returns when to create the next successor. If the previous successor failed before it replaced the running task, the
+ * restart delay applies.
+ */
 function getRetry(
   slot: Slot,
   keep: Task,
@@ -208,7 +214,7 @@ function getRetry(
   const newest = slot.tasks.at(-1);
   if (newest === undefined || newest === keep || newest.byUpdate !== true || !exitedOnItsOwn(newest))
     return retryImmediately;
-  if (newest.specVersion !== service.specVersion) return retryImmediately; // The new spec may work.
+  if (newest.specVersion !== service.specVersion) return retryImmediately; // The spec has changed since the failure and may work now, so no delay applies.
   const { delayMs, restart } = nextRestart(newest, service);
   return { retryAt: newest.status.timestamp + delayMs, ...(restart === undefined ? {} : { restart }) };
 }
@@ -228,7 +234,7 @@ function getNewestUpdateTask(slot: Slot, { service }: UpdateInput, since: Instan
   return [current.findLast((task) => present.includes(task)) ?? created];
 }
 
-/** Returns the slot's live tasks. `away` tasks are included only if there are no others. */
+/** Returns the slot's live tasks. Tasks on down nodes (`away`) are included only if the slot has no other live task. */
 function getActiveTasks(slot: Slot): readonly Task[] {
   const live = slot.wanted.filter(isLive);
   const present = live.filter((task) => task.away === undefined);
@@ -248,8 +254,8 @@ function settledAt({ status }: Task): Instant {
 }
 
 /**
- * Returns the task that failed the update, if the failure ratio is exceeded. The ratio is relative to the slots that
- * are updated or still to be updated.
+ * If `MaxFailureRatio` is exceeded, returns the task whose failure is reported as the cause. The ratio is the number of
+ * failed slots divided by the number of slots that are updated or still to be updated.
  */
 function findFailure(
   config: UpdateConfig,
@@ -258,11 +264,12 @@ function findFailure(
 ): Task | undefined {
   if (config.FailureAction === "continue") return undefined;
   const tried = slots.map((slot) => ({ slot, made: getTasksCreatedByUpdate(slot, service, since) }));
-  // Schedulers such as swarm-cronjob rerun a one-shot service by updating it. The first completed task must not keep
-  // the other slots from running, and pausing would protect no running task.
+  // Tools such as swarm-cronjob rerun a one-shot service by updating it. A task that completes must not count as a
+  // failure then. It would pause the update before the other slots have run, and there are no running tasks for the
+  // pause to protect.
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
   const failures = tried.flatMap(({ made: created }) => {
-    // A failure is cancelled only by a later task that has reached the running state.
+    // A slot counts as failed until a later task in that slot has reached the running state.
     const newest = created.findLast((task) => exitedOnItsOwn(task) || task.status.runningAt !== undefined);
     if (isRerun && newest?.status.state === "complete") return [];
     return newest !== undefined && failedEarly(newest, config) ? [newest] : [];
@@ -305,7 +312,7 @@ function completeUpdate(
   config: UpdateConfig,
 ): ReconcileResult {
   const { slots, steady, vacant, service, view, now } = input;
-  if (vacant > 0 || steady.length < slots.length) return noActions; // The planner runs again immediately.
+  if (vacant > 0 || steady.length < slots.length) return noActions; // Some slots have actions in this pass, so the planner will run again immediately.
   const live = slots.flatMap(getActiveTasks);
   const outdated = live.some((task) => isOutdated(task, service, view));
   const starting = live.some(
@@ -325,9 +332,9 @@ function completeUpdate(
 }
 
 /**
- * Returns the reason for the rollback. The final message repeats it because a rollback can be instantaneous, for
- * example if a new task could not be prepared, so clients may see no other message. Older versions store and match the
- * prefix `rolledBack`, so it must not change.
+ * Returns the reason for the rollback, which the "rollback completed" message repeats. A rollback can be instantaneous,
+ * for example if a new task could not be prepared, so clients may never see the earlier message. Older versions store
+ * and match the prefix `rolledBack`, so it must not change.
  */
 function getRollbackReason({ message }: UpdateStatus): string {
   return message.startsWith(rolledBack) ? `: ${message}` : "";

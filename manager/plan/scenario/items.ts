@@ -4,7 +4,7 @@ import type { AssignmentItem, Assignments } from "../../../model/task/assignment
 import { Assigner, type DesiredAssignments } from "../../assign/assigner.ts";
 import type { State } from "../../store/state.ts";
 
-/** Computes all of a node's items with a new assigner. */
+/** Computes all assignments of a node from scratch, using a new Assigner. */
 export function computeItems(state: State, node: NodeId): Assignments {
   return flattenAssignments(new Assigner(() => state).getAssignments(node));
 }

@@ -24,7 +24,7 @@ export interface CycleResult {
 }
 
 export interface TestLeaderOptions {
-  /** Services with more tasks than this are reconciled per slot. */
+  /** For services with more tasks than this, only the changed slots are reconciled. */
   readonly wholeMax?: number;
   /** If true, every cycle is planned twice, and the first plan is undone. */
   readonly rehearse?: boolean;
@@ -32,7 +32,9 @@ export interface TestLeaderOptions {
   readonly networks?: readonly string[];
   /** Wraps the view through which cycles read the committed rows. */
   readonly wrapView?: (state: State) => IndexedView;
-  /** Called with a cycle's rows, and with the same rows as decoded from its entry. */
+  /**
+   * Called with the changes of each cycle, and with the same changes after encoding and decoding them as a Raft entry.
+   */
   readonly compare?: (decided: readonly Change[], read: readonly Change[]) => void;
 }
 
