@@ -84,7 +84,7 @@ describe("certificate directory", () => {
     });
   });
 
-  test("is readable only by its owner, and managers store only the key hash", async () => {
+  test("is readable only by its owner, and the managers store only a hash of the key", async () => {
     await runOnManager("access", "grant", "alice", "--role", "view", "--expires", "1d12h", "-o", "new/certs");
     const read = (name: string): string => readFileSync(join(certDirectory, "new/certs", name), "utf8");
     expect(statSync(join(certDirectory, "new/certs/key.pem")).mode & 0o777).toBe(0o600);
@@ -99,7 +99,7 @@ describe("certificate directory", () => {
     expect([...remote.endpoint.manager.tables.grant.values()]).toMatchObject([{ credential: { kind: "key", digest } }]);
   });
 
-  test("leaves existing keys and the previous grant unchanged", async () => {
+  test("does not overwrite an existing key file, and then keeps the previous grant", async () => {
     await runOnManager("access", "grant", "alice", "--role", "view");
     const before = [...remote.endpoint.manager.tables.grant.values()];
     const again = await runOnManager("access", "grant", "alice", "--role", "deploy");
@@ -167,10 +167,10 @@ test("prints only the token on stdout, and docker and skein read it from an envi
   if (existsSync(docker)) expect(await runDockerRemotely(custom, names)).toEqual(seen);
 });
 
-describe("manager addresses", () => {
+describe("manager addresses for the client", () => {
   const grant = ["access", "grant", "alice", "--role", "view"];
 
-  test("come from the managers unless --host is given", async () => {
+  test("are read from the managers unless --host is given", async () => {
     remote.endpoint.manager.put("node", listeningManager("tcp://m1.example:2376,tcp://10.0.0.1:2376"));
     const told = await runOnManager(...grant);
     expect(told.stdout).toContain("DOCKER_HOST=tcp://m1.example:2376");

@@ -1,9 +1,9 @@
 import { createHash, generateKeyPairSync, randomBytes, sign } from "node:crypto";
 
 export interface ClientCertificate {
-  /** PEM. */
+  /** The certificate in PEM format. */
   readonly certificate: string;
-  /** Unencrypted PEM, the only format that Docker clients read. */
+  /** The private key as unencrypted PEM, the only format that Docker clients read. */
   readonly key: string;
   /** Hex SHA-256 of the public key (SPKI, DER). Managers identify the client by this digest. */
   readonly digest: string;
@@ -29,7 +29,7 @@ export function createClientCertificate(name: string, { notBefore, notAfter }: V
   const algorithm = encodeDer(tag.sequence, ecdsaWithSha256);
   const content = encodeDer(
     tag.sequence,
-    encodeDer(tag.explicit0, encodeDer(tag.integer, Buffer.of(2))), // Version 3.
+    encodeDer(tag.explicit0, encodeDer(tag.integer, Buffer.of(2))), // X.509 version 3, which is encoded as 2.
     encodeDer(tag.integer, Buffer.of(1), randomBytes(15)),
     algorithm,
     subject,

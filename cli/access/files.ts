@@ -45,7 +45,7 @@ export function writeCertDirectory(certDirectory: string, files: ClientFiles): (
 /** Builds the archive that `docker context export` would write for a context with this host. */
 export function buildContextArchive(host: string, description: string, files: ClientFiles): Buffer {
   const metadata = {
-    Name: "skein", // The user chooses the real name on import.
+    Name: "skein", // A placeholder: the user chooses the context's name on import.
     Metadata: { Description: description },
     Endpoints: { docker: { Host: host, SkipTLSVerify: false } },
   };

@@ -19,7 +19,7 @@ export async function grantToken(context: Context, request: GrantRequest): Promi
   context.terminal.print(`${token}\n`);
 }
 
-/** Lets secret scanners recognize a leaked token. */
+/** The token prefix lets secret scanners recognize a leaked token. */
 const prefix = "skein_";
 
 /** Generates a 256-bit bearer token and its hex SHA-256 digest. Managers receive only the digest. */

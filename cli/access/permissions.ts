@@ -21,7 +21,7 @@ export interface Permissions {
   readonly ExpiresIn?: number;
 }
 
-/** Throws if the flags conflict. */
+/** Converts the flags to permissions. Throws if the role is missing or the flags conflict. */
 export function parsePermissions(name: string, values: FlagValues<typeof permissionFlags>): Permissions {
   const { role, stack: stacks, privileged, expires } = values;
   if (role === undefined)

@@ -14,7 +14,8 @@ export async function findRemoteHosts(api: Api): Promise<readonly [string, ...st
     .toSorted((left, right) => compareNatural(left.Description.Hostname ?? "", right.Description.Hostname ?? ""))
     .flatMap(({ Description }) => (Description.Engine?.Labels?.[apiLabel] ?? "").split(","))
     .filter((host) => host !== "");
-  // A remote caller already uses a working address, which may belong to a load balancer.
+  // A remote caller is already connected through a working address, so prefer that address. It may belong to a load
+  // balancer.
   const currentHost = /^tcp:\/\/(?!localhost|127\.|\[::1\])/.test(api.endpoint) ? [withDefaultPort(api.endpoint)] : [];
   const [first, ...rest] = new Set([...currentHost, ...advertisedHosts]);
   if (first !== undefined) return [first, ...rest];
@@ -30,7 +31,7 @@ export function parseRemoteHost(text: string): string {
   throw new CliError("expected an address such as tcp://manager.example.com:2376");
 }
 
-/** Docker contexts have no default port. */
+/** Adds port 2376 if the address has no port, because Docker contexts have no default port. */
 function withDefaultPort(host: string): string {
   return /:\d+$/.test(host) ? host : `${host.replace(/\/$/, "")}:2376`;
 }

@@ -9,7 +9,10 @@ export interface GrantRequest {
   readonly permissions: Permissions;
   /** The managers' remote API addresses, preferred address first. */
   readonly hosts: readonly [string, ...string[]];
-  /** Unix time in milliseconds. Managers compute the actual expiry from their own clock. */
+  /**
+   * The expiry as Unix time in milliseconds. This is an estimate, because the managers compute the actual expiry from
+   * their own clock.
+   */
   readonly expiresAt: number | undefined;
   /** A one-sentence summary of the grant. */
   readonly summary: string;
@@ -26,7 +29,7 @@ export async function submitGrant(
   for (const warning of Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
 }
 
-/** Formats the environment variables that point docker and skein at the managers. `directory` contains ca.pem. */
+/** Formats the environment variables that point docker and skein at the managers. `certDirectory` contains ca.pem. */
 export function formatClientEnvironment(host: string, certDirectory: string): string {
   return `DOCKER_HOST=${host} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=${certDirectory}`;
 }

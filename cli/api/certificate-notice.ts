@@ -3,8 +3,9 @@ import { noticeOrganization } from "../../base/certificate-notice.ts";
 const handshakeMs = 5_000;
 
 /**
- * Returns the reason that a node without a trusted certificate embeds in its issuer name, or undefined for any other
- * certificate. The connection is unverified, so no credentials or requests are sent.
+ * A node that has no trusted certificate presents a certificate whose issuer name explains why. Returns that
+ * explanation, or undefined for any other certificate. The connection is unverified, so no credentials or requests are
+ * sent.
  */
 export function readCertificateNotice({
   host,

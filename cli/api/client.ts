@@ -86,7 +86,7 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
     const text = await readBody(await send(method, path, options));
     hasResponded ||= isManagerRequest(path);
     outage.end();
-    return (text.trim() === "" ? undefined : parseJsonResponse(text)) as ResponseBody; // Assumed to match the documented type.
+    return (text.trim() === "" ? undefined : parseJsonResponse(text)) as ResponseBody; // The response is not validated: it is assumed to match the documented type.
   };
   const requestWithRetry = async <ResponseBody>(
     method: string,
@@ -105,7 +105,8 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
           !isChange ||
           error.isUnapplied ||
           (keyedOptions !== options && (await capabilities)?.supportsIdempotencyKeys === true);
-        // Retry only if the managers have responded before, or may already be applying the change.
+        // Wait and retry only if the managers responded earlier in this command, or if they may already be applying the
+        // change.
         shouldWait ||= hasResponded || (isChange && !error.isUnapplied);
         if (!isSafe || !shouldWait) throw error;
         await outage.wait(error);
@@ -168,14 +169,16 @@ async function toResponseError(response: IncomingMessage): Promise<CliError> {
 }
 
 function sendRequest(endpoint: Endpoint, method: string, path: string, options: SendOptions): Promise<IncomingMessage> {
-  // Not a static import, which would also load the fetch implementation of node:http and double the startup time.
+  // Loaded here because a static import would also load the fetch implementation of node:http, which doubles the
+  // startup time.
   const { request } = process.getBuiltinModule("node:http");
   const body = options.body === undefined ? undefined : JSON.stringify(options.body);
   const headers = {
     ...options.headers,
     ...getAuthHeaders(endpoint),
     ...(body === undefined ? {} : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),
-    // Otherwise a daemon that rejects the upload early closes the connection, and its error is lost in an EPIPE.
+    // Without keep-alive, a daemon that rejects the upload early closes the connection, and the client gets EPIPE
+    // instead of the daemon's error.
     ...(options.upload === undefined ? {} : { connection: "keep-alive" }),
   };
   const address = endpoint.kind === "unix" ? {} : { host: endpoint.host, port: endpoint.port };
@@ -205,7 +208,8 @@ function sendUpload(upload: Readable, call: ClientRequest, reject: (failure: Cli
     reject(new CliError(`failed to read the file to upload: ${error.message}`));
     call.destroy();
   });
-  // The daemon keeps the connection open, which would keep this process from exiting.
+  // Close the socket after the response. The daemon keeps the connection open, which would prevent this process from
+  // exiting.
   call.once("socket", (socket) => call.once("response", (response) => response.once("end", () => socket.destroy())));
   upload.pipe(call);
 }

@@ -4,7 +4,7 @@ import { getDockerConfigDirectory, readFileIfExists, type Tls } from "./tls.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The endpoint fields of a context's meta.json. */
+/** The endpoint fields in the meta.json file of a Docker context. */
 interface Metadata {
   readonly Endpoints?: { readonly docker?: { readonly Host?: string; readonly SkipTLSVerify?: boolean } };
 }
@@ -33,7 +33,7 @@ export function readContextEndpoint(
   return { host, tls: { ca, ...(cert !== undefined && { cert }), ...(key !== undefined && { key }) } };
 }
 
-/** Throws CliError if the context is unusable. */
+/** Returns whether the Docker context has a TCP endpoint. Throws CliError if the context is missing or invalid. */
 export function isTcpContext(name: string, environment: Environment): boolean {
   return readContextEndpoint(name, environment).host.startsWith("tcp://");
 }
@@ -42,7 +42,7 @@ export function isTcpContext(name: string, environment: Environment): boolean {
 export function currentContext(environment: Environment): string | undefined {
   try {
     const text = readFileIfExists(join(getDockerConfigDirectory(environment), "config.json")) ?? "{}";
-    const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string }; // Docker's config format.
+    const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string }; // The cast follows the format of Docker's config.json.
     return name && isTcpContext(name, environment) ? name : undefined;
   } catch {
     return undefined; // Commands that need no daemon must work even if Docker's files are invalid.
@@ -51,7 +51,7 @@ export function currentContext(environment: Environment): string | undefined {
 
 function parseMetadata(text: string, name: string): Metadata {
   try {
-    return JSON.parse(text) as Metadata; // Docker's format; unknown keys are ignored.
+    return JSON.parse(text) as Metadata; // The cast follows Docker's file format. Unknown keys are ignored.
   } catch {
     throw new CliError(`the metadata of context "${name}" is not valid JSON: import the context again`);
   }

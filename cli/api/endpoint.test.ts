@@ -67,7 +67,7 @@ describe("context selection without --context", () => {
     expect(selectEndpoint("shop", {}, false, "default")).toBe(own);
   });
 
-  test("overrides a node's local skeind only with DOCKER_CONTEXT", () => {
+  test("on a node, prefers the local skeind over a context unless DOCKER_CONTEXT is set", () => {
     expect(selectEndpoint("shop", {}, true)).toBe(own);
     expect(selectEndpoint("shop", { DOCKER_CONTEXT: "bank" }, true)).toBe(hosts.bank);
     expect(() => selectEndpoint("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('docker context "gone" not found');

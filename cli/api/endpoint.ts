@@ -56,9 +56,9 @@ export function chooseEndpoint(
 }
 
 /**
- * Only TCP contexts apply: a socket usually belongs to a Docker Engine (as with Docker Desktop), and SSH is
- * unsupported. On a node, `docker context use` is ignored so that local scripts cannot end up managing a different
- * swarm.
+ * Returns the context to use when there is no --context flag. Only TCP contexts apply, because a Unix socket usually
+ * belongs to a Docker Engine (as with Docker Desktop) and SSH is unsupported. On a node, `docker context use` is
+ * ignored so that local scripts cannot accidentally manage a different swarm.
  */
 function findImplicitContext(environment: Environment, isNode: () => boolean): string {
   const configured = environment["DOCKER_CONTEXT"] ?? "";
@@ -67,7 +67,10 @@ function findImplicitContext(environment: Environment, isNode: () => boolean): s
   return (isNode() ? undefined : currentContext(environment)) ?? defaultContext;
 }
 
-/** Also checks the state directory, because the socket does not exist while skeind is stopped. */
+/**
+ * Returns whether skeind is installed on this host. Also checks the state directory, because the socket does not exist
+ * while skeind is stopped.
+ */
 function hasSkeind(): boolean {
   return existsSync(localSocket) || existsSync("/var/lib/skein");
 }

@@ -31,7 +31,7 @@ export class OutageTracker {
     this.#options = options;
   }
 
-  /** Call this when the managers respond. */
+  /** Marks the outage as over. Call this when the managers respond. */
   end(): void {
     this.#since = undefined;
   }

@@ -43,7 +43,8 @@ async function findCredentials(registry: string, environment: Environment): Prom
   if (fromVariable !== undefined) return fromVariable;
   const file = join(environment["DOCKER_CONFIG"] || join(environment["HOME"] || homedir(), ".docker"), "config.json");
   const config = parseConfig(await readIfPresent(file), file);
-  // An empty helper name selects config.json, even if it overrides `credsStore` for one registry.
+  // An empty helper name in `credHelpers` overrides `credsStore`, and selects the credentials in config.json for that
+  // registry.
   const helper =
     config.credHelpers?.[registry] ?? (config.credsStore || (await detectDefaultStore(config, environment)));
   return helper === "" ? (findInAuths(config, registry, file) ?? {}) : runHelper(helper, registry, environment);
@@ -60,13 +61,16 @@ async function readIfPresent(file: string): Promise<string> {
 
 function parseConfig(content: string, source: string): DockerConfig {
   try {
-    return (JSON.parse(content.trim() || "{}") as DockerConfig | null) ?? {}; // Docker's format; unknown keys are ignored.
+    return (JSON.parse(content.trim() || "{}") as DockerConfig | null) ?? {}; // The cast follows Docker's file format. Unknown keys are ignored.
   } catch {
-    throw new CliError(`${source} is not valid JSON`); // The parser's message would quote the credentials.
+    throw new CliError(`${source} is not valid JSON`); // Omit the JSON parser's message, because it could quote the credentials.
   }
 }
 
-/** Keys can be URLs, such as `https://registry.example/v1/`. An exact key takes precedence. */
+/**
+ * Finds a registry's credentials in `auths`, whose keys can be URLs such as `https://registry.example/v1/`. An exact
+ * match takes precedence over a match by host.
+ */
 function findInAuths({ auths }: DockerConfig, registry: string, source: string): Credentials | undefined {
   const getHost = (key: string): string => key.replace(/^\w+:\/\//, "").split("/", 1)[0] ?? "";
   const entries = Object.entries(auths ?? {});
@@ -81,7 +85,10 @@ function findInAuths({ auths }: DockerConfig, registry: string, source: string):
   return { ...fields, username, password: password.replace(/^\0+|\0+$/g, ""), serveraddress: registry };
 }
 
-/** Without any credential settings, docker uses the platform's store if its helper is installed. Returns "" otherwise. */
+/**
+ * Returns the platform's default credential store, or "" if there is none. Like docker, uses that store only if the
+ * config has no credential settings and the store's helper is installed.
+ */
 async function detectDefaultStore({ auths, credHelpers }: DockerConfig, environment: Environment): Promise<string> {
   if (Object.keys({ ...auths, ...credHelpers }).length > 0) return "";
   const linuxStore = (await isOnPath("pass", environment)) ? "pass" : "secretservice";
@@ -102,7 +109,7 @@ async function runHelper(helper: string, registry: string, env: Environment): Pr
   execution.child.stdin?.on("error", () => undefined).end(registry);
   try {
     const { stdout } = await execution;
-    const credentials = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string }; // Defined by the credential helper protocol.
+    const credentials = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string }; // The credential helper protocol defines this response format.
     if (credentials.Username === "<token>") return { identitytoken: credentials.Secret, serveraddress: registry };
     return credentials.Secret
       ? { username: credentials.Username, password: credentials.Secret, serveraddress: registry }

@@ -7,7 +7,7 @@ import type * as stored from "../../model/service/spec.ts";
  * spec, so unknown fields are preserved.
  */
 
-/** Fields that the managers default. */
+/** Fields for which the managers supply a default value. */
 type DefaultedField = "Protocol" | "TargetPort" | "PublishMode" | "Runtime";
 
 /** The request form of a model type. */
@@ -39,7 +39,10 @@ export type CredentialSpec = NonNullable<Privileges["CredentialSpec"]>;
 export type SecretReference = RequestForm<stored.SecretReference>;
 export type ConfigReference = RequestForm<stored.ConfigReference>;
 export type Healthcheck = RequestForm<stored.Healthcheck>;
-/** ImageOptions is not in the model, because managers reject it with an explicit error. */
+/**
+ * ImageOptions is missing from the stored type, because the managers reject image mounts. The CLI still sends it, so
+ * that the user gets the managers' error.
+ */
 export type Mount = RequestForm<stored.Mount> & { readonly ImageOptions?: { readonly Subpath?: string } };
 
 /** Fills in the credential spec fields that the docker CLI always sends. */
@@ -55,7 +58,7 @@ export function omitEmpty<Fields extends object>(fields: AllowUndefined<Fields>)
     if (value === undefined || value === "" || value === 0 || value === false) return false;
     return !Array.isArray(value) || value.length > 0;
   });
-  return Object.fromEntries(kept) as Fields; // Only optional fields can be empty here.
+  return Object.fromEntries(kept) as Fields; // The cast is safe, because only optional fields can be empty here.
 }
 
 /** Returns undefined for an empty map, which would otherwise be sent as {}. */

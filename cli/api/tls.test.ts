@@ -25,7 +25,7 @@ async function getConnectionError(host: string, environment: Readonly<Record<str
   return stderr;
 }
 
-test("names ca.pem and how to get it when the file is missing", async () => {
+test("explains how to get ca.pem when the file is missing", async () => {
   const output = await getConnectionError(remote.host, { DOCKER_TLS_VERIFY: "1" });
   expect(output).toContain(`TLS file ${directory}/ca.pem not found: run \`skein swarm ca\``);
 });
@@ -52,7 +52,7 @@ test("explains the mismatch when only one side uses TLS", async () => {
   expect(await getConnectionError(remote.host, {})).toContain("set DOCKER_TLS_VERIFY=1");
   writeFileSync(join(directory, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
   const server = await remote.endpoint.api.listen({ host: "localhost", port: 0 });
-  const { port } = server.address() as { readonly port: number }; // The server listens on TCP.
+  const { port } = server.address() as { readonly port: number }; // The cast is safe, because the server listens on TCP.
   expect(await getConnectionError(`tcp://localhost:${port}`, { DOCKER_TLS_VERIFY: "1" })).toContain(
     "does not use TLS on this port",
   );

@@ -44,7 +44,7 @@ export class RemoteApiServer {
       { host: "localhost", port: 0, certificate: async () => ({ key, cert }) },
       (request) => authenticate(endpoint, request),
     );
-    const { port } = server.address() as { readonly port: number }; // The server listens on TCP.
+    const { port } = server.address() as { readonly port: number }; // The cast is safe, because the server listens on TCP.
     const remote = new RemoteApiServer(endpoint, `tcp://localhost:${port}`);
     server.on("secureConnection", () => {
       remote.connections += 1;

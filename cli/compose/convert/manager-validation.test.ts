@@ -8,8 +8,8 @@ import { parseConstraints } from "../../../scheduler/constraint.ts";
 import { buildDocumentWithKey, everyKey, getDeployRequests } from "../test/every-key.ts";
 
 /*
- * The CLI must catch everything that managers would reject before it changes anything. For any value of any key, either
- * the CLI rejects the file or managers accept all of its requests.
+ * The CLI must detect every input that the managers would reject, before it changes anything. So for any value of any
+ * key, either the CLI rejects the file or the managers accept all of the resulting requests.
  */
 
 const unusualValues = [

@@ -41,7 +41,8 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
     ),
     ...(isStopped(before) && !isStopped(after) ? ["starts the stopped service"] : []),
   ];
-  // If nothing else differs, the change is in the label that records the file's image reference.
+  // If no other difference was found, the change must be in the label that records the image as written in the compose
+  // file.
   return { effect, details: details.length > 0 ? details : ["labels"], before, after };
 }
 
@@ -59,7 +60,8 @@ function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
   // Any change reruns a job, unless the job is scheduled.
   if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
   if (hasSameTasks(before, after)) return false;
-  // An image keeps its digest only if nothing else in the task spec changes.
+  // The stored image digest is kept only if nothing else in the task spec changes. Otherwise the image is unpinned,
+  // which restarts the tasks.
   return isUnpinned(before, after) || !hasSameTasks(toContainerSettings(before), toContainerSettings(after));
 }
 
@@ -73,7 +75,10 @@ function toContainerSettings(spec: ServiceSpec): ServiceSpec {
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement: {} }, EndpointSpec: { Ports } };
 }
 
-/** Normalizes the spec to hide differences from `other` that have no effect or only repeat the image change. */
+/**
+ * Normalizes the spec so that a diff against `other` omits changes that have no effect, and omits the image label,
+ * which only repeats an image change.
+ */
 function normalizeForDiff(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
   const { TaskTemplate, EndpointSpec } = hasSameTasks(spec, other) ? other : spec;
   const Labels = { ...spec.Labels, [imageLabel]: "" };

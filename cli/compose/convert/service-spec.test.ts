@@ -22,7 +22,7 @@ test("converts tmpfs to a mount unless a volume has the same target", () => {
   ]);
 });
 
-test("converts host access keys to container labels", () => {
+test("converts keys that give access to the host to container labels", () => {
   const reserved = (count: string) => {
     return `deploy: { resources: { reservations: { devices: [{ driver: nvidia, ${count}capabilities: [gpu] }] } } }`;
   };
@@ -53,12 +53,12 @@ test("maps security_opt and oom_score_adj to spec fields", () => {
   });
 });
 
-test("attaches to the host network and creates no network with network_mode", () => {
+test("attaches to the host network and creates no stack network when network_mode is host", () => {
   expect(buildSpec("network_mode: host").TaskTemplate.Networks).toEqual([{ Target: "host" }]);
   expect(planStack("shop", loaded("services: { a: { image: a, network_mode: none } }"), () => "").networks).toEqual([]);
 });
 
-test("restricts published ports to their common host address", () => {
+test("publishes ports only on the host address that all of them specify", () => {
   const answered = (ports: string) => buildSpec(`ports: [${ports}]`).Labels["skein.publish-on"];
   expect(answered('"127.0.0.1:80:80", { target: 81, host_ip: 127.0.0.1 }')).toBe("127.0.0.1");
   expect(answered('"127.0.0.1:80:80", "81:81"')).toBeUndefined();

@@ -199,8 +199,8 @@ function toPullLabels(policy: string | undefined): Readonly<Record<string, strin
 }
 
 /**
- * Parses a platform such as "linux/arm64/v8". Nodes report 32-bit ARM under many names, so only the OS is kept for it,
- * as when pinning an image.
+ * Parses a platform such as "linux/arm64/v8". For 32-bit ARM, the architecture is dropped, because nodes report it
+ * under many different names. Image pinning does the same.
  */
 function toPlatform(platform: string): NonNullable<Placement["Platforms"]>[number] {
   const [OS = "", Architecture] = platform.split("/");

@@ -36,7 +36,7 @@ function validate(sent: ServiceSpec): string | undefined {
  * Returns an empty path, meaning the whole service, if there is no such field.
  */
 function locateError(spec: ServiceSpec, reason: string): Path {
-  // The image is required, so it is replaced instead of removed.
+  // The image is a required field, so test it by substituting a valid image instead of removing it.
   const { TaskTemplate: task } = spec;
   const withValidImage = {
     ...spec,

@@ -12,8 +12,8 @@ import { getObjectName, planStack, type StackPlan } from "./stack-plan.ts";
 import { findSpecError } from "./validate-spec.ts";
 
 /*
- * Cross-field validation of a stack. Both `stack config` and `stack deploy` run it, so `stack config` reports every
- * error that would stop a deploy before its first change.
+ * Validation of the rules that involve several keys of a stack. Both `stack config` and `stack deploy` run these
+ * checks, so `stack config` reports the same errors that would stop a deploy before its first change.
  */
 
 /** Returns a file's content as base64. Throws CliError if the file does not exist. */

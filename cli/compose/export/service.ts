@@ -21,17 +21,19 @@ import { serializeSecurityOptions } from "../schema/security.ts";
 
 /** Collects the top-level declarations that an exported service needs. */
 export interface Declarations {
-  /** Declares a top-level object and returns its key. An object without settings is external. */
+  /** Declares a top-level object and returns its key. Without `settings`, the object is declared as external. */
   declare(section: "volumes" | "secrets" | "configs", name: string, settings?: object): string;
   /** Declares a network by ID or name, and returns its key. */
   network(target: string): string;
-  /** Records any set fields that have no compose key. */
+  /**
+   * Records the fields that have a value but no equivalent compose key, so that the export can list them as omitted.
+   */
   omit(fields: object): void;
 }
 
 /**
- * Converts a spec back to a compose service named `key` (the inverse of `buildServiceSpec`). Empty keys are not yet
- * removed.
+ * Converts a spec back to a compose service named `key` (the inverse of `toServiceSpec`). The result can still contain
+ * empty values.
  */
 export function exportService(spec: ServiceSpec, key: string, file: Declarations): object {
   const { Labels, TaskTemplate, EndpointSpec } = spec;
@@ -41,7 +43,7 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
   const { SwapBytes: swap, Limits } = Resources;
   const networks = Networks.map(({ Target, Aliases = [], DriverOpts, ...rest }) => {
     file.omit(rest);
-    const defaultAliasIndex = Aliases.lastIndexOf(key); // Every deploy adds this alias.
+    const defaultAliasIndex = Aliases.lastIndexOf(key); // Every deploy adds the service's key as an alias, so that alias is not exported.
     return [
       file.network(Target),
       { aliases: Aliases.filter((_, at) => at !== defaultAliasIndex), driver_opts: DriverOpts },
@@ -62,7 +64,10 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
   };
 }
 
-/** Multiple platforms on a pinned image come from the registry, and every deploy resolves them again. */
+/**
+ * Exports the platform only if there is exactly one. Multiple platforms on a pinned image come from the registry, and
+ * need no export because every deploy resolves them again.
+ */
 function exportPlatform({ Platforms = [] }: Placement, image: string, file: Declarations): string | undefined {
   const [first] = Platforms;
   if (Platforms.length === 1) return [first?.OS, first?.Architecture].filter(Boolean).join("/");

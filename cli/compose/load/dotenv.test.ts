@@ -25,7 +25,7 @@ test.each([
   expect(parse(line)).toEqual({ found: { X: value }, warnings: [] });
 });
 
-test("expands variables from earlier lines and files, and prefers the caller's environment", () => {
+test("expands variables from earlier lines and files, and prefers the shell's environment variables", () => {
   expect(parse("A=1\nB=2", "C=$A$B\nB=3").found).toEqual({ A: "1", B: "3", C: "shell2" });
 });
 

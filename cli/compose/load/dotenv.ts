@@ -54,7 +54,7 @@ interface QuotedValue {
 
 interface Assignment {
   readonly key: string;
-  /** The rest of the line. */
+  /** The unparsed text after the separator, up to the end of the line. */
   readonly raw: string;
   readonly quoted?: QuotedValue;
   readonly position: string;
@@ -102,7 +102,8 @@ export function parseQuotedValue(
 
 function findClosingQuote(line: string, quote: string): number {
   for (let at = line.indexOf(quote); at >= 0; at = line.indexOf(quote, at + 1)) {
-    // A path may end with a backslash in single quotes: C:\\data\\.
+    // In single quotes, the last quote on the line closes the value even after a backslash, so that a path such as
+    // 'C:\data\' works.
     const isLast = quote === "'" && line.indexOf(quote, at + 1) < 0;
     if (isLast || !isEscaped(line, at)) return at;
   }

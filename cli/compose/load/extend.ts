@@ -19,7 +19,7 @@ interface ExtendsSource {
 }
 
 const chainLengthMax = 100;
-/** The budget cost of copying one line of a service, in characters. */
+/** The parse budget that is consumed by copying one line of a service, in characters. */
 const copyCost = 100;
 
 /** Resolves `extends` for all services. As in docker compose, all keys are inherited, including profiles. */
@@ -48,7 +48,7 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   const found = from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
   const inherited = { services: { [name]: resolveService(found, baseName, from, chain) } };
   consumeBudget(location.source.budget, copyCost * estimateLineCount(inherited.services[name] ?? {}));
-  // A tag on the whole service applies to earlier files, not to the extended service.
+  // An !override or !reset tag on the whole service applies to earlier files, not to the extended service.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
   return removeDuplicates(mergeService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, local));
 }
@@ -61,7 +61,10 @@ const setPaths: readonly Path[] = [
   ["deploy", "resources", "reservations", "generic_resources"],
 ];
 
-/** Removes list items that both services define. Otherwise an inherited GPU reservation would reserve two GPUs. */
+/**
+ * Removes duplicate list items, which occur when a service repeats an item that it inherits. Otherwise a repeated GPU
+ * reservation would reserve two GPUs.
+ */
 function removeDuplicates(service: Service): Service {
   return setPaths.reduce((resolved: Service, path) => {
     const items = valueAt(resolved, path);
@@ -71,7 +74,7 @@ function removeDuplicates(service: Service): Service {
   }, service);
 }
 
-/** Relative paths in another file are resolved against that file's directory. */
+/** Opens the file that `extends` refers to. Relative paths inside that file are resolved against its own directory. */
 function openExtendsSource(path: string, location: SourceLocation, opened: ExtendsSource["opened"]): ExtendsSource {
   const absolute = resolve(location.source.directory, path);
   const known = opened.get(absolute);

@@ -25,7 +25,7 @@ function problems(text: string, variables: Readonly<Record<string, string>> = {}
 
 const web = (lines: string): string => `services:\n  web:\n    image: nginx\n${lines.replace(/^/gm, "    ")}\n`;
 
-test("flattens x-skein to dotted names, merges it key by key, and ignores other x- keys", () => {
+test("flattens x-skein to dotted names and merges it key by key, while ignoring other x- keys", () => {
   const base = web("x-skein: { restart: { max-delay: 2m, backoff: off }, on-lost: fence }\nx-other: [1]");
   const over = web("x-skein: { restart.max-delay: 1m, min-available: 2 }");
   const labels = { "restart.max-delay": "1m", "restart.backoff": "off", "on-lost": "fence", "min-available": "2" };
@@ -131,14 +131,14 @@ describe("files referenced by a service", () => {
   const readText = (path: string) => files[path.replace("/stack/", "")];
   const service = (lines: string) => load([web(lines)], {}, { readText }).compose.services?.["web"];
 
-  test("env_file: later files win, and optional files may be missing", () => {
+  test("env_file: lets later files override earlier files, and skips missing optional files", () => {
     const list = "[{ path: a.env, format: raw }, b.env, { path: no.env, required: false }]";
     expect(service(`env_file: ${list}`)?.environment).toEqual({ A: '"1"', B: "b" });
     expect(() => service("env_file: no.env")).toThrow("services.web.env_file: no.env: no such file");
     expect(() => service("env_file: [b.env, { path: no.env }]")).toThrow("web.env_file[1]: no.env: no such file");
   });
 
-  test("env_file: keeps quotes and warns about the difference from docker compose unless format is set", () => {
+  test("env_file: keeps quotes, and warns that docker compose would remove them unless `format` is set", () => {
     expect(load([web("env_file: a.env")], {}, { readText }).warnings).toEqual([
       "compose.yml:4:5 services.web.env_file: a.env: the value of A is used literally, including any quotes, comments and dollar signs, unlike in docker compose; set format: raw if this is intended",
     ]);
@@ -216,7 +216,7 @@ describe("values", () => {
     expect(read?.secrets?.map(({ mode }) => mode)).toEqual([288, 288, 288]);
   });
 
-  test("maps shorthand keys to deploy keys and accepts equal duplicates", () => {
+  test("maps shorthand keys to their deploy keys, and accepts both forms together if the values match", () => {
     const short = 'scale: 3\ncpus: 0.50\nmem_limit: 1g\nmem_reservation: "64m"\npids_limit: 10\n';
     const limits = { cpus: "0.5", memory: 2 ** 30, pids: 10 };
     const deploy = { replicas: 3, resources: { limits, reservations: { memory: 2 ** 26 } } };
@@ -255,7 +255,7 @@ describe("values", () => {
   });
 });
 
-test("lets the later file's scalars win and merges lists by key", () => {
+test("takes scalars from the later file, and merges list items by key", () => {
   const base = web('command: a\ndns: [1.1.1.1]\nports: ["80:80", "81:81"]\nenvironment: { A: 1, B: 2 }');
   const over = 'services: { web: { command: b, dns: [2.2.2.2], ports: ["80:90"], environment: { B: 3 } } }';
   expect(load([base, over]).compose.services?.["web"]).toEqual({
@@ -270,7 +270,7 @@ test("lets the later file's scalars win and merges lists by key", () => {
   });
 });
 
-describe("tags in a later file", () => {
+describe("YAML tags in a later file", () => {
   const base = web(
     `mem_limit: 1g\nports: ["80:80"]\nenvironment: { A: 1, B: 2 }\nenv_file: a.env\ninit: true\nscale: 2\ndns: [1.1.1.1]`,
   );

@@ -23,7 +23,10 @@ import { readProject } from "./project.ts";
 import { type ParsedFile, readYaml } from "./read-yaml.ts";
 
 export interface ComposeInput extends LoadContext {
-  /** In -c order, so later files win. `path` is absolute, and defaults to `name` resolved against the directory. */
+  /**
+   * The compose files in the order of the -c flags. Later files override earlier files. `path` is absolute, and
+   * defaults to `name` resolved against `directory`.
+   */
   readonly files: readonly { readonly name: string; readonly path?: string; readonly text: string }[];
   /** The stack name. Defaults to the `name` in the files. */
   readonly stack?: string | undefined;
@@ -95,7 +98,10 @@ function resolveCrossServiceSettings(
   return convertCompletionDependenciesToJobs(dropAbsentDependencies(merged));
 }
 
-/** Reads the stack name from the file. This happens first, because variables may refer to the name. */
+/**
+ * Reads the stack name from the file. This happens before the rest is interpolated, because other values may refer to
+ * the name as COMPOSE_PROJECT_NAME.
+ */
 function readStackName({ value, source }: ParsedFile): string | undefined {
   if (typeof value !== "object" || value === null || !("name" in value)) return undefined;
   const name = interpolate(value.name, { path: ["name"], source });
@@ -116,5 +122,5 @@ function inlineEnvAndLabelFiles(services: Services): Services {
 /** Drops empty mappings. */
 function omitEmptyMappings<Mappings extends Readonly<Record<string, object>>>(mappings: Mappings): Partial<Mappings> {
   const entries = Object.entries(mappings).filter(([, mapping]) => Object.keys(mapping).length > 0);
-  return Object.fromEntries(entries) as Partial<Mappings>; // A subset of the same entries.
+  return Object.fromEntries(entries) as Partial<Mappings>; // The cast is safe, because the result has a subset of the original entries.
 }

@@ -79,22 +79,25 @@ function mergeByKey<Item>(
 /** Merges mappings recursively, appends lists and replaces everything else. */
 function deepMerge<Value extends object>(left: Value, right: Value): Value {
   const entries = Object.entries(right).map(([key, item]: [string, unknown]) => {
-    const before: unknown = Object.hasOwn(left, key) ? (left as Record<string, unknown>)[key] : undefined; // Any object can be indexed by a string.
+    const before: unknown = Object.hasOwn(left, key) ? (left as Record<string, unknown>)[key] : undefined; // The cast is safe, because any object can be indexed by a string.
     if (Array.isArray(before) && Array.isArray(item)) return [key, [...(before as unknown[]), ...(item as unknown[])]];
     if (isMapping(before) && isMapping(item)) return [key, deepMerge(before, item)];
     return [key, item ?? before];
   });
-  return { ...left, ...Object.fromEntries(entries) } as Value; // Merging preserves the keys and their types.
+  return { ...left, ...Object.fromEntries(entries) } as Value; // The cast is safe, because merging preserves the keys and their types.
 }
 
 function omitUndefined<Fields extends object>(
   fields: { readonly [Key in keyof Fields]: Fields[Key] | undefined },
 ): Fields {
   const entries = Object.entries(fields).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(entries) as Fields; // Every key of a service is optional.
+  return Object.fromEntries(entries) as Fields; // The cast is safe, because every key of a service is optional.
 }
 
-/** Removes from the earlier files' result the values that a later file overrides or resets. */
+/**
+ * Removes the values that a later file tags with !override or !reset from `earlier`, the merged result of the earlier
+ * files.
+ */
 export function withoutReplaced(earlier: Compose, replaced: readonly Path[]): Compose {
   const kept = replaced.map((path) =>
     path[0] === "services" ? [...path.slice(0, 2), ...getCanonicalPath(path.slice(2))] : path,

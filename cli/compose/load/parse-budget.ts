@@ -15,7 +15,7 @@ export function createParseBudget(): ParseBudget {
   return { remaining: budgetMax };
 }
 
-/** Aborts parsing of all files, unlike an error in a single value. */
+/** Thrown when the parse budget is exhausted. Unlike an error in a single value, it aborts the parsing of all files. */
 export class ParseLimitError extends CliError {}
 
 export function consumeBudget(budget: ParseBudget, characters: number): void {

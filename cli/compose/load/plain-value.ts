@@ -5,12 +5,14 @@ import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
 
 const depthMax = 100;
 const entriesMax = 10_000;
-/** The budget cost of processing one value downstream, in characters. */
+/** The parse budget that each value consumes, in characters. It accounts for the later processing of the value. */
 const valueCost = 100;
 
 interface ConversionContext {
   readonly budget: ParseBudget;
-  /** Must throw. A path means that the YAML syntax is valid but the value at that path is not. */
+  /**
+   * Reports an error, and must throw. `path` is set if the YAML syntax is valid but the value at that path is invalid.
+   */
   readonly reject: (node: unknown, reason: string, path?: Path) => never;
 }
 
@@ -73,7 +75,7 @@ export function toPlainValue(top: unknown, { budget, reject }: ConversionContext
     return Object.fromEntries(entries);
   };
 
-  /** Applies `<<: *base` or `<<: [*one, *other]`. Existing keys take precedence. */
+  /** Applies a YAML merge key: `<<: *base` or `<<: [*one, *other]`. Existing keys take precedence. */
   const merge = (
     entries: Map<string, unknown>,
     pair: { key: unknown; value: unknown },
@@ -114,8 +116,8 @@ function toPath(pathNode: PathNode | undefined): Path {
 }
 
 /**
- * Keys keep their source text even if they look like numbers or booleans, because a variable may be named TRUE and a
- * label 1.10.
+ * Returns the source text of a key that YAML would parse as a number or boolean. For example, a variable may be named
+ * TRUE, and a label may be named 1.10.
  */
 export function getKeySource(key: unknown): string | undefined {
   if (!isScalar(key)) return undefined;

@@ -50,7 +50,7 @@ describe("extends", () => {
       directory: "/stack",
       variables: {},
       readText: () => "",
-      profiles: ["template"], // The profile is inherited; otherwise `web` would be missing.
+      profiles: ["template"], // `web` inherits the profile, so the profile must be active for `web` to be loaded.
     }).compose.services as NonNullable<LoadResult["compose"]["services"]>;
     expect(web).toEqual({
       image: "nginx",
@@ -109,7 +109,7 @@ describe("extends", () => {
 describe("include", () => {
   const db = `services: { db: { image: "postgres:$TAG", volumes: [./data:/data], hostname: $SHELL } }\nnetworks: { back: }`;
 
-  test("loads an included file with its own directory and .env, overridden by the caller's environment", () => {
+  test("loads an included file with its own directory and .env file, and lets the shell's variables override that .env file", () => {
     const files = {
       "main.yml": "include: [db/compose.yml]\nservices: { web: { image: nginx, networks: [back] } }",
       "db/compose.yml": db,
@@ -151,7 +151,7 @@ describe("include", () => {
     expect(loadServices(files, "over.yml")).toEqual({ db: { image: "postgres", hostname: "x" } });
   });
 
-  test("prefers the including file's object with a warning when names conflict, and accepts identical objects", () => {
+  test("warns and prefers the including file's object when two different objects have the same name", () => {
     const files = {
       "main.yml": "include: [a.yml, b.yml]\nservices: { web: { image: mine } }",
       "a.yml": "include: [b.yml]\nservices: { web: { image: theirs } }",

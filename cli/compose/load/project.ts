@@ -73,8 +73,8 @@ function readIncludeVariables(
 const sections = ["services", "networks", "volumes", "secrets", "configs"] as const;
 
 /**
- * Adds a file's included objects. The specification says not to merge objects with the same name, because independent
- * files define different objects.
+ * Adds the included objects to the including file. As the Compose Specification requires, objects with the same name
+ * are not merged: the included object is ignored.
  */
 function addIncluded(local: Compose, included: Compose, location: SourceLocation): Compose {
   const joined = sections.map((section) => {
