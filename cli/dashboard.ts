@@ -35,7 +35,10 @@ export const dashboard = command({
   },
 });
 
-/** Failures are ignored, because the user can open the printed link manually or through a tunnel. */
+/**
+ * Tries to open the link in a browser. Failures are ignored, because the user can open the printed link manually or
+ * through a tunnel.
+ */
 function openBrowser(link: string): void {
   const program = process.platform === "darwin" ? "open" : "xdg-open";
   const browser = spawn(program, [link], { stdio: "ignore", detached: true });

@@ -3,7 +3,10 @@ import { parseDuration } from "./text/duration.ts";
 import { parseBytes, parseCpus } from "./text/size.ts";
 import { findClosestWord } from "./text/strings.ts";
 
-/** A command-line flag. `read` folds each occurrence into the value, starting from `initial`. */
+/**
+ * A command-line flag. Its value starts as `initial`, and `read` computes the new value for each occurrence of the
+ * flag.
+ */
 export interface Flag<Value> {
   readonly short?: string | undefined;
   readonly help: string;
@@ -94,7 +97,7 @@ export function parseFlags<FlagSet extends Flags>(
     return argv[position - 1];
   };
   const take = (name: string, displayName: string, inlineValue: string | undefined): void => {
-    const flag = flags[name] as Flag<unknown>; // Callers have checked that the flag exists.
+    const flag = flags[name] as Flag<unknown>; // The cast is safe, because callers have checked that the flag exists.
     if (flag.placeholder !== undefined && inlineValue === undefined && position >= argv.length) {
       throw new CliError(`flag needs an argument: ${displayName}`, 125);
     }
@@ -111,7 +114,7 @@ export function parseFlags<FlagSet extends Flags>(
       if (stopAtArguments) break;
     }
   }
-  return { values: values as FlagValues<FlagSet>, rest: before.concat(argv.slice(position)) }; // Each value was produced by its flag's `read`.
+  return { values: values as FlagValues<FlagSet>, rest: before.concat(argv.slice(position)) }; // The cast is safe, because each value was produced by its flag's `read`.
 }
 
 type FlagConsumer = (name: string, displayName: string, inlineValue: string | undefined) => void;
@@ -122,7 +125,7 @@ function parseLongFlag(flags: Flags, arg: string, take: FlagConsumer): void {
   take(name, `--${name}`, inlineValue);
 }
 
-/** `-dq` is two boolean flags. `-eA=1` and `-e A=1` are each one flag with a value. */
+/** Parses a group of short flags. `-dq` is two boolean flags. `-eA=1` and `-e A=1` are each one flag with a value. */
 function parseShortFlags(flags: Flags, arg: string, take: FlagConsumer): void {
   let letters = arg.slice(1);
   while (letters !== "") {

@@ -10,7 +10,7 @@ process.once("SIGINT", () => {
   setTimeout(() => process.exit(130), graceMs).unref(); // Exit even if a pending call cannot be aborted.
 });
 
-process.exitCode = 1; // Applies if the event loop empties before the command finishes.
+process.exitCode = 1; // This exit code applies if the event loop becomes empty before the command finishes.
 const command = run(process.argv.slice(2), {
   connect: (endpoint, outageOptions) => createApi(endpoint, process.env["DOCKER_API_VERSION"], outageOptions),
   terminal: createProcessTerminal(),

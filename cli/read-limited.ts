@@ -27,7 +27,10 @@ export async function readStdin(): Promise<Buffer> {
   return buffer.bytes();
 }
 
-/** Collects chunks up to the request size limit, because a device may never reach EOF. */
+/**
+ * Collects chunks, and throws once they exceed the request size limit. The limit is needed because a device such as
+ * /dev/zero never reaches EOF.
+ */
 class LimitedBuffer {
   readonly #name: string;
   readonly #chunks: Buffer[] = [];

@@ -31,7 +31,10 @@ export interface Diagnostics {
   readonly errors: string[];
   readonly warnings: string[];
   readonly budget: ParseBudget;
-  /** The source locations of list items and mapping values. Their object identity survives merging. */
+  /**
+   * The source locations of list items and mapping values, keyed by the parsed object. This works because merging files
+   * does not copy these objects.
+   */
   readonly origins: WeakMap<object, SourceLocation>;
   /** The merged files, in order. */
   readonly files: SourceFile[];
@@ -76,7 +79,10 @@ export function recordLocation<Value>(value: Value, location: SourceLocation): V
   return value;
 }
 
-/** Returns the recorded location of `part`, or else the location of the path in the last file that contains it. */
+/**
+ * Returns the recorded location of `part`, a parsed list item or mapping value. Without a recorded location, returns
+ * the location of `path` in the last file that contains it.
+ */
 export function findLocation(files: readonly SourceFile[], path: Path, part?: unknown): SourceLocation {
   const [first, ...rest] = files.toReversed();
   assert(first !== undefined, "a stack must have at least one file");

@@ -85,8 +85,8 @@ function getSkeinVersion({ Description: { Engine: engine } }: Node): string {
 }
 
 /**
- * Returns the problem that a ready node reports, such as a full disk. For other nodes, the status column shows the
- * problem.
+ * Returns the problem that a ready node reports, such as a full disk. Returns "" for a node that is not ready, because
+ * the status column already shows that.
  */
 function getProblem({ Status: status }: Node): string {
   return status.State === "ready" ? (status.Message ?? "") : "";

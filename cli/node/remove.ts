@@ -34,7 +34,8 @@ async function findVolumesWithData({ api }: Context, node: string): Promise<read
         (Content === "data" || Content === "mounted") && !Stale && Availability !== "removed",
     );
   } catch (error) {
-    // Older managers do not have this route. Any other error is reported by the remove request.
+    // Skip the warning on any error. Older managers do not have this route, and the remove request that follows reports
+    // any other error.
     if (error instanceof CliError) return [];
     throw error;
   }

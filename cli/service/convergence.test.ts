@@ -146,7 +146,7 @@ test("does not wait for a scheduled job", () => {
   expect(verdicts).toEqual(["working", "settled"]);
 });
 
-test("treats a job's first slot as the same slot when it is retried on another node", () => {
+test("counts slot 0 of a job only once when its task is retried on another node", () => {
   const job = service({ ReplicatedJob: { TotalCompletions: 1 } }, "on-failure");
   const tasks = [task("0 shutdown failed boom"), { ...task("0 complete running"), NodeID: "n2" }];
   const {

@@ -1,7 +1,7 @@
 import type { Node, Service, Task } from "../../model/api/responses.ts";
 import { compareNatural } from "../text/strings.ts";
 
-/** The state of the newest task in a slot (or on a node, for a global service). */
+/** The state of the newest task of one replica. A replica is a numbered slot, or a node for a global service. */
 export interface SlotView {
   readonly name: string;
   readonly state: string;
@@ -42,7 +42,7 @@ const defaultMonitorNanos = 5e9;
 /** A service that a command waits for. */
 export interface WaitTarget {
   readonly id: string;
-  /** StartedAt of the update before this command's own. That update's result is ignored. */
+  /** The StartedAt time of the update that preceded this command. The result of that earlier update is ignored. */
   readonly olderUpdate?: string | undefined;
   /** The user requested a rollback, so a completed rollback is a success. */
   readonly isRollback?: boolean;
@@ -121,7 +121,10 @@ function buildSlotViews(service: Service, tasks: readonly Task[], nodes: readonl
   return views.toSorted((left, right) => compareNatural(left.name, right.name));
 }
 
-/** `tasks` are the slot's tasks, newest first. Returns undefined if the slot has been removed. */
+/**
+ * Summarizes one replica slot from its `tasks`, which are sorted newest first. Returns undefined if the slot has been
+ * removed.
+ */
 function buildSlotView(tasks: readonly Task[], isRestarted: boolean): Omit<SlotView, "name"> | undefined {
   const newest = tasks[0];
   const isAlive = tasks.some(isActive);
@@ -132,7 +135,8 @@ function buildSlotView(tasks: readonly Task[], isRestarted: boolean): Omit<SlotV
   const isDone = isFinished && state === "complete";
   if (newest === undefined || !(isAlive || hasFailed || isDone)) return undefined;
   const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
-  // Images are pulled in these two states. Their message is the name of the state unless a pull reports progress.
+  // Images are pulled in these two states. The status message just repeats the state's name unless a pull is reporting
+  // progress.
   const isPulling = (state === "preparing" || state === "starting") && message !== "" && message !== state;
   return {
     state,
@@ -201,7 +205,7 @@ function evaluateStatus(
   return { kind: counts.running >= counts.desired ? "settled" : "working" };
 }
 
-/** Commands do not wait for a scheduled job's next run. */
+/** Whether the service is a scheduled job. Commands do not wait for such a job's next run. */
 function isScheduled({ Spec }: Service): boolean {
   return Spec.Labels?.["skein.schedule"] !== undefined;
 }

@@ -22,8 +22,8 @@ type Query = Readonly<Record<string, string>>;
 const reconnectDelayMs = 500;
 
 /**
- * Follows a multiplexed log, and reconnects when the daemon restarts. The daemon itself handles all other interruptions. The frames have
- * the format that the query asks for.
+ * Streams a multiplexed log with follow enabled, and reconnects when the daemon restarts. The daemon itself handles all
+ * other interruptions. Frames include timestamps and details only if `query` requests them.
  */
 export async function* followFrames(
   { api, signal, terminal }: Context,
@@ -61,7 +61,7 @@ class LogProgress {
   readonly #startNanos: bigint;
   readonly #positions = new Map<string, LogPosition>();
   #replays = new Map<string, ReplayFilter>();
-  /** After a reconnect, older lines are dropped for tasks that have no recorded position. */
+  /** After a reconnect, lines before this time are dropped for tasks that have no recorded log position. */
   #floorNanos = 0n;
 
   constructor(query: Query, startedAtMs: number) {
@@ -69,7 +69,10 @@ class LogProgress {
     this.#startNanos = BigInt(startedAtMs) * BigInt(nanosPerMs);
   }
 
-  /** Prepares for a new stream, and returns the range to request. The API has one `since` for all tasks, so the earliest applies. */
+  /**
+   * Prepares for a new stream after a reconnect, and returns the query parameters for resuming. The API has one `since`
+   * for all tasks, so the earliest position of any task is used.
+   */
   rewind(): Query {
     this.#replays = new Map([...this.#positions].map(([taskId, position]) => [taskId, new ReplayFilter(position)]));
     if (this.#query["tail"] === "all") return {};

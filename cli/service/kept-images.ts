@@ -2,14 +2,20 @@ import type { Context } from "../command.ts";
 import { escapeLine } from "../text/escape.ts";
 import type { Convergence, WaitTarget } from "./convergence.ts";
 
-/** Returns the exit code: 1 if a service keeps its previous image, so that a CI pipeline does not report a release. */
+/**
+ * Warns about services that kept their previous image. Returns exit code 1 in that case, so that a CI pipeline does not
+ * report a successful release.
+ */
 export function reportKeptImages({ terminal }: Context, targets: readonly WaitTarget[]): number {
   const images = [...new Set(targets.flatMap(({ keptImage }) => keptImage ?? []))];
   for (const image of images) terminal.warn(`image not updated, still running ${escapeLine(image)}\n`);
   return images.length === 0 ? 0 : 1;
 }
 
-/** Prints each distinct warning once. It goes to stderr, so `--quiet` does not hide it. */
+/**
+ * Warns about tasks that use a cached image because their pull failed. Each distinct warning is printed once, to
+ * stderr, so `--quiet` does not hide it.
+ */
 export function warnAboutCachedImages({ terminal }: Context, views: readonly Convergence[]): void {
   const slots = views.flatMap((view) => view.slots).filter((slot) => slot.imageWarning !== undefined);
   for (const [warning, affected] of Map.groupBy(slots, (slot) => slot.imageWarning)) {

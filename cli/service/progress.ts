@@ -64,7 +64,7 @@ function formatSlotLine(slot: SlotView): string {
 
 /**
  * Strips the countdown, so that "restarting in 9s, attempt 2: …" is not printed after "restarting in 10s, attempt 2:
- * …". The API reports the countdown only as part of the error text.
+ * …". The text must be parsed because the API has no separate field for the countdown.
  */
 function withoutCountdown(line: string | undefined): string | undefined {
   return line?.replace(/ (?:\d+[dhms])+,/, ",");

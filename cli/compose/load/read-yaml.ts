@@ -20,7 +20,7 @@ interface YamlInput {
 
 /** The maximum file length. Very large real-world files are about a tenth of this size. */
 const fileLengthMax = 1024 * 1024;
-/** The fixed budget cost of each file. */
+/** The parse budget that each file consumes in addition to its length. */
 const fileCost = 10_000;
 
 /**
@@ -64,7 +64,7 @@ function parseYamlDocument(
       lineCounter: lines,
       merge: true,
       prettyErrors: false,
-      uniqueKeys: false, // The built-in check is quadratic. `toPlainValue` detects duplicate keys instead.
+      uniqueKeys: false, // The library's check for duplicate keys takes quadratic time. `toPlainValue` detects duplicates instead.
       customTags: (tags) => [octal, ...tags],
     });
     const [problem] = document.errors;
@@ -72,7 +72,8 @@ function parseYamlDocument(
       const misread = findMisreadSpace(document, text);
       return misread === undefined ? document : reject(misread.offset, misread.message);
     }
-    // Some mistakes turn the whole file into one valid string or comment.
+    // Check for common mistakes even without a syntax error, because some mistakes turn the whole file into one valid
+    // string or comment.
     const mistake = findYamlMistake(text, problem?.pos[0] ?? 0);
     if (mistake !== undefined) return reject(mistake.offset, `not valid YAML: ${mistake.message}`);
     if (problem?.code === "MULTIPLE_DOCS") {

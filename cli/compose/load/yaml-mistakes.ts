@@ -1,7 +1,8 @@
 import { type Document, visit } from "yaml";
 
 /*
- * A common mistake from pasting or saving a file. The YAML parser reports only the consequence, often on another line.
+ * A common mistake from pasting or saving a file. The YAML parser reports only the resulting syntax error, often on
+ * another line.
  */
 
 export interface YamlMistake {
@@ -49,8 +50,8 @@ function findUnusualSeparator(text: string): YamlMistake | undefined {
 }
 
 /**
- * Finds an unusual space that leaves the YAML valid but changes its meaning: in an unquoted key, at the start or end of an unquoted value, or
- * after the colon of what was meant as `key: value`.
+ * Finds an unusual Unicode space that leaves the YAML valid but changes its meaning. Such a space can be in an unquoted
+ * key, at the start or end of an unquoted value, or after the colon of an intended `key: value`.
  */
 export function findMisreadSpace(document: Document, text: string): YamlMistake | undefined {
   if (!unusualSpace.test(text)) return undefined;

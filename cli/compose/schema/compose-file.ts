@@ -105,7 +105,10 @@ const constraint: Parser<string> = (value, location) => {
 };
 
 const swarmCondition = oneOfIgnoringCase("none", "on-failure", "any");
-/** docker compose passes the condition to the engine, so it also accepts the engine's restart policies. */
+/**
+ * Aliases for `restart_policy.condition`. docker compose passes the condition to the engine, so real files also use the
+ * names of the engine's restart policies.
+ */
 const conditionAliases: ReadonlyMap<string, string> = new Map([
   ["always", "any"],
   ["unless-stopped", "any"],
@@ -163,7 +166,7 @@ const pullPolicy: Parser<string | undefined> = (value, location) => {
     fail(location, `must be always or missing, not "${policy}"`);
   }
   const explanation = 'nodes resolve an image tag once per service version, or on every start with "always"';
-  return (policy === "" ? undefined : warn(location, `"${policy}" is ignored: ${explanation}`)) as undefined; // `warn` returns nothing.
+  return (policy === "" ? undefined : warn(location, `"${policy}" is ignored: ${explanation}`)) as undefined; // The cast is safe, because `warn` returns nothing.
 };
 
 const restart: Parser<string> = (value, location) => {

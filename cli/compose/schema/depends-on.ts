@@ -10,7 +10,7 @@ const longDependency = record({
 
 type Dependencies = Readonly<Record<string, ParserOutput<typeof longDependency>>>;
 
-/** The services that must be running or complete before a deploy starts this service. */
+/** Parses `depends_on`: the services that must be running or complete before a deploy starts this service. */
 export const dependsOn: Parser<Dependencies> = (value, location) => {
   if (Array.isArray(value)) return Object.fromEntries(listOf(text)(value, location).map((name) => [name, {}]));
   const dependencies = mapOf(longDependency)(value, location);
@@ -33,7 +33,7 @@ export function convertCompletionDependenciesToJobs(services: Services): Service
     const { deploy, restart = "no" } = service;
     if (!jobs.has(name) || (deploy?.mode ?? undefined) !== undefined) return [name, service];
     const policy = restart === "no" ? { restart_policy: { condition: "none" as const } } : {};
-    // Files often share update_config across all services, but managers reject it for jobs.
+    // Drop update_config. Compose files often share it across all services, but the managers reject it for jobs.
     const { update_config: _, ...rest } = deploy ?? {};
     return [name, { ...service, deploy: { ...policy, ...rest, mode: "replicated-job" } }];
   });

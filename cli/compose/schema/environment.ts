@@ -10,8 +10,8 @@ import { bool, listOf, nullablePairs, oneOfStrings, type Parser, record, stringO
 type Environment = Readonly<Record<string, string | null>>;
 
 /**
- * Parses `environment`. A variable without a value is taken from the caller's environment. An empty string is a real
- * value, for example to disable a proxy.
+ * Parses `environment`. A variable without a value is taken from the client's environment. An empty string counts as a
+ * value and is kept, because it can be intentional, for example to disable a proxy.
  */
 export const environment: Parser<Environment> = (value, location) => {
   const input = nullablePairs(value, location);
@@ -50,9 +50,9 @@ const fileLines: Parser<readonly string[]> = (value, location) => {
 };
 
 /**
- * Separates a file's single-line entries from its multi-line values. Read literally, each line of a multi-line value
- * would become a separate variable, so those values follow docker compose's rules instead. Both parts keep their line
- * numbers for error messages.
+ * Splits an env file into its single-line entries, which are read literally, and its multi-line values, which follow
+ * docker compose's rules. Read literally, each line of a multi-line value would become a separate variable. Both parts
+ * keep their line numbers for error messages.
  */
 function splitMultilineValues(content: string): { readonly singleLine: string; readonly multiLine: string } {
   const singleLine = content.split(/\r\n?|\n/);
@@ -71,8 +71,8 @@ function splitMultilineValues(content: string): { readonly singleLine: string; r
 }
 
 /**
- * Warns about values that docker stack deploy reads literally but docker compose does not, because the value may be a
- * password.
+ * Warns about a value that docker stack deploy reads literally but docker compose interprets differently. The value may
+ * be a password, where such a difference is easy to miss.
  */
 function warnIfComposeDiffers(
   literalValues: Readonly<Record<string, string>>,

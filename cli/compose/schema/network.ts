@@ -92,7 +92,10 @@ function isIpv6Pool({ subnet = "" }: ParserOutput<typeof pool>): boolean {
   return subnet.includes(":");
 }
 
-/** Managers enable IPv6 whenever they receive an IPv6 subnet, so the subnet is dropped if the file disables IPv6. */
+/**
+ * Drops the IPv6 subnet if the file disables IPv6, because the managers enable IPv6 whenever they receive an IPv6
+ * subnet.
+ */
 function withoutDisabledPools(settings: Network, location: SourceLocation): Network {
   const config = settings.ipam?.config ?? [];
   if (settings.enable_ipv6 !== false || !config.some(isIpv6Pool)) return settings;
@@ -100,7 +103,10 @@ function withoutDisabledPools(settings: Network, location: SourceLocation): Netw
   return { ...settings, ipam: { ...settings.ipam, config: config.filter((item) => !isIpv6Pool(item)) } };
 }
 
-/** Parses `driver`. Most files that specify "bridge" do not depend on it, so it is only a warning. */
+/**
+ * Parses `driver`. "bridge" causes only a warning, because most files that specify it also work with an overlay
+ * network.
+ */
 const driver: Parser<string | undefined> = (value, location) => {
   const input = text(value, location);
   if (["", "default", "overlay"].includes(input)) return input === "overlay" ? input : undefined;

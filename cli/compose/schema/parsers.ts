@@ -43,7 +43,7 @@ export function record<Definition extends Fields>(
       );
       if (read !== undefined) result[key] = read;
     }
-    return result as ParsedRecord<Definition>; // Each value was produced by its field's parser.
+    return result as ParsedRecord<Definition>; // The cast is safe, because each value was produced by its field's parser.
   };
 }
 
@@ -105,7 +105,7 @@ export function between(min: number, max = Number.POSITIVE_INFINITY): Parser<num
 /** Parses a non-negative integer. */
 export const count = between(0);
 
-/** Parses file permissions. A quoted or interpolated 440 is also octal. */
+/** Parses file permissions. A string such as "440", from quoting or interpolation, is also read as octal. */
 export const fileMode: Parser<number> = (value, location) => {
   const mode =
     typeof value === "string" && /^(?:0o)?[0-7]+$/.test(value) ? Number.parseInt(value.replace("o", ""), 8) : value;
@@ -193,7 +193,7 @@ export function nullable<Value>(parser: Parser<Value>): Parser<Value | null> {
 
 /** Accepts a key with a warning that it is ignored. */
 export function ignored(reason: string): Parser<undefined> {
-  return (_, location) => warn(location, `ignored: ${reason}`) as undefined; // `warn` returns nothing.
+  return (_, location) => warn(location, `ignored: ${reason}`) as undefined; // The cast is safe, because `warn` returns nothing.
 }
 
 export function oneOfStrings<Choice extends string>(...allowed: readonly Choice[]): Parser<Choice> {

@@ -33,7 +33,10 @@ export const ports: Parser<readonly Port[]> = (value, location) =>
     return entryPorts.map((port) => recordLocation(port, at));
   });
 
-/** The budget cost per port, in characters, because a short range can expand to many ports. */
+/**
+ * The parse budget that each port consumes, in characters. Ports have a cost because a few characters can specify a
+ * range of many ports.
+ */
 const portCost = 100;
 
 function parsePortEntry(value: unknown, location: SourceLocation): readonly Port[] {
@@ -66,8 +69,8 @@ type LocatePort = (port: Port) => SourceLocation;
 
 /**
  * Returns the ports that can be published as the file specifies. All ports of a service share the same host addresses,
- * so a port restricted to fewer addresses is dropped rather than exposed more widely. A port published on all addresses
- * makes its address-specific entries redundant.
+ * so a port that is restricted to fewer addresses is dropped rather than exposed more widely. If a port is also
+ * published on all addresses, its address-specific entries are redundant.
  */
 export function selectPublishablePorts(all: readonly Port[], locate: LocatePort): readonly Port[] {
   const unrestricted = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));
@@ -80,8 +83,8 @@ export function selectPublishablePorts(all: readonly Port[], locate: LocatePort)
 }
 
 /**
- * Drops loopback ports if there are other ports. Loopback ports are reachable only from the node and are usually for
- * debugging, so the other ports determine the addresses.
+ * Selects a subset of ports that share the same host addresses. If the addresses differ, drops the IPv6 ports and then
+ * the loopback ports, which are reachable only from the node and are usually for debugging.
  */
 function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): readonly Port[] {
   if (haveSameAddresses(ports)) return ports;

@@ -19,5 +19,5 @@ export const memory: Parser<number> = (value, location) => {
   return bytes === 0 || bytes >= memoryMin ? bytes : fail(location, `must be at least 4m, not ${bytes} bytes`);
 };
 
-/** Both -1 and 0 mean no limit. */
+/** Parses a PID limit. Both -1 and 0 mean no limit. */
 export const pids: Parser<number> = (value, location) => (Number(value) === -1 ? 0 : count(value, location));

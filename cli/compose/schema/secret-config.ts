@@ -23,8 +23,8 @@ const secretRecord = record(fields);
 const configRecord = record({ ...fields, content: text });
 
 /**
- * A top-level secret or config. `value` holds its environment variable's value, because an included file may have a
- * different environment.
+ * A top-level secret or config. `value` is the value of the variable that `environment` names. It is resolved during
+ * parsing, because an included file may have different variables.
  */
 export type FileObject = ReturnType<typeof configRecord> & { readonly value?: string };
 

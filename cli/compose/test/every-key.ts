@@ -20,7 +20,7 @@ const text = readFileSync(new URL("keys.yml", import.meta.url), "utf8");
 const { within, beside, ...sections } = parse(text) as Readonly<Record<string, Samples>> & {
   readonly within: Objects;
   readonly beside: Objects;
-}; // The structure of keys.yml.
+}; // The cast describes the structure of keys.yml.
 
 /** Tuples of section, key and sample values. */
 export const everyKey = Object.entries(sections).flatMap(([section, samples]) =>
@@ -78,8 +78,8 @@ export function getDeployRequests(document: object): DeployRequests {
 }
 
 /**
- * Returns a copy with `value` at the path, using single-item lists. Without a value, only the enclosing objects are
- * added.
+ * Returns a copy of the document with `value` at the path. A key that ends in "[]" becomes a list with one item.
+ * Without a value, only the enclosing objects are added.
  */
 function withKey(document: object, [first = "", ...rest]: readonly string[], value: unknown, ancestors = ""): object {
   const name = `${ancestors}${first}`;
@@ -101,11 +101,11 @@ export function buildDocumentWithKey(section: string, key: string, value: unknow
     top: key === "volumes" ? { volumes: ["data:/d"] } : undefined,
   }[section];
   const document = used === undefined ? base : withValueAt(base, ["services", "web"], { image: "a", ...used });
-  // A secret or config can have only one source.
+  // Start from an empty object when the key sets the content, because a secret or config can have only one source.
   const local =
     /^(?:external|environment|content|file)/.test(key) && /^(?:secrets|configs)/.test(section)
       ? {}
       : valueAt(document, path);
-  const changed = withKey(local as object, key.split("."), value); // Every section is a mapping.
+  const changed = withKey(local as object, key.split("."), value); // The cast is safe, because every section is a mapping.
   return path.length === 0 ? changed : withValueAt(document, path, changed);
 }

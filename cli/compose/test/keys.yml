@@ -1,5 +1,6 @@
 # Every key in the Compose Specification's schema, with a sample value for each form. Tests use these values to verify
-# docs/reference/compose.md. The children of an ignored key appear only inside its sample value.
+# docs/reference/compose.md. The nested keys of an ignored key are not listed separately, and appear only in that key's
+# sample value.
 
 top:
   version: ["3.8", "2.4", 3]
@@ -316,7 +317,7 @@ configs.app:
   name: [a]
   template_driver: [golang]
 
-# The fields that a list item or mapping requires before an extra key in it has any effect.
+# The fields that a list item or mapping must have so that a tested key inside it has an effect.
 within:
   depends_on.gone: {}
   include[]: { path: more.yml }
@@ -332,7 +333,7 @@ within:
   ulimits.nofile: { soft: 1, hard: 20 }
   volumes[]: { type: volume, target: /a }
 
-# The sibling keys that a key requires.
+# The sibling keys that must be present for a tested key to be valid.
 beside:
   deploy.resources.reservations.devices[].count: &gpu { capabilities: [gpu] }
   deploy.resources.reservations.devices[].device_ids: *gpu

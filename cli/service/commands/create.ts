@@ -15,7 +15,8 @@ import { resolveFileReferences, resolveNetworkIds } from "../spec/resolve.ts";
 import { waitForServices } from "../wait.ts";
 
 /**
- * Resolves references, sends the request and waits. The spec itself is built by the pure function `buildServiceSpec`.
+ * The command resolves references, sends the request and waits for convergence. The pure function `buildServiceSpec`
+ * builds the spec.
  */
 export const create = command({
   usage: "service create [OPTIONS] IMAGE [COMMAND] [ARG...]",

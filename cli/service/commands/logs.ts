@@ -142,7 +142,10 @@ function createPrefixer(api: Api, values: FlagValues<typeof flags>, width: numbe
   };
 }
 
-/** Returns undefined if the object was removed or the managers are unavailable, so that its logs are still shown. */
+/**
+ * Resolves to undefined if the requested service, task or node was removed, or if the managers are unavailable. The log
+ * line can then still be printed without that name.
+ */
 async function ignoreUnavailable<ResponseBody>(request: Promise<ResponseBody>): Promise<ResponseBody | undefined> {
   try {
     return await request;

@@ -42,7 +42,10 @@ export interface RequestedFile {
   readonly reference: Pick<SecretReference, "File">;
 }
 
-/** A config may have no file in the container, because a credential spec is read only by the engine. */
+/**
+ * A service's reference to a config, before its ID is resolved. A config that holds a credential spec has no file in
+ * the container, because only the engine reads it.
+ */
 export interface RequestedConfig {
   readonly source: string;
   readonly reference: Pick<ConfigReference, "File" | "Runtime">;

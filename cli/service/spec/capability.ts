@@ -9,8 +9,8 @@ interface Capabilities {
 }
 
 /**
- * Normalizes a new service's capabilities to sorted CAP_X names. A capability that is both added and dropped is added.
- * ALL replaces all other entries.
+ * Normalizes a new service's capabilities to sorted CAP_X names. If a capability is in both lists, adding wins. ALL
+ * replaces all other entries of its list.
  */
 export function resolveCapabilities(add: readonly string[], drop: readonly string[]): Capabilities {
   const added = collapseAll(normalizeNames(add));

@@ -36,7 +36,10 @@ export interface ResolvedInputs {
   readonly networks: readonly NetworkAttachment[];
   readonly secrets: readonly SecretReference[];
   readonly configs: readonly ConfigReference[];
-  /** The --env-file lines followed by the --env values, with bare names expanded. */
+  /**
+   * The --env-file lines followed by the --env values. Names without a value have been filled in from the client's
+   * environment.
+   */
   readonly environment: readonly string[];
   readonly resolvePath: (path: string) => string;
 }

@@ -21,7 +21,10 @@ export function containerFields(values: CommonValues) {
   });
 }
 
-/** Excludes the test command, which needs special handling because --health-cmd "" removes it. */
+/**
+ * Maps the health check flags to spec fields. Excludes the test command, which needs special handling because
+ * --health-cmd "" removes it.
+ */
 export function healthcheckFields(values: CommonValues) {
   return omitUndefined({
     Interval: values["health-interval"],
@@ -66,5 +69,5 @@ export function updateFields(values: CommonValues, which: "update" | "rollback")
 
 function omitUndefined<Shape extends object>(fields: Shape): { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> } {
   const input = Object.entries(fields).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(input) as { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> }; // Undefined values were filtered out above.
+  return Object.fromEntries(input) as { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> }; // The cast is safe, because undefined values were filtered out above.
 }

@@ -71,7 +71,7 @@ test.each<[string, () => unknown, string]>([
   expect(read).toThrow(message);
 });
 
-test("parses an env file, skipping comments and reading bare names from the environment", () => {
+test("skips comments in an env file, and reads variables without a value from the environment", () => {
   const lines = parseEnvFile("# c\n\n A=1 # not a comment\nHERE\nABSENT\nQ='q'\n", { HERE: "h" }, "f");
   expect(lines).toEqual(["A=1 # not a comment", "HERE=h", "Q='q'"]);
 });

@@ -41,7 +41,7 @@ async function change(...args: readonly string[]) {
   return { exitCode, stderr, gone: removed, come: after.filter((item) => !before.includes(item)) };
 }
 
-const getCurrentSpec = (): Row => [...stub.state.services.values()][0]?.["Spec"] as Row; // The service was created above.
+const getCurrentSpec = (): Row => [...stub.state.services.values()][0]?.["Spec"] as Row; // The cast is safe, because the service was created above.
 
 function flattenItems(value: unknown): readonly string[] {
   if (typeof value !== "object" || value === null) return [];
@@ -55,7 +55,7 @@ function flattenItems(value: unknown): readonly string[] {
 
 function describeItem(member: unknown): string {
   if (typeof member !== "object" || member === null) return String(member);
-  const { SecretName, ConfigName, File, Target, PublishedPort, TargetPort, ...rest } = member as Row; // Null and strings were handled above.
+  const { SecretName, ConfigName, File, Target, PublishedPort, TargetPort, ...rest } = member as Row; // The cast is safe, because null and strings were handled above.
   if (File !== undefined) return `${String(SecretName ?? ConfigName)} at ${String((File as Row)["Name"])}`;
   if (TargetPort !== undefined) return `${String(PublishedPort ?? "")}:${String(TargetPort)}`;
   return Target === undefined ? JSON.stringify(rest) : String(Target);
@@ -109,7 +109,7 @@ describe("removes only the specified item", () => {
     expect(await change(...args)).toEqual({ exitCode: 0, stderr: "", gone: removed, come: [] });
   });
 
-  test("matches an automatically assigned published port", async () => {
+  test("matches a port by its automatically assigned published port number", async () => {
     const [id, row = {}] = [...stub.state.services][0] ?? [""];
     const Ports = [{ Protocol: "tcp", TargetPort: 81, PublishedPort: 30_000, PublishMode: "ingress" }];
     stub.state.services.set(id, { ...row, Endpoint: { Ports } });
@@ -216,7 +216,7 @@ describe("removing and adding the same item in one command", () => {
     });
   });
 
-  test("accepts a resource that did not exist before", async () => {
+  test("accepts removing and adding a resource that the service did not have before", async () => {
     await run("update", "--generic-resource-rm", "gpu", "web");
     expect(await change("--generic-resource-rm", "gpu", "--generic-resource-add", "gpu=3")).toMatchObject({
       exitCode: 0,
@@ -239,7 +239,7 @@ describe("node update --label-rm", () => {
   const update = async (...args: readonly string[]) => {
     const outcome = await skein(["node", "update", ...args, "w1"], { host: stub.host });
     const [sent] = stub.writes().slice(-1);
-    return { ...outcome, labels: (sent?.body as Row | undefined)?.["Labels"] }; // The request bodies are specs.
+    return { ...outcome, labels: (sent?.body as Row | undefined)?.["Labels"] }; // The cast is safe, because the request bodies are specs.
   };
 
   test("removes a label, but keeps a label that the same command adds", async () => {

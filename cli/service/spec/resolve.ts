@@ -97,7 +97,10 @@ function listSecretsOrConfigs(
   return api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters: encodeFilters([], requested) });
 }
 
-/** The default target is the object's name, even if the user specified its ID. */
+/**
+ * Builds the reference to a secret or config. The default target is the object's name, even if the user specified its
+ * ID.
+ */
 function toFileReference(
   kind: "secret" | "config",
   { ID, Spec: { Name } }: SecretOrConfig,
