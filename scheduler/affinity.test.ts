@@ -4,7 +4,7 @@ import { countUnmetPreferences, reservedShare } from "./affinity.ts";
 import { Host } from "./host.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
 
-test("uses the larger of the CPU and memory fractions as the reserved share", () => {
+test("computes a node's reserved share as the larger of its reserved CPU and memory fractions", () => {
   const host = new Host(sampleNode("w1", {}, { nanoCpus: 4e9, memoryBytes: 8e9 }));
   expect(reservedShare(host)).toBe(0);
   const reserve = (NanoCPUs: number, MemoryBytes: number) =>
@@ -22,7 +22,7 @@ test("treats a node with no resources as full once anything is reserved", () => 
   expect(reservedShare(host)).toBeGreaterThanOrEqual(1);
 });
 
-test("counts the preferences that a node does not satisfy", () => {
+test("counts the affinity preferences that a node does not satisfy", () => {
   const onW1 = { placedOn: (node: string) => Number(node === "w1") };
   const prefers = [
     { neighbour: onW1, isTogether: true },

@@ -6,10 +6,12 @@ export interface TaskCounter {
   placedOn(node: NodeId): number;
 }
 
-/** A group's affinity rules, with the services resolved. */
+/** The affinity rules of a service, with service names resolved to their task counts. */
 export interface AffinityRules {
   readonly together: readonly TaskCounter[];
-  /** Includes services that have an anti-affinity rule against this service. */
+  /**
+   * The services whose nodes must be avoided. Includes services that have an anti-affinity rule against this service.
+   */
   readonly apart: readonly TaskCounter[];
   /** True if two tasks of this service must not share a node. */
   readonly isApartFromItself: boolean;
@@ -17,7 +19,7 @@ export interface AffinityRules {
   readonly byReserved: boolean;
 }
 
-/** Counts the preferences that a node does not satisfy. */
+/** Counts the affinity preferences that a node does not satisfy. */
 export function countUnmetPreferences({ prefers }: AffinityRules, node: NodeId): number {
   return prefers.filter(({ neighbour, isTogether }) => neighbour.placedOn(node) > 0 !== isTogether).length;
 }

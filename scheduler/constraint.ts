@@ -21,8 +21,8 @@ export interface Constraint {
 }
 
 /**
- * Parses a spec's constraints. Throws UNKNOWN with swarmkit's messages, which clients expect with status 500 and no
- * prefix.
+ * Parses placement constraints. Invalid constraints throw UNKNOWN with swarmkit's exact messages, because clients
+ * expect those messages with HTTP status 500 and no prefix.
  */
 export function parseConstraints(expressions: readonly string[]): readonly Constraint[] {
   return expressions.map(parseConstraint);

@@ -16,8 +16,8 @@ export function buildGroup(bins: readonly Bin[], rank: number): Bin {
 }
 
 /**
- * Distributes `total` tasks evenly across groups, and across the bins in each group, within their capacity. Among all
- * even distributions, it returns the distribution that moves the fewest tasks.
+ * Distributes `total` tasks evenly across groups of nodes, and across the nodes in each group, within their capacity.
+ * If several distributions are equally even, returns the distribution that moves the fewest tasks.
  */
 export function distributeEvenly(bin: Bin, total: number): ReadonlyMap<Bin, number> {
   const targets = new Map<Bin, number>();
@@ -41,7 +41,7 @@ function splitTotal({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
   return even;
 }
 
-/** Returns the highest level that `total` tasks can fill. */
+/** Returns the highest per-bin task count that `total` tasks can reach in every bin, limited by each bin's capacity. */
 function findFillLevel(bins: readonly Bin[], total: number): number {
   let [low, high] = [0, total];
   while (low < high) {

@@ -18,7 +18,7 @@ import {
   describeUnmetConstraints,
 } from "./reasons.ts";
 
-/** The requirements that a group of identical tasks has for a node. */
+/** The requirements that a node must meet to run a group of identical tasks. */
 export interface Requirements {
   readonly spec: TaskSpec;
   readonly demand: Demand;
@@ -39,8 +39,8 @@ export interface Requirements {
 export interface Filter {
   readonly name: FilterName;
   /**
-   * Returns all of the filter's inputs other than the node row, as a JSON-serializable cache key. Groups with equal
-   * keys are excluded from the same nodes. Absent if the result also depends on other tasks.
+   * Returns all inputs of the filter except the node, as a JSON-serializable cache key. For equal keys, the filter
+   * rejects the same nodes. Absent if the result also depends on other tasks.
    */
   cacheKey?(requirements: Requirements): unknown;
   /** True if placing a task on a node can change the filter's result for that node. */
@@ -78,7 +78,7 @@ function createNodeFilter<Key>(filter: {
 
 const ready = createNodeFilter({
   name: "availability",
-  // The user who starts a standalone container has already chosen the node.
+  // Standalone containers may run on paused and drained nodes, because the user has already chosen the node.
   cacheKey: ({ spec }) => spec.Runtime === "attachment",
   appliesTo: () => true,
   admits: (isStandalone, node) =>
@@ -200,8 +200,8 @@ function isApart({ neighbours, ofService }: Requirements, node: NodeId): boolean
 }
 
 /**
- * Older versions do not support the label value `view`, and would mount the full Docker socket, which grants root
- * access.
+ * Keeps tasks that request the read-only Docker socket off nodes with older versions. Those versions do not support the
+ * label value `view` and would mount the full socket, which grants root access.
  */
 const viewSocket = createNodeFilter({
   name: "viewSocket",
@@ -213,14 +213,17 @@ const viewSocket = createNodeFilter({
     hasViewSocket(node) ? [] : ["this version of Skein does not support the read-only Docker socket: upgrade the node"],
 });
 
-/** Every version that supports CA rotation also has the read-only socket. */
+/**
+ * Uses support for CA rotation as a version check, because every version that supports it also has the read-only
+ * socket.
+ */
 function hasViewSocket({ description }: Node): boolean {
   return description?.followsRoot === true;
 }
 
 const disk = createNodeFilter({
   name: "disk",
-  // The user who starts a standalone container has chosen the node.
+  // Standalone containers are exempt, because the user has already chosen the node.
   cacheKey: ({ spec }) => spec.Runtime !== "attachment",
   appliesTo: (isScheduled) => isScheduled,
   admits: (_, node) => getExhaustedDirectories(node).length === 0,
@@ -281,8 +284,8 @@ export interface Explanation {
 }
 
 /**
- * Builds swarmkit's message for pending tasks. Filters are sorted by the number of nodes that they rejected, then by
- * filter order.
+ * Builds swarmkit's "no suitable node" message. Filters are listed by the number of nodes that they rejected, most
+ * first, and then in filter order.
  */
 export function explain(rejections: ReadonlyMap<Filter, number>): Explanation {
   const worstFirst = [...rejections].sort(
@@ -295,7 +298,7 @@ export function explain(rejections: ReadonlyMap<Filter, number>): Explanation {
   };
 }
 
-/** The explanation for a node that has no free address even though its load suggested otherwise. */
+/** The explanation used when a node passed the address filter, but allocating a mesh address on it then failed. */
 export const noAddressLeft = explain(new Map([[address, 1]]));
 
 /** Whether the spec allows the node's platform. An empty list allows any platform. */
@@ -349,7 +352,10 @@ function getPlugins(spec: TaskSpec): readonly Plugin[] {
   return log === "" || log === "none" ? volumes : [...volumes, { type: "Log", name: log }];
 }
 
-/** If an engine lists no plugins of a type, its support is unknown, so the check passes. */
+/**
+ * Whether the node has all required plugins. If its engine lists no plugins of a given type at all, support is unknown,
+ * so the check passes.
+ */
 function hasPlugins(node: Node, required: readonly Plugin[]): boolean {
   const offered = node.description?.plugins ?? [];
   return required.every(({ type, name }) => {

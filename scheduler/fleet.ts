@@ -6,8 +6,8 @@ import { Host } from "./host.ts";
 import { Load } from "./load.ts";
 
 /**
- * The cluster's nodes and their loads, indexed by ID and ordered by load. A non-member's load is kept while tasks are
- * counted on it, so that the load is correct when the node joins or returns.
+ * The cluster's nodes and their loads, indexed by ID and ordered by load. The load of a node that is not in the swarm
+ * is still tracked while tasks refer to that node, so that it is correct if the node joins or returns.
  */
 export class Fleet {
   readonly #hosts = new Map<NodeId, Host>();
@@ -33,7 +33,7 @@ export class Fleet {
     return this.#hosts.size;
   }
 
-  /** An exclusive upper bound on the host numbers. */
+  /** An exclusive upper bound on `Host.number`, used to size per-host arrays. */
   get numbersEnd(): number {
     return this.#numbers;
   }
@@ -64,7 +64,7 @@ export class Fleet {
     return true;
   }
 
-  /** Adds a task to its node's load. Returns the host if the node is a member. */
+  /** Adds a task to its node's load. Returns the host, or undefined if the node is not in the swarm. */
   add(id: NodeId, task: Task): Host | undefined {
     const record = this.#getRecord(id);
     record.load.add(task);
@@ -88,8 +88,8 @@ export class Fleet {
   }
 
   /**
-   * Iterates over hosts in ascending order of desired tasks, then by ID. During iteration, only hosts already returned
-   * may receive tasks.
+   * Iterates over hosts, starting with the host that has the fewest desired tasks. Ties are broken by ID. During
+   * iteration, only hosts that were already returned may receive tasks.
    */
   fewestFirst(): IterableIterator<Host> {
     return this.#ranking.fewestFirst();
@@ -129,7 +129,7 @@ export class Fleet {
 /** The cache is small because each entry may list all hosts. */
 const eligibleCacheMax = 50;
 
-/** A node's load and, while the node is a member, its entry in the heap. */
+/** A node's load and, while the node is in the swarm, its entry in the heap. */
 interface NodeRecord {
   readonly load: Load;
   entry: HeapEntry | undefined;
@@ -139,8 +139,8 @@ interface HeapEntry {
   readonly host: Host;
   readonly id: NodeId;
   /**
-   * The host's desired task count when the entry was last sorted. The load changes in between, but the heap key must
-   * not.
+   * The heap key: the host's desired task count when the entry was last sorted. It is a copy, because the key must not
+   * change while the entry is in the heap.
    */
   wanted: number;
   at: number;

@@ -66,7 +66,7 @@ test("admits a successor to a full node only if its predecessor runs there", () 
   expect(rejections(sampleTask("elsewhere", { state: "running", node: "w2", spec }))).toEqual([false, reasons]);
 });
 
-test("computes how much one demand exceeds another", () => {
+test("computes how many more resources one task needs than another", () => {
   const amounts = (nanoCpus: number, memoryBytes: number, gpu: number) => ({
     nanoCpus,
     memoryBytes,
@@ -108,7 +108,7 @@ test("assigns a named resource once per node, and passes it from a task to its s
   expect(against(requirementsWith("u4"))).toEqual(["the node does not have gpu=u4"]);
 });
 
-test("counts only the address of a task that was stopped before it started", () => {
+test("lets a task that was stopped before it started hold an address but no resources", () => {
   const { load } = hostWith({ ...old, desiredState: "shutdown", neverStarted: true });
   expect([load.held, load.wanted, load.nanoCpus, load.ports.size]).toEqual([1, 0, 0, 0]);
 });

@@ -36,7 +36,7 @@ export class Load {
 
   /**
    * Adjusts the load for a successor that starts only after its predecessor stops. Only the successor counts for
-   * ranking. If both are on this node, they reserve only the larger of their two demands.
+   * ranking. If both tasks are on this node, they reserve only the larger of their two demands.
    */
   pair(predecessor: Task, colocated: Task | undefined, by: 1 | -1): void {
     if (isLive(predecessor)) this.wanted -= by;
@@ -65,7 +65,8 @@ export class Load {
 }
 
 /**
- * Whether a task holds resources and ports. A task that was stopped before it started holds only its address, briefly.
+ * Whether a task holds resources and ports. A task that was stopped before it started holds neither, only its address
+ * until it terminates.
  */
 export function holdsResources(task: Task): boolean {
   return !isTerminal(task) && task.neverStarted !== true;

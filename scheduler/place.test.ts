@@ -75,7 +75,7 @@ test("spreads a service's tasks evenly, and breaks ties by node ID", () => {
   expect(counts(buildGroup(7, sampleSpec()), hosts(["c", "b", "a"]))).toEqual({ a: 3, b: 2, c: 2 });
 });
 
-test("ranks nodes by this service's task count before the total task count", () => {
+test("ranks nodes by their number of tasks of this service first, and by their total number of tasks second", () => {
   const own = [sampleTask("own", { node: "a", state: "running" })];
   const foreign = ["x", "y", "z"].map((id) =>
     sampleTask(id, { node: "b", state: "running", serviceId: asId("other") }),
@@ -126,7 +126,7 @@ test("counts both named and discrete generic resources", () => {
   ]).toEqual([3, 1, 2, 0]);
 });
 
-test("lists the filter that rejected the most nodes first, and counts each node once", () => {
+test("lists the filter that rejected the most nodes first in the error message, and counts each node once", () => {
   const paused = sampleNode("p", { spec: { Labels: {}, Role: "worker", Availability: "pause" } });
   const arm = (id: string) => sampleNode(id, {}, { architecture: "aarch64" });
   const all = [paused, arm("x"), arm("y")].map((node) => hostOf(node));
@@ -165,7 +165,7 @@ test("rejects a node without the volume or log driver, unless its engine lists n
   expect(place(buildGroup(1, spec), [withPlugins()]).unplaced).toEqual([]);
 });
 
-test("spreads tasks over preference labels, one level at a time", () => {
+test("spreads tasks over the labels in the placement preferences, one label at a time", () => {
   const at = (id: string, zone: string, rack: string) =>
     hostOf(sampleNode(id, { spec: { Labels: { zone, rack }, Role: "worker", Availability: "active" } }), []);
   const all = [at("a", "1", "x"), at("b", "1", "x"), at("c", "1", "y"), at("d", "2", "x")];
@@ -175,7 +175,7 @@ test("spreads tasks over preference labels, one level at a time", () => {
   expect(counts(buildGroup(8, sampleSpec({ Placement: { Preferences } })), all)).toEqual({ a: 1, b: 1, c: 2, d: 4 });
 });
 
-test("places the remaining tasks in other label groups when one group is full", () => {
+test("places the remaining tasks on nodes with other label values when all nodes with one value are full", () => {
   const at = (id: string, zone: string) =>
     hostOf(sampleNode(id, { spec: { Labels: { zone }, Role: "worker", Availability: "active" } }), []);
   const Preferences = [{ Spread: { SpreadDescriptor: "node.labels.zone" } }];
@@ -204,7 +204,7 @@ test("invalidates cached filter results when a node changes", () => {
   expect(first()).toBeUndefined();
 });
 
-test("never shares cached nodes between services with different requirements", () => {
+test("does not reuse the cached list of eligible nodes for a service with different requirements", () => {
   const fleet = new Fleet();
   const log = { type: "Log", name: "loki" };
   const nodes = [

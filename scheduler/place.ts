@@ -29,7 +29,10 @@ export interface Group {
   readonly ports: readonly PortConfig[];
   readonly networkNeeds?: readonly NetworkRequirement[];
   readonly neighbours?: AffinityRules;
-  /** The task that must stop before the group's only task starts. Its resources count as free on its node. */
+  /**
+   * Set only if the group is a single task that waits for this predecessor to stop. The predecessor's resources count
+   * as free on its node.
+   */
   readonly predecessor?: Task;
 }
 
@@ -88,7 +91,10 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
   );
 }
 
-/** Returns why a preassigned task cannot run on its node, or undefined if it can. */
+/**
+ * For a task that is already tied to a node, such as a global task, returns why it cannot run there, or undefined if it
+ * can.
+ */
 export function confirm(group: Group, host: Host, ofService: (node: NodeId) => number): Explanation | undefined {
   const requirements = { ...buildRequirements(group, emptyServiceLoad), ofService };
   const rejectingFilter = findRejectingFilter(activeFilters(requirements), requirements, host);
@@ -99,7 +105,7 @@ function releasedBy({ spec, ports, genericResources }: Task, node: NodeId): Rele
   return { node, demand: getDemand(spec, ports), names: getNames(genericResources) };
 }
 
-/** Builds a group's node requirements. */
+/** Builds the requirements that a node must meet to run the tasks in this group. */
 export function buildRequirements(group: Group, serviceLoad: Pick<ServiceLoad, "liveOn">): Requirements {
   const { spec, ports, neighbours, predecessor } = group;
   const node = predecessor?.nodeId;
@@ -144,8 +150,8 @@ class RankedSelector implements HostSelector {
 }
 
 /**
- * Uses hosts without a task of the service first, in order of load, so that placing a few tasks filters only a few
- * hosts. The remaining hosts are ranked only when those run out.
+ * Prefers hosts that have no task of this service, least loaded first, so that placing a few tasks runs the filters on
+ * only a few hosts. The hosts that already run the service are ranked only after all unused hosts are taken.
  */
 class UnusedFirstSelector implements HostSelector {
   readonly #hosts: Iterator<Host>;

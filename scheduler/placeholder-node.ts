@@ -1,8 +1,8 @@
 import type { Node } from "../model/node/node.ts";
 
 /**
- * The planner's placeholder for a quarantined node. It accepts no new tasks, keeps its current tasks, and hides the
- * rest of the row. Never stored.
+ * Stands in for a quarantined node during planning. It accepts no new tasks, keeps its current tasks, and omits all
+ * other fields of the possibly corrupt row. Never stored.
  */
 interface PlaceholderNode extends Node {
   readonly quarantineReason: string;
@@ -30,7 +30,7 @@ export function createPlaceholderNode(node: Node, quarantineReason: string): Nod
   return placeholder;
 }
 
-/** Returns undefined if the node is not quarantined. */
+/** Returns why the node is quarantined, or undefined if it is not. */
 export function getNodeQuarantineReason(node: Node): string | undefined {
   return (node as Partial<PlaceholderNode>).quarantineReason; // Only a placeholder has this field.
 }

@@ -4,7 +4,8 @@ import type { Host } from "./host.ts";
 import { activeFilters } from "./place.ts";
 
 /**
- * Records which filter rejected each host for a group, so that a change to one host requires rechecking only that host.
+ * For a group of unschedulable tasks, records which filter rejected each host. When one host changes, only that host
+ * has to be checked again.
  */
 export class PlacementFailure {
   readonly #requirements: Requirements;
@@ -34,8 +35,8 @@ export class PlacementFailure {
   }
 
   /**
-   * Whether the host's result is unchanged. On an error it returns false, and the error resurfaces when the group is
-   * re-evaluated.
+   * Whether the filters still give the recorded result for this host. Returns false if a filter throws. The error is
+   * then thrown again, and handled, when the tasks are next scheduled.
    */
   isUnchanged(host: Host): boolean {
     try {

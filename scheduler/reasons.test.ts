@@ -98,7 +98,7 @@ describe.each(filters.map((filter, index) => [index, filter] as const))("filter 
   });
 });
 
-test("keeps a task with the read-only socket off versions that would mount the full socket", () => {
+test("does not place a task that needs the read-only socket on an older node that would mount the full socket", () => {
   const Mounts = [{ Type: "bind", Source: "/var/run/docker.sock", Target: "/s", ReadOnly: true }] as const;
   const against = (Labels: Readonly<Record<string, string>>, description = {}) =>
     getRejectionReasons(

@@ -13,7 +13,7 @@ import { rebalance } from "./rebalance.ts";
 import { ServiceLoad } from "./service-load.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
 
-/** A node with a number of the service's tasks, and unrelated tasks that only add load. */
+/** A test node with some tasks of the service, and some unrelated tasks that only add load. */
 interface TestNode {
   readonly node: Node;
   readonly own: number;
@@ -157,7 +157,7 @@ const cases: fc.Arbitrary<Case> = fc
 const runs = { numRuns: Number(process.env["RUNS"] ?? 300) };
 
 describe("for any cluster", () => {
-  test("reaches a spread as even as a fresh placement, with the fewest moves", () => {
+  test("spreads tasks as evenly as scheduling them from scratch would, with the fewest moves", () => {
     fc.assert(
       fc.property(cases, (given) => {
         const moves = computeMoves(given);
@@ -171,7 +171,7 @@ describe("for any cluster", () => {
     );
   });
 
-  test("makes only moves that are valid start-first, and leaves nothing to move", () => {
+  test("makes only moves whose new task fits while the old task still runs, and leaves no further moves", () => {
     fc.assert(
       fc.property(cases, (given) => {
         let tasks = getTasks(given);
@@ -219,7 +219,7 @@ describe("for any cluster", () => {
 describe("examples", () => {
   const summary = (given: Case) => computeMoves(given).map(({ task, to }) => `${task.id} to ${to}`);
 
-  test("moves only its fair share of tasks to a new node", () => {
+  test("moves only enough tasks to a new node to even out the spread", () => {
     expect(summary({ spec: getSpec(), spots: [spot("m", { own: 3 }), spot("n", { own: 3 }), spot("o")] })).toEqual([
       "m2 to o",
       "n2 to o",
@@ -241,7 +241,7 @@ describe("examples", () => {
     expect(summary({ spec: getSpec({ reserve: true }), spots })).toEqual([]);
   });
 
-  test("moves no tasks to or from a paused node, or to a node where the service failed", () => {
+  test("moves no tasks to or from a paused node, and none to a node where the service failed recently", () => {
     expect(summary({ spec: getSpec(), spots: [spot("m", { own: 4, availability: "pause" }), spot("n")] })).toEqual([]);
     const given = { spec: getSpec(), spots: [spot("m", { own: 4 }), spot("n")] };
     const tasks = getTasks(given);

@@ -11,8 +11,9 @@ import { activeFilters, buildRequirements, type Group } from "./place.ts";
 import { getLabels } from "./spread.ts";
 
 /**
- * Returns the fewest moves that spread the tasks as evenly as a fresh placement would. Ineligible nodes (not ready,
- * paused, or excluded by constraints) neither lose nor gain tasks. Nodes where the service failed recently gain none.
+ * Returns the fewest moves that spread the tasks as evenly as scheduling them from scratch would. Ineligible nodes (not
+ * ready, paused, or excluded by constraints) neither lose nor gain tasks. Nodes where the service failed recently gain
+ * no tasks.
  */
 export function rebalance(input: {
   readonly group: Group;
@@ -51,7 +52,10 @@ function* eligible(requirements: Requirements, hosts: Iterable<Host>): Generator
   for (const host of hosts) if (findRejectingFilter(staticFilters, requirements, host) === undefined) yield host;
 }
 
-/** The same order that placement uses for nodes with equal task counts for the service. */
+/**
+ * Orders hosts by total task count, then by ID. The scheduler uses the same order for nodes that run equally many tasks
+ * of the service.
+ */
 function byLoad(left: Host, right: Host): number {
   return left.load.wanted - right.load.wanted || (left.node.id < right.node.id ? -1 : 1);
 }

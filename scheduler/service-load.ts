@@ -67,12 +67,12 @@ export class ServiceLoad {
     return this.#counts.get(node)?.placed ?? 0;
   }
 
-  /** The nodes that have staying tasks. */
+  /** The nodes that have at least one task of the service that is not being replaced. */
   *nodes(): Generator<NodeId> {
     for (const [node, { staying }] of this.#counts) if (staying > 0) yield node;
   }
 
-  /** The number of nodes that have staying tasks. */
+  /** The number of nodes that have at least one task of the service that is not being replaced. */
   get nodesCount(): number {
     return this.#nodesCount;
   }

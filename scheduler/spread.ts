@@ -3,14 +3,14 @@ import { reservedShare } from "./affinity.ts";
 import { getAttributeReader } from "./constraint.ts";
 import type { Host } from "./host.ts";
 
-/** A host with its ranking data for one group. */
+/** A host, with the data used to rank it for one group of tasks. */
 export interface Candidate {
   readonly host: Host;
   /** The number of recent failures of this service on the host, or 0 if below the threshold. */
   readonly failures: number;
   /** The number of affinity preferences that the host does not satisfy. */
   readonly unmet?: number;
-  /** If true, the host's reserved resources rank before its total task count. */
+  /** If true, hosts are compared by reserved resources before they are compared by total task count. */
   readonly byReserved?: boolean;
   /** The number of this service's live tasks on the host. */
   ofService: number;
@@ -97,8 +97,8 @@ class Leaf implements Spread {
 }
 
 /**
- * swarmkit's ranking (recent failures, this service's tasks, all tasks, ID), with Skein's affinity preferences and
- * reserved share inserted.
+ * Compares hosts by recent failures, unmet affinity preferences, tasks of this service, reserved resources (if
+ * enabled), all tasks, and ID. Apart from affinity and reserved resources, this is swarmkit's order.
  */
 function isBetter(left: Candidate, right: Candidate): boolean {
   const order =

@@ -61,7 +61,8 @@ export interface ManagerOptions {
 }
 
 /**
- * The minimum wait, even after a long leaderless period. An election takes a second or two and may have just started.
+ * The minimum time that a request waits for a leader, even if there has been none for a long time. An election takes a
+ * second or two and may have just started.
  */
 const leaderTimeoutMsMin = 5_000;
 const transferTimeoutMs = 2_000;
@@ -202,7 +203,7 @@ export class Manager {
 
   /**
    * Decides whether a client request is handled locally or forwarded to the leader. If there is no leader before the
-   * timeout, throws SkeinError NO_LEADER or MANAGER_STARTING, or UNAVAILABLE if full disks are a cause.
+   * timeout, throws SkeinError NO_LEADER or MANAGER_STARTING, or UNAVAILABLE if a manager's disk is full.
    */
   async access(signal: AbortSignal): Promise<ClusterAccess> {
     const first = await this.#confirmLeadership(signal);
@@ -235,7 +236,8 @@ export class Manager {
   }
 
   /**
-   * Returns the quorum-confirmed read index for a follower read that started before this call. Throws NotLeaderError.
+   * Returns a read index, confirmed by a quorum, at which a follower can serve the reads it received before this call.
+   * Throws NotLeaderError.
    */
   async readPoint(
     { raftId, term }: skein.v1.ReadPointRequest.$Properties,

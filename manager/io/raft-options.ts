@@ -11,8 +11,9 @@ import type { ManagerOptions } from "./manager.ts";
 import type { Store } from "./store.ts";
 
 /**
- * Heartbeats account for most of an idle manager's work, so they are infrequent. Failover is no slower, because a
- * follower's election timer starts at the last heartbeat. The shortest election timeout still spans three heartbeats.
+ * The Raft heartbeat interval in ticks. It is long because heartbeats account for most of an idle manager's work. This
+ * does not slow down failover, because a follower's election timer starts at the last heartbeat. The shortest election
+ * timeout still spans three heartbeats.
  */
 export const heartbeatTicks = 3;
 
@@ -63,8 +64,8 @@ export function getSnapshotEntries(interval: number, snapshotBytes: number): num
 }
 
 /**
- * Checks that a Raft message comes from the node that owns the member ID. A member without a row is accepted, because
- * the local state may be behind.
+ * Checks that a Raft message comes from the node that owns the sender's member ID. A member ID that belongs to no known
+ * node is accepted, because the local state may be behind.
  */
 function authorize(store: Store, call: PeerCall, from: number): void {
   if (isDemotedManager(store.state, call)) throw new PeerRemovedError(from);

@@ -55,7 +55,8 @@ export class Store implements StateMachine {
    * proposal is in flight at a time.
    */
   propose(entry: Proposal): void {
-    // A re-elected leader has applied all earlier entries, so its last proposal was lost if it is still pending.
+    // If a proposal from an earlier term is still pending, it was lost, because a re-elected leader has already applied
+    // all earlier entries.
     this.#settle("lost");
     this.#proposed = entry;
   }
@@ -101,7 +102,7 @@ export class Store implements StateMachine {
     const restoring = restoreSnapshot();
     this.#snapshotBytes = await pushAll(chunks, restoring);
     this.#state = restoring.finish(index);
-    this.#settle("unknown"); // The snapshot may contain the proposed entry.
+    this.#settle("unknown"); // The outcome is unknown because the snapshot may or may not contain the proposed entry.
     this.#notify([]);
   }
 
@@ -129,7 +130,7 @@ export class Store implements StateMachine {
   }
 }
 
-/** Returns the number of bytes. */
+/** Writes all chunks to the sink, and returns their total size in bytes. */
 async function pushAll(chunks: AsyncIterable<Uint8Array>, sink: SnapshotSink): Promise<number> {
   let bytes = 0;
   for await (const chunk of chunks) {

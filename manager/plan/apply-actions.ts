@@ -25,20 +25,20 @@ import { getTaskSpec } from "./reconcile/outdated.ts";
 import { getPresumedStopTime, isStopping, waitsForAll } from "./reconcile/stopping.ts";
 
 /**
- * Writes a reconciler's actions to the draft. Returns false if the cycle's budget ran out. The next cycle then
- * reconciles the service again.
+ * Writes a reconciler's actions to `draft`, the uncommitted changes of this planning cycle. Returns false if the
+ * cycle's budget ran out. The next cycle then reconciles the service again.
  */
 export function applyActions(draft: Draft, service: Service, actions: readonly Action[], cycle: PlanContext): boolean {
   if (actions.length === 0) return true;
   const rollback = actions.find((action) => action.kind === "rollBack");
   if (rollback !== undefined) {
     if (!cycle.budget.spendService(service)) return false;
-    rollBack(draft, service, rollback, cycle.now); // The other actions were based on the spec that is being rolled back.
+    rollBack(draft, service, rollback, cycle.now); // Skip the remaining actions, because they were based on the spec that is being rolled back.
     return true;
   }
   const places = new TasksBySlot(draft, service, cycle.clusterIndex);
   const homes = new SlotVolumeLocator(draft, service, places);
-  // One object for all new tasks, so that the entry's encoder serializes the spec once.
+  // All new tasks share one spec object, so that the spec is serialized only once in the Raft entry.
   const hasStarts = actions.some(({ kind }) => kind === "start");
   const spec = hasStarts ? withDefaults(draft, getTaskSpec(service)) : service.spec.TaskTemplate;
   const networks = ((hasStarts && spec.Networks) || []).flatMap(({ Target }) => draft.get("network", Target) ?? []);
@@ -150,7 +150,7 @@ function findStoppingPredecessor(
   { slot, nodeId, desired }: StartAction,
   { now, places }: ActionContext,
 ): TaskId | undefined {
-  // `promote` checks tasks that are created as `ready` before they start.
+  // A task created as `ready` needs no check here, because `promote` checks it before it starts.
   if (desired === "ready" || isFenced(service) || !waitsForAll(service)) return undefined;
   const { kind } = getMode(service.spec.Mode);
   const isByNode = kind === "global" || kind === "global-job";

@@ -248,7 +248,7 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
   ["recovers", (cluster) => cluster.restore()],
   ["is drained", (cluster) => cluster.drain()],
   ["is active again", (cluster) => cluster.undrain()],
-])("reads only the node's tasks and their siblings when a node %s", (_, operation) => {
+])("reads only the node's tasks and the other tasks in their slots when a node %s", (_, operation) => {
   const cost = large.cost(operation);
   expect(cost.changes).toBeLessThan(3 * tasksByNode);
   expect(cost.rows).toBeLessThan(50 * tasksByNode);
@@ -300,7 +300,7 @@ test("searches a full network once for all tasks that wait for an address", () =
   expect(CountingView.rows).toBeLessThan(3_000);
 });
 
-test("reads no deferred services once the cycle's budget is exhausted", () => {
+test("stops reading services once the budget of the planning cycle is exhausted", () => {
   const world = new TestLeader();
   const large = ["replicas=10000", "constraint=node.role==worker"];
   // A cycle processes services in ID order, and the large services come first.

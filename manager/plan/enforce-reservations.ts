@@ -12,15 +12,15 @@ import type { PlanContext } from "./index/plan-context.ts";
 
 /**
  * Handles a node whose resources have shrunk. The oldest tasks stay, and tasks whose reservations no longer fit are
- * stopped and rescheduled. A task is only marked `crowded` if its service moves tasks start-first or has a minimum
- * availability. Returns the time of the next check.
+ * stopped and rescheduled. If the service uses start-first or has a minimum availability, the task is marked `crowded`
+ * instead, and keeps running until it can be moved. Returns the time of the next check.
  */
 export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanContext): Instant {
   const node = draft.node(nodeId);
   if (node?.description === undefined || node.status.state === "down" || node.spec.Availability !== "active")
     return never;
   const host = cycle.clusterIndex.fleet.get(nodeId);
-  // The load includes stopping tasks. If the whole load fits, the remaining tasks fit too.
+  // The node's load also includes tasks that are stopping. If even that load fits, the live tasks certainly fit.
   const isEnough = host !== undefined && new NodeCapacity(node.description).fits(host.load);
   if (isEnough && !cycle.clusterIndex.overcommitted.has(nodeId)) return never;
   const live = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));

@@ -14,13 +14,16 @@ import type { Task } from "../../model/task/task.ts";
 import { addressKey, type IndexName, indexes, nameKey } from "./index.ts";
 import { type IndexingMode, Table } from "./table.ts";
 
-/** A view with secondary index lookups. It includes rows with `removedAt`, but name lookups do not return them. */
+/**
+ * A view of the cluster state with secondary index lookups. It includes objects that are being removed (`removedAt` is
+ * set), except in lookups by name.
+ */
 export interface IndexedView extends View {
   get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined;
   all<Name extends TableName>(table: Name): Iterable<Rows[Name]>;
   /** Returns a copy of the rows under `key`, so callers may write while they iterate. */
   find<Name extends TableName>(table: Name, index: IndexName<Name>, key: string): readonly Rows[Name][];
-  /** Whether any row under `key` is not hidden by `isHidden`. */
+  /** Whether the index has a row under `key`, ignoring rows for which `isHidden` returns true. */
   has<Name extends TableName>(table: Name, index: IndexName<Name>, key: string, isHidden?: IsHidden<Name>): boolean;
   tasksOfService(id: ServiceId): readonly Task[];
   tasksOfNode(id: NodeId): readonly Task[];

@@ -9,9 +9,10 @@ const sharedTag = 0x1a;
 /**
  * Decodes a snapshot from a byte stream that may be split at any point.
  *
- * A snapshot is a sequence of `Entry` messages without delimiters. Each message contains its changes and then its
- * shared parts, which are numbered per message. A message therefore ends where a change follows a shared part. The end
- * of a message without shared parts is undetectable, but also irrelevant.
+ * A snapshot is a sequence of `Entry` messages without delimiters. Each message contains its changes, followed by the
+ * specs and labels that its tasks share ("shared parts"), which are numbered per message. A new message therefore
+ * begins wherever a change follows a shared part. The end of a message without shared parts cannot be detected, but it
+ * does not need to be.
  */
 export class SnapshotDecoder {
   readonly #onRow: (change: Change) => void;
@@ -71,7 +72,7 @@ export class SnapshotDecoder {
 interface Field {
   readonly tag: number;
   readonly start: number;
-  /** May lie beyond the bytes that have arrived. */
+  /** The offset at which the field ends. It may lie beyond the bytes that have arrived so far. */
   readonly end: number;
 }
 

@@ -30,7 +30,10 @@ function largeState(services = 300): State {
 const state = largeState();
 const bytes = Buffer.concat([...captureSnapshot(state)]);
 
-/** Pushes the pieces through one buffer, which the next piece overwrites. */
+/**
+ * Restores a snapshot from pieces of the given sizes. All pieces use the same buffer, so each piece overwrites the
+ * previous piece.
+ */
 function restored(whole: Buffer, sizes: readonly number[]): State {
   const restoring = restoreSnapshot();
   const reused = Buffer.alloc(Math.max(...sizes));
@@ -75,7 +78,7 @@ function verify(written: Uint8Array): void {
   verifier.finish();
 }
 
-test("verification accepts the captured state, and rejects a wrong spec or missing objects", () => {
+test("verifies a correct snapshot, and rejects a snapshot with a wrong spec or missing objects", () => {
   expect(() => verify(bytes)).not.toThrow();
   const wrongSpec = Buffer.from(bytes);
   wrongSpec.write("größe-251", bytes.indexOf("größe-250"));

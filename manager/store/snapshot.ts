@@ -14,7 +14,10 @@ export interface SnapshotSink {
 }
 
 export interface CapturedSnapshot extends Iterable<Uint8Array> {
-  /** Decodes bytes as a restore would. `push` and `finish` throw unless they yield exactly the captured rows. */
+  /**
+   * Returns a sink that decodes bytes as a restore would. Its `push` and `finish` throw unless the bytes decode to
+   * exactly the captured rows.
+   */
   verifier(): SnapshotSink & { finish(): void };
 }
 

@@ -85,7 +85,7 @@ class CommittedState extends BaseView implements State {
     return this.tables[table].size;
   }
   get tableNames(): readonly TableName[] {
-    return Object.keys(this.tables) as TableName[]; // Tables from newer versions hold rows too.
+    return Object.keys(this.tables) as TableName[]; // This includes tables written by newer versions, whose rows must be preserved.
   }
   override get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined {
     return this.tables[table].get(id);
@@ -107,8 +107,8 @@ class CommittedState extends BaseView implements State {
 }
 
 /**
- * Rows with the same `createdAt` share one `meta` object. This saves memory, because it applies to most rows in an
- * entry.
+ * Returns a function that sets the version and update time of a changed row. Rows with the same `createdAt`, which are
+ * most rows in an entry, share one `meta` object to save memory.
  */
 function createStamper(version: number, updatedAt: Instant): (change: Change) => Change {
   let meta: Meta = { version, createdAt: updatedAt, updatedAt };
@@ -117,10 +117,10 @@ function createStamper(version: number, updatedAt: Instant): (change: Change) =>
     const { createdAt, specIndex } = row.meta;
     if (specIndex !== undefined) {
       const own: Meta = { version, createdAt, updatedAt, specIndex: specIndex === 0 ? version : specIndex };
-      return { table, id, row: { ...row, meta: own } } as Change; // See below.
+      return { table, id, row: { ...row, meta: own } } as Change; // The cast is needed because TypeScript cannot infer that the row matches the table.
     }
     if (createdAt !== meta.createdAt) meta = { version, createdAt, updatedAt };
-    return { table, id, row: { ...row, meta } } as Change; // TypeScript cannot infer that the row matches the table.
+    return { table, id, row: { ...row, meta } } as Change; // The cast is needed because TypeScript cannot infer that the row matches the table.
   };
 }
 
@@ -133,5 +133,5 @@ function applyChange(state: CommittedState, { table, id, row }: Change): Row | u
 }
 
 function write<Name extends TableName>(state: CommittedState, table: Name, row: Row): Row | undefined {
-  return state.tables[table].put(row as Rows[Name]); // TypeScript cannot infer that the row matches the table.
+  return state.tables[table].put(row as Rows[Name]); // The cast is needed because TypeScript cannot infer that the row matches the table.
 }

@@ -9,15 +9,15 @@ import type { Draft } from "./draft.ts";
  */
 
 /**
- * Containers attached by an older version lack the option that `docker start` uses to restore their aliases and static
- * addresses.
+ * Whether the addresses of this stopped container may be released. Containers attached by an older version are
+ * excluded, because they lack the option that `docker start` uses to restore their aliases and static addresses.
  */
 export function isReleasable(draft: Draft, task: Task): boolean {
   const canReattach = (task.spec.Networks ?? []).every(({ DriverOpts }) => DriverOpts?.[requestOption] !== undefined);
   return !isTerminal(task) && isStoppedContainer(draft.service(task.serviceId), task) && canReattach;
 }
 
-/** Oldest first. */
+/** Returns the stopped containers whose addresses may be released, oldest first. */
 export function findReleasable(draft: Draft, tasks: Iterable<Task>): readonly Task[] {
   return [...tasks]
     .filter((task) => isReleasable(draft, task))
@@ -31,7 +31,8 @@ export function releaseContainer(draft: Draft, task: Task): void {
 }
 
 /**
- * Frees one address on a full network. Returns false if no stopped container other than `spared` has an address there.
+ * Frees one address on a full network by detaching the oldest stopped container, except for the task `spared`. Returns
+ * false if there is no such container.
  */
 export function releaseAddress(draft: Draft, networkId: NetworkId, spared?: Task): boolean {
   const oldest = findReleasable(draft, draft.find("task", "network", networkId)).find(({ id }) => id !== spared?.id);

@@ -47,7 +47,7 @@ test("apply stamps every row with the entry's index and time, and returns the pr
   expect(state.index).toBe(3);
 });
 
-test("apply rejects an out-of-order entry, and rejects a draft", () => {
+test("apply rejects an out-of-order entry, and rejects being called on an uncommitted draft", () => {
   const state = stateWith((draft) => draft.put("config", config("a")));
   expect(() => apply(state, { index: 1, nowMs: 0, changes: [] })).toThrow(AssertionError);
   expect(() => apply({ ...state, index: 9 }, { index: 10, nowMs: 0, changes: [] })).toThrow(AssertionError);
@@ -61,7 +61,7 @@ test.each(createState().tableNames)("includes writes to the %s table in a draft'
   expect(draft.changes()).toMatchObject([{ table, id: "a", row: { id: "a" } }]);
 });
 
-test("isolates a draft's writes from its base until they are merged into the parent draft", () => {
+test("hides a draft's writes from the underlying state until the draft is merged", () => {
   const state = stateWith((draft) => {
     draft.put("service", service("s1", "web"));
     draft.put("config", config("a"));

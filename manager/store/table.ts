@@ -9,7 +9,10 @@ interface Cell<Row> {
   row: Row;
 }
 
-/** Maps each key to its cells. Most keys have a single cell, which is stored without a Set at a tenth of the cost. */
+/**
+ * Maps each index key to its cells. Most keys have a single cell, which is stored directly because a Set would cost ten
+ * times as much.
+ */
 type IndexEntries<Row> = Map<string, Cell<Row> | Set<Cell<Row>>>;
 
 interface Index<Row> {
@@ -80,7 +83,7 @@ export class Table<Row extends { readonly id: string }> {
     return found instanceof Set ? getRows(found) : [found.row];
   }
 
-  /** Whether any row under `key` is not hidden by `isHidden`. */
+  /** Whether the index has a row under `key`, ignoring rows for which `isHidden` returns true. */
   has(name: string, key: string, isHidden?: (row: Row) => boolean): boolean {
     const found = this.#index(name)?.found.get(key);
     if (found === undefined || isHidden === undefined) return found !== undefined;
@@ -135,8 +138,8 @@ function relink<Row>(
 }
 
 /**
- * Most rows have one or two keys. A service with a port range has thousands, which is too many for a quadratic
- * comparison.
+ * Returns a membership test for the keys. Most rows have one or two keys, but a service with a port range has
+ * thousands, which need a Set to avoid quadratic time.
  */
 function createLookup(keys: readonly string[]): (key: string) => boolean {
   if (keys.length <= 8) return (key) => keys.includes(key);

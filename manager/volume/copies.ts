@@ -13,7 +13,10 @@ import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "../../model/template/context.ts";
 import { expandText } from "../../model/template/expand.ts";
 
-/** Whether placement follows the service's volumes. A global service uses the copy on each node. */
+/**
+ * Whether the service's tasks are placed on the nodes that hold their volume data. A global service instead uses the
+ * local volume on each node.
+ */
 export function followsVolumes({ spec }: Pick<Service, "spec">): boolean {
   return keepsVolumes(spec) && !getMode(spec.Mode).kind.startsWith("global");
 }
@@ -32,7 +35,7 @@ export function expandVolumeName(source: string, task: TemplateTask, node: Templ
   }
 }
 
-/** `hostname` is used if the node was removed. */
+/** Returns the node fields that templates can use. `hostname` is the fallback if the node was removed. */
 export function getTemplateNode(id: NodeId, node: Node | undefined, hostname = ""): TemplateNode {
   const { architecture = "", os = "" } = node?.description ?? {};
   return { id, hostname: node === undefined ? hostname : getHostname(node), architecture, os };
@@ -43,7 +46,7 @@ export function getVolumeNames(task: TemplateTask & Pick<Task, "spec">, node: Te
   return getNodeVolumeSources(task.spec).flatMap((source) => expandVolumeName(source, task, node) ?? []);
 }
 
-/** Whether the task mounts or has mounted this copy. */
+/** Whether the task mounts or has mounted this copy (the volume of that name on one particular node). */
 function mountsCopy(view: View, task: Task, copy: Volume): boolean {
   if (task.nodeId !== copy.nodeId) return false;
   const node = getTemplateNode(copy.nodeId, view.node(copy.nodeId), copy.hostname);
@@ -52,13 +55,16 @@ function mountsCopy(view: View, task: Task, copy: Volume): boolean {
   );
 }
 
-/** The placed tasks that mount the copy and have not ended. */
+/** Returns the assigned, non-terminated tasks that mount this copy of a volume. */
 export function tasksMounting(view: View, copy: Volume): readonly Task[] {
   const tasks = [...view.tasksOfNode(copy.nodeId)];
   return tasks.filter((task) => isAssigned(task) && !isTerminal(task) && mountsCopy(view, task, copy));
 }
 
-/** Returns a function that finds the services which mount a copy's name, with or without a task on the copy's node. */
+/**
+ * Returns a function that finds the services that mount a volume with the given copy's name, whether or not they have a
+ * task on the node with that copy.
+ */
 export function createUserLookup(view: View): (copy: Volume) => readonly Service[] {
   const mounts = [...view.services()].flatMap((service) => {
     const { Mounts = [] } = service.spec.TaskTemplate.ContainerSpec;
@@ -69,7 +75,7 @@ export function createUserLookup(view: View): (copy: Volume) => readonly Service
   return (copy) => {
     const byName = (bySource.get(copy.name) ?? []).map(({ service }) => service);
     if (byName.length > 0) return [...new Set(byName)];
-    // Only tasks show what a template expands to.
+    // If a mount source is a template, the volume name is known only for existing tasks, so search the tasks.
     const tasks = [...view.tasksOfNode(copy.nodeId)].filter((task) => mountsCopy(view, task, copy));
     const services = [...new Set(tasks.map(({ serviceId }) => serviceId))].flatMap((id) => view.service(id) ?? []);
     return services.filter(({ removedAt }) => removedAt === undefined);
@@ -77,8 +83,8 @@ export function createUserLookup(view: View): (copy: Volume) => readonly Service
 }
 
 /**
- * `removed`: the node is no longer a member. `missing`: the node has another volume store than the one with the copy, for
- * example after its disk was replaced. `unreachable`: the node is not ready.
+ * Returns the availability of a volume copy. `removed`: its node is no longer in the swarm. `missing`: its node now has
+ * a different volume store, for example after a disk replacement. `unreachable`: its node is not ready.
  */
 export function getAvailability(view: View, copy: Volume): "available" | "unreachable" | "missing" | "removed" {
   const node = view.node(copy.nodeId);
@@ -97,7 +103,10 @@ export function isDetached(view: View, copy: Volume): boolean {
   return availability === "removed" || availability === "missing";
 }
 
-/** Returns new rows for the volumes that the task must have created on a node and that are not tracked yet. */
+/**
+ * Returns new volume rows for the volumes that Docker Engine must have created for the task on this node, and that have
+ * no row yet.
+ */
 export function assumeCopies(
   view: View,
   task: TemplateTask & Pick<Task, "spec">,
@@ -120,8 +129,9 @@ export function assumeCopies(
 }
 
 /**
- * Infers volume copies from the service's tasks and `homes`, for tasks that an older version placed on nodes that do
- * not report volumes. `findNode` may also return a node that is being removed.
+ * Infers which volumes exist on nodes that do not report their volumes, for tasks that an older version placed there.
+ * It uses the service's tasks and `homes` (the node on which each slot last ran). `findNode` may also return a node
+ * that is being removed.
  */
 export function assumeUnreportedCopies(
   view: View,
@@ -143,7 +153,7 @@ export function assumeUnreportedCopies(
 
 /** Returns the template context of a slot's next task. Volumes are never named after the task ID. */
 export function getNextTask({ id, spec }: Service, slot: number): TemplateTask & Pick<Task, "spec"> {
-  const taskId = "next" as Task["id"]; // A placeholder.
+  const taskId = "next" as Task["id"]; // The task does not exist yet, so its ID is a placeholder.
   return {
     id: taskId,
     serviceId: id,
@@ -161,14 +171,14 @@ export function listCopies(view: View, now: Instant): readonly Volume[] {
   return [...view.volumes(), ...new Map(assumed.map((copy) => [copy.id, copy])).values()];
 }
 
-/** The hint for a task that waits for data that may never return. */
+/** Returns the hint shown for a task that is waiting for volume data that may never become available. */
 export function abandonHint(names: readonly string[], hostname: string): string {
   return `to abandon the data and start empty, run "skein volume forget ${names.join(" ")} --node ${hostname}"`;
 }
 
 /**
- * Returns the field that binds a task to the node's reported volume store. Empty if placement ignores the task's
- * volumes.
+ * Returns the `volumeStoreId` field, which ties a task to the volume store that its node currently reports. Returns an
+ * empty object if the task's volumes do not affect placement.
  */
 export function getVolumeStoreBinding(view: View, task: Task, nodeId: NodeId): Pick<Task, "volumeStoreId"> {
   const service = hasNodeVolumes(task.spec) ? view.service(task.serviceId) : undefined;

@@ -22,13 +22,16 @@ import {
 
 /** Where a slot's next task has to run because of its volumes. */
 export type VolumeLocation =
-  /** There is no data. The `preferred` nodes have an empty volume of that name. */
+  /**
+   * No node has data for the volumes, so the task can run anywhere. The `preferred` nodes already have an empty volume
+   * of that name.
+   */
   | { readonly kind: "anywhere"; readonly preferred: readonly NodeId[] }
   | { readonly kind: "node"; readonly nodeId: NodeId }
   /** `isBrief` is true if the wait will end without user action. */
   | { readonly kind: "wait"; readonly reason: string; readonly isBrief?: boolean };
 
-/** One mount of a slot, with the copies that are not stale. */
+/** One volume that a replica slot mounts, with its copies on all nodes. Stale copies are excluded. */
 interface MountedVolume {
   readonly source: string;
   /**
@@ -37,7 +40,7 @@ interface MountedVolume {
    */
   readonly isExclusive: boolean;
   readonly copies: readonly Volume[];
-  /** The copies that placement follows. */
+  /** The copies that hold data, and therefore determine where the task is placed. */
   readonly withData: readonly Volume[];
 }
 
@@ -54,7 +57,10 @@ export class VolumeLocator {
   readonly #slotCount: number;
   readonly #mounted = new Map<string, MountedVolume>();
   #unreported: readonly string[] | undefined;
-  /** For volumes with one copy per node: one copy on each node that no slot has claimed yet, best first. */
+  /**
+   * Used when all replicas mount the same volume name, each on its own node. Lists the copies that no slot has claimed
+   * yet, one per node, best first.
+   */
   #unclaimed: Volume[] | undefined;
 
   constructor(view: View, service: Service, spec: TaskSpec) {
@@ -66,7 +72,7 @@ export class VolumeLocator {
       mode.kind === "replicated" ? mode.replicas : mode.kind === "replicated-job" ? mode.completions : 0;
   }
 
-  /** `home` is the node on which the slot last ran. */
+  /** Returns where the slot's next task must run. `lastNodeId` is the node on which the slot last ran. */
   locate(slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
     const volumes = getNodeVolumeSources(this.#spec).map((source) => this.#mountedVolume(source, slot));
     if (volumes.length === 0) return anywhere;
@@ -114,7 +120,9 @@ export class VolumeLocator {
     return !isComplete || names.some(isAnonymousName);
   }
 
-  /** A node that has just joined may have the data. */
+  /**
+   * Waits for nodes that have not reported their volumes yet, because a node that has just joined may hold the data.
+   */
   #awaitReports(): VolumeLocation | undefined {
     this.#unreported ??= [...this.#view.nodes()]
       .filter((node) => {
@@ -153,8 +161,8 @@ export class VolumeLocator {
   }
 
   /**
-   * Handles volumes with no data yet. The task is placed with any other service's task that is about to create one of
-   * the volumes.
+   * Handles volumes that have no data yet. If a task of another service is about to create one of these volumes, this
+   * task is placed on the same node.
    */
   #locateNew(volumes: readonly MountedVolume[]): VolumeLocation {
     const sources = volumes.map(({ source }) => source).filter((source) => !source.includes("{{"));
@@ -173,7 +181,8 @@ export class VolumeLocator {
   }
 
   /**
-   * Handles replicas with one volume per node. Every existing copy is claimed by a slot before any slot starts empty.
+   * Handles replicas that all mount the same volume name, each on its own node. Every existing copy is given to a slot
+   * before any slot starts with an empty volume.
    */
   #claimCopy(volumes: readonly MountedVolume[], slot: number): VolumeLocation {
     const copies = volumes.flatMap(({ withData }) => withData);
@@ -224,7 +233,10 @@ export class VolumeLocator {
     return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; or ${abandonHint(names, hostname)}` };
   }
 
-  /** A removed database may still be shutting down when its successor is created. The two must not share the files. */
+  /**
+   * Waits until the tasks of a removed service have released these volumes. For example, a removed database may still
+   * be shutting down when its replacement is created, and the two must not use the files at the same time.
+   */
   #awaitRemovedService(copies: readonly Volume[]): VolumeLocation | undefined {
     for (const copy of copies) {
       if (this.#view.node(copy.nodeId)?.status.state === "down") continue;
@@ -255,8 +267,8 @@ export class VolumeLocator {
 
   #selectWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
     const possible = copies.filter(holdsData);
-    // A reachable node would have reported any files in the copy. Such an empty copy may be mounted by a global backup
-    // agent, for example.
+    // A mounted copy on a reachable node is treated as empty, because the node would have reported any files in it. A
+    // global backup agent, for example, mounts such an empty copy on every node.
     const isUnwritten = (copy: Volume): boolean =>
       copy.content === "mounted" &&
       copy.isChosen !== true &&
@@ -280,7 +292,10 @@ export class VolumeLocator {
     });
   }
 
-  /** A compose file may give several services the same volume name, and constrain each service to its own node. */
+  /**
+   * Whether the copy belongs to another service in the same stack. A compose file may give several services the same
+   * volume name, and constrain each service to its own node.
+   */
   #isForeign(copy: Volume): boolean {
     const stack = this.#service.spec.Labels[stackLabel];
     if (stack === undefined || this.#isAllowed(copy.nodeId)) return false;
@@ -289,7 +304,7 @@ export class VolumeLocator {
     );
   }
 
-  /** Whether the node meets the constraints. A removed node may have met them. */
+  /** Whether the node satisfies the service's constraints. A removed node is assumed to satisfy them. */
   #isAllowed(nodeId: NodeId): boolean {
     const node = this.#view.node(nodeId);
     return node === undefined || satisfiesConstraints(getConstraints(this.#spec), node);
@@ -307,10 +322,10 @@ export class VolumeLocator {
   }
 }
 
-/** For templates that do not use the node. */
+/** A dummy node ID for expanding templates that do not refer to the node. */
 const placeholder = "node" as NodeId;
 
-/** Returns the node whose copy the task's slot has claimed. */
+/** Returns the node whose volume copy is claimed by this task's slot, or an empty list if there is no claim. */
 function getClaim(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
   const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);
   const nodeId = task.nodeId ?? task.homeId;

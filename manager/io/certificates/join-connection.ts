@@ -127,7 +127,7 @@ interface WaitOptions {
   readonly timeoutMs: number;
 }
 
-/** Waits until `begin` resolves. Destroys `resource` on failure, on timeout, or when the signal aborts. */
+/** Waits until `begin` calls `resolve`. Destroys `resource` on failure, on timeout, or when the signal aborts. */
 async function waitOrDestroy(
   resource: { destroy(): unknown },
   { signal, timeoutMs, late }: WaitOptions & { readonly late: () => Error },

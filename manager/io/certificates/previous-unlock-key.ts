@@ -19,8 +19,9 @@ type Response = skein.v1.FormerKeyResponse.$Properties;
 const proofBytes = 32;
 
 /**
- * Returns the previous unlock key that a locked manager's disk is encrypted with, if the caller proves that it has the
- * current key. Any manager can respond, because there may be no leader until the caller is unlocked.
+ * Serves a locked manager whose disk is still encrypted with a previous unlock key. If the caller proves that it has
+ * the current key, it receives that previous key. Any manager can respond, because there may be no leader until the
+ * caller is unlocked.
  */
 export class PreviousKeyHandler {
   readonly #options: PreviousKeyOptions;

@@ -9,7 +9,7 @@ import type { Signer } from "../../ca/io/signer.ts";
 import { requireNotRemoved } from "../../ca/issue.ts";
 import { getManagerAddresses } from "../membership/addresses.ts";
 
-/** The context of a manager that has no leader. */
+/** The state and services that a manager can use while the swarm has no leader. */
 export interface LeaderlessContext {
   readonly view: View;
   readonly clock: Clock;
@@ -17,10 +17,10 @@ export interface LeaderlessContext {
 }
 
 /**
- * Re-signs a manager's certificate from a previous root CA with the current root CA. The manager was offline during the
- * CA rotation, and its vote may be needed to elect a leader. Nothing can be stored without a leader, so the key, role
- * and validity period stay the same. Returns undefined if only a leader can replace the certificate. Throws
- * UNAUTHENTICATED or FORBIDDEN.
+ * Handles a manager that was offline during a CA rotation, and whose vote may be needed to elect a leader: re-signs its
+ * old certificate with the current root CA. Nothing can be stored without a leader, so the key, role and validity
+ * period stay the same. Returns undefined if only a leader can replace the certificate. Throws UNAUTHENTICATED or
+ * FORBIDDEN.
  */
 export async function reissueCertificate(
   { view, clock, signer }: LeaderlessContext,

@@ -22,7 +22,7 @@ const shown = (stream: AssignmentStream, wanted: DesiredAssignments) =>
     .next(wanted)
     .map(({ complete, last, put, drop }) => ({ complete, last, put: put?.map(({ key }) => key), drop }));
 
-test("sends a full set first, even an empty set, and then only deltas", () => {
+test("first sends the full set of assignments, even if it is empty, and then only deltas", () => {
   const stream = new AssignmentStream();
   expect(shown(stream, setOf())).toEqual([{ complete: true, last: true, put: [], drop: [] }]);
   expect(shown(stream, setOf(peer("a"), peer("b")))).toEqual([
@@ -64,7 +64,7 @@ test("encodes shared items and their deltas once for all workers", () => {
   expect(one.next(sharing(part))).toEqual([]);
 });
 
-test("prefers a worker's own item over a shared item with the same key", () => {
+test("prefers a node-specific item over a shared item with the same key", () => {
   const part = new SharedPart();
   part.put(peer("a"));
   const own = peer("a", "10.0.0.9");
@@ -76,7 +76,7 @@ test("prefers a worker's own item over a shared item with the same key", () => {
   expect(Buffer.from(back?.put[0]?.item ?? []).toString()).toContain("10.0.0.2");
 });
 
-test("drops all items of a shared part when the worker no longer uses that part", () => {
+test("removes a whole set of shared assignments from a worker that no longer needs it", () => {
   const part = new SharedPart();
   for (const id of ["a", "b"]) part.put(peer(id));
   const stream = new AssignmentStream();
@@ -85,10 +85,10 @@ test("drops all items of a shared part when the worker no longer uses that part"
   expect(shown(stream, setOf())).toMatchObject([{ put: [], drop: ["peer/a", "peer/b"] }]);
 });
 
-test("sends a reconnecting worker only the buckets that differ, even after a leader change", () => {
+test("sends a reconnecting worker only the assignment buckets that differ, even after a leader change", () => {
   const [before, after] = [new SharedPart(), new SharedPart()];
   for (const id of ["1a", "2a", "1b", "1c"]) before.put(peer(id));
-  for (const id of ["1c", "1b", "2a", "3b"]) after.put(peer(id)); // The order is different, 1a was removed and 3b is new.
+  for (const id of ["1c", "1b", "2a", "3b"]) after.put(peer(id)); // The worker's copy differs from the leader's: the order is different, 1a has since been removed, and 3b is new.
   const held = new Map(
     [...before.keys()].flatMap((key) => Object.entries({ [key]: before.get(key)?.item ?? peer("") })),
   );
@@ -126,7 +126,7 @@ test("sends a full set to a worker that is too far behind", () => {
   expect(all?.complete).toBe(true);
 });
 
-test("splits a large set into messages and marks only the final message as last", () => {
+test("splits a large assignment set into several messages and sets `last` only on the final message", () => {
   const count = limits.assignmentsPerMessageMax + 1;
   const all = setOf(...Array.from({ length: count }, (_, at) => peer(String(at))));
   const parts = shown(new AssignmentStream(), all);

@@ -29,7 +29,10 @@ interface Put {
 
 interface Delta {
   readonly groups: readonly SharedGroup[];
-  /** Keys sent only to this worker: its own items, and the items of shared parts that it no longer uses. */
+  /**
+   * The keys that are sent individually to this worker: its node-specific items, and the shared items that it no longer
+   * needs.
+   */
   readonly keys: ReadonlySet<string>;
   /**
    * Buckets that are already up to date on the worker. A bucket is a group of shared items, or a single task, secret or
@@ -38,7 +41,10 @@ interface Delta {
   readonly kept: readonly string[];
 }
 
-/** The maximum bytes of new secrets and configs per set. A single larger secret or config is still sent. */
+/**
+ * The maximum total size of new secrets and configs in one assignment set. A single secret or config above this size is
+ * still sent.
+ */
 const payloadBytesMax = 512 * 1024;
 
 /** Tracks the assignments sent to a worker and computes its next messages: a full set first, then deltas. */
@@ -46,7 +52,7 @@ export class AssignmentStream {
   /** The bucket digests that the worker reported. Cleared after the first set is sent. */
   #workerDigests: ReadonlyMap<string, string>;
   #own: Assignments | undefined;
-  /** The version of each shared part that was last sent to the worker. */
+  /** For each set of shared assignments, the version that was last sent to the worker. */
   #shared = new Map<SharedPart, number>();
   readonly #isIncremental: boolean;
   #payloadsFollow = false;
@@ -60,7 +66,10 @@ export class AssignmentStream {
     this.#isIncremental = isIncremental;
   }
 
-  /** Whether the last set omitted secrets or configs. If so, `next` has more to send even if nothing changes. */
+  /**
+   * Whether some secrets or configs were deferred from the last assignment set. If so, `next` has more to send even if
+   * nothing changes.
+   */
   get payloadsFollow(): boolean {
     return this.#payloadsFollow;
   }
@@ -97,8 +106,9 @@ export class AssignmentStream {
   }
 
   /**
-   * Defers new secrets and configs that exceed the limit to later sets, smallest first. A set is applied atomically, so
-   * large configs on a slow link would otherwise delay every other change for this node.
+   * Limits the new secrets and configs in one assignment set. The smallest are sent first and the rest are deferred to
+   * later sets. The worker applies a set atomically, so large configs on a slow link would otherwise delay every other
+   * change for this node.
    */
   #withinPayloadLimit(own: Assignments): Assignments {
     if (own === this.#own) return own;
@@ -143,7 +153,10 @@ export class AssignmentStream {
     return { groups, kept, keys };
   }
 
-  /** Returns undefined if the worker's version of a shared part is too old to compute a delta. */
+  /**
+   * Computes the delta to send. Returns undefined if the worker's copy of the shared assignments is too old to compute
+   * a delta from.
+   */
   #difference(before: Assignments, { own, shared }: DesiredAssignments): Delta | undefined {
     const groups: SharedGroup[] = [];
     const keys = new Set<string>();
@@ -153,14 +166,15 @@ export class AssignmentStream {
       const delta = version === undefined ? undefined : sharedDelta(part, version);
       if (delta === undefined && version !== undefined) return undefined;
       groups.push(...(delta?.groups ?? [...getBuckets(part)].flatMap((bucket) => bucket.groups)));
-      // The worker's own item wins over a shared one with the same key.
+      // A node-specific item takes precedence over a shared item with the same key.
       for (const key of own.keys()) if (delta?.keys.has(key) ?? part.get(key) !== undefined) keys.add(key);
     }
     for (const [part, version] of this.#shared) {
       if (shared.includes(part)) continue;
       const changed = part.changedSince(version);
       if (changed === undefined) return undefined;
-      // All keys that the worker got from this part: those that still exist, and those that were removed since.
+      // The worker no longer needs these shared assignments. Include every key that it may have received from them,
+      // even keys that have since been removed.
       for (const key of [...part.keys(), ...changed]) keys.add(key);
     }
     if (own === before) return { groups, keys, kept: [] };
@@ -175,9 +189,9 @@ function differs(before: AssignmentItem | undefined, after: AssignmentItem): boo
   return before !== after && !isShallowCopy(before, after) && JSON.stringify(before) !== JSON.stringify(after);
 }
 
-/** A cheap check that catches most items that were rebuilt unchanged. */
+/** A cheap equality check, which recognizes most items that were rebuilt without changes. */
 function isShallowCopy(before: AssignmentItem, after: AssignmentItem): boolean {
-  const fields = Object.keys({ ...before, ...after }) as (keyof AssignmentItem)[]; // An item has no other fields.
+  const fields = Object.keys({ ...before, ...after }) as (keyof AssignmentItem)[]; // The cast is safe because an item has no other fields.
   return fields.every((field) => before[field] === after[field]);
 }
 

@@ -39,7 +39,7 @@ test("yields to the event loop between batches, and updates each node once", asy
   expect(updated).toEqual(nodes);
 });
 
-test("updates nodes again when a new change arrives during a round", async () => {
+test("updates all nodes again when a new change arrives during a broadcast", async () => {
   const { broadcast, updated } = broadcasting();
   broadcast.request("soon");
   setTimeout(() => broadcast.request("soon"), 0);

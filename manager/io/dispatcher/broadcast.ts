@@ -1,11 +1,12 @@
 import type { NodeId } from "../../../base/id.ts";
 
-/** "later" is for changes that may arrive a second or two later. */
+/** How quickly nodes must be updated. "later" is for changes that can be delayed by a second or two. */
 export type Urgency = "soon" | "later";
 
 /**
- * Updates all nodes in batches, one batch per event loop iteration, because a leader with thousands of nodes must also
- * serve its followers and clients. A delay after each round leaves time for other work.
+ * Sends updates to all nodes in rounds. Each round handles one batch of nodes per event loop iteration, because a
+ * leader with thousands of nodes must also serve its followers and clients. A delay after each round leaves time for
+ * other work.
  */
 export class Broadcast {
   readonly #listNodes: () => readonly NodeId[];
@@ -15,7 +16,8 @@ export class Broadcast {
   /** The nodes that this round has not reached yet. */
   #remaining: readonly NodeId[] = [];
   /**
-   * Set if another round was requested during the current round. The nodes that were already updated need that round.
+   * Set if another round was requested during the current round. It must still run, because the nodes that were already
+   * updated have missed the new change.
    */
   #queuedUrgency: Urgency | undefined;
   #spentMs = 0;
@@ -73,8 +75,8 @@ export class Broadcast {
 /** Nodes per event loop iteration, which amounts to a few milliseconds of work. */
 const batchSize = 100;
 /**
- * The delay as a multiple of the round's duration. It is long because most of the work (encrypting and sending the
- * messages) happens after the round.
+ * The delay between rounds, as a multiple of the last round's duration. The factors are large because most of the work
+ * (encrypting and sending the messages) happens after the round has ended.
  */
 const delayFactor = { soon: 12, later: 100 } as const;
 const delayMsMax = 2_000;

@@ -4,7 +4,10 @@ import { type AssignmentBucket, getSharedBucket } from "../../../model/task/assi
 import type { SharedPart } from "../../assign/shared-part.ts";
 import { encodeGroups, type SharedGroup } from "./shared-groups.ts";
 
-/** Returns the current assignment buckets of a shared part. They must be read before the part changes again. */
+/**
+ * Returns the current buckets of a set of shared assignments. The caller must read them before the assignments change
+ * again.
+ */
 export function getBuckets(part: SharedPart): Iterable<SharedBucket> {
   const known = indexes.get(part) ?? new BucketIndex(part);
   indexes.set(part, known);
@@ -14,7 +17,8 @@ export function getBuckets(part: SharedPart): Iterable<SharedBucket> {
 const indexes = new WeakMap<SharedPart, BucketIndex>();
 
 /**
- * The assignment buckets of one shared part. Each call processes only the items that changed since the previous call.
+ * Groups one set of shared assignments into buckets. Each call processes only the items that changed since the previous
+ * call.
  */
 class BucketIndex {
   readonly #part: SharedPart;
@@ -46,7 +50,9 @@ class BucketIndex {
   }
 }
 
-/** The digest and the encoded items are computed on first use, once for all workers. */
+/**
+ * One bucket of shared assignments. Its digest and encoded items are computed on first use, and reused for all workers.
+ */
 class SharedBucket implements AssignmentBucket {
   readonly name: string;
   readonly #part: SharedPart;

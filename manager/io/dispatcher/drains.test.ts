@@ -83,10 +83,10 @@ function createCluster(webOptions = "") {
   return { ...nodes, run, send, changeLeader, countDraining };
 }
 
-test("keeps a task draining until the caller's node has received and applied the removal", async () => {
+test("keeps a stopping task draining until its client's node has removed it from the load balancer", async () => {
   const { run, send, countDraining, w2, w3 } = createCluster();
   run("scale web 2");
-  await vi.advanceTimersByTimeAsync(1_000); // The request arrives before the assignments.
+  await vi.advanceTimersByTimeAsync(1_000); // The drain request reaches the node before its new assignments do.
   expect(countDraining()).toBe(1);
   w2.applyMs = 1_500;
   await send(1_499);
@@ -105,7 +105,7 @@ test("waits for every node when the service publishes a port on the routing mesh
   expect(countDraining()).toBe(0);
 });
 
-test("times out when a caller's node is unreachable", async () => {
+test("ends the drain with a timeout when a client's node is unreachable", async () => {
   const { run, send, countDraining, w2 } = createCluster();
   w2.isConnected = false;
   run("scale web 2");
@@ -115,7 +115,7 @@ test("times out when a caller's node is unreachable", async () => {
   expect(countDraining()).toBe(0);
 });
 
-test("waits a fixed time for a node of an older version", async () => {
+test("waits a fixed time for a node that runs an older version and cannot confirm drains", async () => {
   const { run, send, countDraining, w2 } = createCluster();
   w2.questions.open([]);
   run("scale web 2");
@@ -133,7 +133,7 @@ test("does not wait for a node that is down", async () => {
   expect(countDraining()).toBe(0);
 });
 
-test("resumes a drain after a leader change, and ends it when the caller's node reconnects", async () => {
+test("resumes a drain after a leader change, and ends it when the client's node reconnects", async () => {
   const { run, send, changeLeader, countDraining, w2 } = createCluster();
   w2.isConnected = false;
   run("scale web 1");

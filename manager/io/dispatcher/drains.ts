@@ -26,8 +26,9 @@ const retryMs = 250;
 const tasksPerRequest = 2_000;
 
 /**
- * Connection draining: keeps `isDraining` set on a stopping task until every node that may call the task has confirmed that its load
- * balancers no longer use the task, or until a timeout. Each node has at most one request in flight.
+ * Coordinates connection draining. A stopping task keeps `isDraining` set until every node that may send it traffic has
+ * confirmed that its load balancers no longer use the task, or until a timeout. Each node has at most one drain request
+ * in flight.
  */
 export class DrainCoordinator {
   readonly #options: DrainsOptions;

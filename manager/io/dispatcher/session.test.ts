@@ -53,7 +53,7 @@ test("marks a node as down with its reported reason when it cannot run tasks", (
   ]);
 });
 
-test("extends the timeout of a restarting node, and closes its session after committing that status", async () => {
+test("extends the heartbeat timeout of a restarting node, and closes its session once that status is committed", async () => {
   const recordHeartbeat: number[] = [];
   const seen: Observation[] = [];
   const written = Promise.withResolvers<void>();
@@ -79,7 +79,7 @@ test("extends the timeout of a restarting node, and closes its session after com
   expect(await closed).toBe(true);
 });
 
-test("uses the heartbeat period last sent to the node for its lease", () => {
+test("bases a node's heartbeat timeout on the heartbeat period that was last sent to it", () => {
   let heartbeatMs = 5_000;
   const recordHeartbeat: number[] = [];
   const line = new FakeStream();

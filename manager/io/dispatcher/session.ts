@@ -29,11 +29,11 @@ type ManagerMessage = Parameters<typeof dispatcher.session.responseSerialize>[0]
 /** The leader functions that a session depends on. */
 export interface SessionPort {
   heartbeatMs(): number;
-  /** The period over which workers reconnect if all lose their sessions at once. */
+  /** The period over which workers spread their reconnection attempts if they all lose their sessions at once. */
   spreadMs(): number;
   /**
-   * False while earlier entries are still being applied. The state may then lack tasks that a previous leader assigned,
-   * and a worker would stop those tasks.
+   * False while this leader is still applying earlier Raft entries. The state may then lack tasks that a previous
+   * leader assigned, so sending assignments would make workers stop those tasks.
    */
   isCaughtUp(): boolean;
   /** Called for every message from a node. Its next heartbeat is due after `periodMs`. */
@@ -58,13 +58,16 @@ export class Session {
   /** Undefined until the worker has reported which assignments it has. */
   #stream: AssignmentStream | undefined;
   readonly #fragments = new FragmentReceiver(limits.workerMessageBytesMax);
-  /** Undefined for a worker of an older version. */
+  /**
+   * Splits large messages into fragments. Undefined if the worker runs an older version that does not support
+   * fragments.
+   */
   #sender: FragmentSender | undefined;
   /** True if the worker needs another update once the in-flight assignments have been sent. */
   #isBehind = false;
   /** The heartbeat period last sent to the worker. */
   #periodMs: number;
-  /** Resolves when the worker's last message is committed. */
+  /** Resolves when the changes caused by the worker's last message are committed. */
   #lastCommit: Promise<void> = Promise.resolve();
   #welcomed = false;
   #full = false;
@@ -127,15 +130,15 @@ export class Session {
 
   /** Sends a small message ahead of any in-flight assignments. */
   send(message: ManagerMessage, done?: (error?: Error | null) => void): void {
-    // Write even if the buffer is full, because the message will not be recomputed. Further updates wait for the buffer
-    // to drain.
+    // Write even if the buffer is full, because unlike assignments, this message cannot be recomputed later. Assignment
+    // updates wait for the buffer to drain.
     if (!this.#ended && !this.#call.write(message, done)) this.#full = true;
   }
 
   /** Ends the stream with this error as its status, so that the worker connects to another manager or leaves the swarm. */
   end(error: unknown): void {
     if (this.#ended) return;
-    // Not destroy(): grpc-js sends the status only for an "error" event.
+    // Emit "error" instead of calling destroy(), because grpc-js sends the status only for an "error" event.
     this.#call.emit("error", toServiceError(error));
   }
 
@@ -150,8 +153,8 @@ export class Session {
     const { hello, heartbeat, describe, reports, unable, restarting, reply, inventory, fragment } = message;
     const expectsResponse = hello != null || heartbeat != null;
     if (expectsResponse) this.#periodMs = this.#port.heartbeatMs();
-    // Use the period that the worker has received or is about to receive. Responses to reports carry no period, so
-    // reports do not change it.
+    // Use the heartbeat period that the worker has received or is about to receive. Only responses to hello and
+    // heartbeat messages carry a new period.
     this.#port.recordHeartbeat(this.node, restarting != null ? times.restartingHeartbeatMs : this.#periodMs);
     if (hello != null) this.#handleHello(hello);
     else if (!this.#welcomed) this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
@@ -240,8 +243,8 @@ export class Session {
 }
 
 /**
- * The session of a locked manager. The node is not down, so it keeps its tasks, and it is not ready, so it gets no new
- * tasks.
+ * The session of a manager that is locked by autolock. The node is not marked down, so it keeps its tasks. It is not
+ * marked ready either, so it gets no new tasks.
  */
 export class LockedManagerSession extends Session {
   protected override get connectedStatus(): Pick<NodeStatus, "state" | "message"> {

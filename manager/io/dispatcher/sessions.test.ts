@@ -20,7 +20,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("broadcasts the first join immediately and delays the next, but never delays node-specific changes", async () => {
+test("broadcasts the first node join immediately and delays later joins, but never delays node-specific changes", async () => {
   const { world, takeSent } = leader(["w1", "w2"], 10);
   await pass(1);
   join(world, "w3");
@@ -37,7 +37,7 @@ test("broadcasts the first join immediately and delays the next, but never delay
   expect(takeSent()).toEqual(["w2 peer/w4,peer/w5"]);
 });
 
-test("broadcasts a published port after a short delay, together with pending joins", async () => {
+test("broadcasts a newly published port after a short delay, together with any delayed node joins", async () => {
   const { world, takeSent } = leader(["w1", "w2"], 10);
   join(world, "w3");
   await pass(1);

@@ -62,15 +62,15 @@ export class Sessions {
     return this.#sessions.get(node);
   }
 
-  /** Closes the session of a node whose lease expired. The node must register again when it reconnects. */
+  /** Closes the session of a node whose heartbeat timed out. The node must register again when it reconnects. */
   expire(node: NodeId): void {
     this.#sessions.get(node)?.end(new SkeinError("UNAVAILABLE", { reason: "heartbeat timeout" }));
   }
 
   /**
-   * Updates the affected workers, once for all entries committed in the same event loop iteration. Deferrable changes,
-   * such as new backends, are batched. Changes for all workers (a peer, an ingress port) are rate limited, because they
-   * would otherwise saturate the leader of a large cluster.
+   * Sends updates to the affected workers, once for all entries committed in the same event loop iteration. Changes
+   * that can wait, such as new load balancer backends, are batched. Changes that affect all workers, such as a new node
+   * or ingress port, are rate limited, because they would otherwise saturate the leader of a large cluster.
    */
   onCommit(changes: readonly CommittedChange[]): void {
     if (this.#closed) return;

@@ -9,7 +9,7 @@ export interface SharedGroup {
   readonly count: number;
 }
 
-/** The difference between two versions of a shared part. */
+/** The difference between two versions of a set of shared assignments. */
 export interface SharedDelta {
   readonly groups: readonly SharedGroup[];
   /** The keys of all items that are added or removed. */
@@ -47,7 +47,7 @@ function computeDelta(part: SharedPart, since: number): SharedDelta | undefined 
   return keys && { keys, groups: encodeGroups(part, keys) };
 }
 
-/** Encodes the part's items with these keys. Keys without an item are encoded as removed. */
+/** Encodes the shared assignments with these keys. A key that no longer has an item is encoded as a removal. */
 export function encodeGroups(part: SharedPart, keys: Iterable<string>): readonly SharedGroup[] {
   const groups: SharedGroup[] = [];
   let [put, drop, bytes]: [{ key: string; item: Uint8Array }[], string[], number] = [[], [], 0];

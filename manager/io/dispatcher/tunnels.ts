@@ -17,7 +17,7 @@ export interface TunnelsPort {
   readonly mint: () => string;
 }
 
-/** A manager's call that is waiting for a node to connect to its Docker Engine. */
+/** A manager's tunnel RPC that is waiting for the target node to connect to its Docker Engine. */
 interface PendingTunnel {
   readonly node: NodeId;
   readonly call: TunnelCall;
@@ -38,13 +38,17 @@ export class Tunnels {
   }
 
   /**
-   * Handles a manager's call. The first message identifies the node. Further messages are held until the node connects.
+   * Handles the tunnel RPC from a manager. The first message identifies the target node. Further messages are buffered
+   * until that node connects.
    */
   open(call: TunnelCall): void {
     this.#onFirstMessage(call, ({ id }) => this.#requestTunnel(asId(id ?? ""), call));
   }
 
-  /** Handles a node's call. The first message contains the ID from the leader's request. */
+  /**
+   * Handles the tunnel RPC from the target node. The first message contains the tunnel ID that the leader sent in its
+   * request.
+   */
   accept(node: NodeId, call: TunnelCall): void {
     this.#onFirstMessage(call, ({ id, error }) => {
       const pending = this.#takePending(id ?? "", node);
@@ -71,8 +75,8 @@ export class Tunnels {
   #onFirstMessage(call: TunnelCall, take: (part: Part) => void): void {
     this.#calls.add(call);
     for (const event of ["close", "cancelled"]) call.on(event, () => this.#calls.delete(call));
-    // Send the headers immediately. Until they arrive, grpc-js on the caller buffers everything that it sends for a
-    // possible retry.
+    // Send the response headers immediately. Until they arrive, the caller's grpc-js keeps a copy of everything it
+    // sends, for a possible retry.
     call.sendMetadata(new grpc.Metadata());
     call.once("data", (part: Part) => {
       call.pause();
@@ -132,6 +136,6 @@ function join(manager: TunnelCall, node: TunnelCall): void {
 }
 
 function failCall(call: TunnelCall, error: unknown): void {
-  // Not destroy(): grpc-js sends the status only for an "error" event.
+  // Emit "error" instead of calling destroy(), because grpc-js sends the status only for an "error" event.
   if (!call.cancelled) call.emit("error", toServiceError(error));
 }

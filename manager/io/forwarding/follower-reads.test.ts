@@ -30,7 +30,7 @@ function follower(applied = 5) {
   return { reads, questions, state, asked: requested };
 }
 
-test("shares a read index request between reads, unless it was sent before the read arrived", async () => {
+test("lets concurrent reads share a read index request, but only if they arrived before it was sent", async () => {
   const { reads, questions, asked: requested } = follower();
   const first = [reads.rows(signal), reads.rows(signal)];
   await requested(1);
@@ -45,7 +45,7 @@ test("shares a read index request between reads, unless it was sent before the r
   expect(questions).toHaveLength(2);
 });
 
-test("falls back to the leader when there is no read index, as with an older leader", async () => {
+test("forwards a read to the leader when the leader returns no read index, as older versions do", async () => {
   const { reads, questions, asked: requested } = follower();
   const read = reads.rows(signal);
   await requested(1);
@@ -53,7 +53,7 @@ test("falls back to the leader when there is no read index, as with an older lea
   expect(await read).toBeUndefined();
 });
 
-test("forwards reads without waiting until a lagging follower has caught up", async () => {
+test("forwards reads to the leader immediately for as long as the follower is lagging", async () => {
   const { reads, questions, state, asked: requested } = follower();
   const read = reads.rows(signal);
   await requested(1);
@@ -68,7 +68,7 @@ test("forwards reads without waiting until a lagging follower has caught up", as
   expect(await again).toBeDefined();
 });
 
-test("defers to the leader for the previous spec of a service that received an identical update", async () => {
+test("lets the leader report the previous spec of a service whose last update changed nothing", async () => {
   const { reads, questions, asked: requested } = follower();
   const read = reads.rows(signal);
   await requested(1);

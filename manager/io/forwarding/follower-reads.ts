@@ -28,7 +28,7 @@ export interface FollowerReadsOptions {
 export class FollowerReads {
   readonly #options: FollowerReadsOptions;
   #last: Promise<unknown> = Promise.resolve();
-  /** The next request. It has not been sent yet, so reads can still join it. */
+  /** The next read index request. It has not been sent yet, so new reads can still share it. */
   #next: Promise<ReadBackend | undefined> | undefined;
   /**
    * Set when the local state lags too far behind. Until this index is applied, forwarding reads to the leader is
@@ -113,7 +113,10 @@ class FollowerReadView implements ReadBackend {
     return isUpToDate(this.view(), task);
   }
 
-  /** The local state may be newer than the leader's response, so the leader must confirm a positive result. */
+  /**
+   * The local state may be newer than the leader's list of no-op updates. For a listed service, throw so that the
+   * leader serves the read instead.
+   */
   wasLastUpdateNoOp({ id }: Service): boolean {
     if (this.#repeatedUpdates.has(id)) throw new SkeinError("NO_LEADER", {});
     return false;

@@ -118,7 +118,7 @@ export async function forwardOnce(
     if (getRedirect(error) !== undefined || wasNeverSent(error)) return { kind: "notDone" };
     if (signal.aborted) throw signal.reason;
     const decoded = fromServiceError(error);
-    // The manager is still starting.
+    // The target manager is still starting, so it did not process the request.
     if (decoded instanceof SkeinError && decoded.code === "MANAGER_STARTING") return { kind: "notDone" };
     if (!isConnectionLost(error)) throw decoded;
     if (isRead(request)) return { kind: "notDone" };

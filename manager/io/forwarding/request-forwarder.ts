@@ -60,7 +60,7 @@ export class RequestForwarder {
       });
     } catch (error) {
       if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
-      return undefined; // The reads are forwarded instead, and fail there if the error persists.
+      return undefined; // The reads are then forwarded to the leader, which reports the error to the client if it persists.
     }
   }
 
@@ -112,7 +112,8 @@ export class RequestForwarder {
   }
 
   /**
-   * Forwards a request once. If the target leader is deposed, waits only long enough to learn the outcome of a write.
+   * Forwards a request once. If the target manager loses leadership, a read is abandoned immediately, and a write waits
+   * briefly for its outcome.
    */
   #attempt(address: string, request: ForwardedRequest, signal: AbortSignal): Promise<ForwardResult> {
     return this.#whileLeading(address, isRead(request) ? 0 : deposedGraceMs, (deposed) =>
@@ -151,7 +152,7 @@ export class RequestForwarder {
   }
 }
 
-/** Converts a tunnel error. The target manager may no longer be the leader. */
+/** Converts a tunnel error to a SkeinError. A redirect means that the target manager is no longer the leader. */
 function leaderError(error: Error): Error {
   if (getRedirect(error) !== undefined) return new SkeinError("NO_LEADER", {});
   const decoded = fromServiceError(error);

@@ -8,14 +8,14 @@ import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { apply, createState, type State } from "../../store/state.ts";
 import { runPlanningCycle } from "./planning-cycle.ts";
 
-/** A leader state that applies each planning cycle immediately. */
+/** A fake leader that applies the changes of each planning cycle immediately, without Raft. */
 class TestLeader {
   readonly state: State = createState();
   #now = 0;
   #minted = 0;
 
   run(...commands: readonly Command[]): readonly string[] {
-    this.#now += 32; // Old audit entries are pruned at these times.
+    this.#now += 32; // The timestamps are chosen so that every cycle prunes old audit entries.
     const turn = runPlanningCycle(
       this.state,
       commands.map((command) => ({ kind: "command", command })),
@@ -69,7 +69,7 @@ test("records a rejected change with its reason, and still returns the error", (
   ]);
 });
 
-test("merges a repeated rejection into one entry with the latest time, separately for each user", () => {
+test("merges repeated rejections of the same change into one audit entry per user, with the latest time", () => {
   const cycles = new TestLeader();
   expect(cycles.run(createSecret("key", "alice"), createSecret("key", "bob"))).toEqual(["done", "PAYLOAD_EXISTS"]);
   cycles.run(createSecret("key", "bob"), createSecret("key", "bob"));
@@ -107,7 +107,7 @@ test("does not evict other users' entries when one user floods the log with reje
   expect(of("mallory").at(-1)).toBe(`secret rm 3-${size - 1}`);
 });
 
-test("keeps at least the latest 1,000 entries, and all entries of the current cycle so that events can name their authors", () => {
+test("keeps the latest 1,000 audit entries, plus all entries of the current cycle so that events can name their authors", () => {
   const cycles = new TestLeader();
   const size = limits.auditedChangesMax;
   const create = (name: string, count: number) =>

@@ -2,13 +2,13 @@ import type { Clock, Instant } from "../../../base/clock.ts";
 
 /** If the wall clock is further behind than this, assume that the earlier time was wrong and follow the wall clock. */
 const behindMsMax = 24 * 3_600_000;
-/** A smaller clock lag is not logged. */
+/** The wall clock must be behind by more than this before a warning is logged. */
 const noticeMs = 1_000;
 
 /**
- * The clock for the leader's decisions. It never runs backwards. Otherwise a restart due in five seconds would wait an
- * hour if the wall clock were set back by an hour, or if the next leader's clock were behind. Instead, it runs at half
- * speed until the wall clock catches up.
+ * The clock for the leader's decisions. It never runs backwards: if the wall clock is set back, or a new leader's clock
+ * is behind, it runs at half speed until the wall clock catches up. Otherwise, setting the clock back by an hour would
+ * delay a pending restart by an hour.
  */
 export class LeaderClock {
   readonly #clock: Clock;

@@ -106,7 +106,7 @@ test("moves the tasks of a failed node when their services have large labels", (
   expect(leader.quarantine).toEqual([]);
 });
 
-test("accepts a single report message when the updated tasks exceed the entry size limit", () => {
+test("accepts a worker's status reports even when the updated tasks exceed the Raft entry size limit", () => {
   const leader = withLargeServices();
   const tasks = [...leader.state.tasks()];
   const reports = tasks.map(({ id }) => ({ taskId: id, state: "running", timestamp: 0, message: "" }) as const);
@@ -121,7 +121,7 @@ test("removes a node whose tasks exceed the entry size limit", () => {
   expect(leader.count((task) => task.nodeId === "w2" && isLive(task))).toBe(12);
 });
 
-test("creates all replicas when each task's row has large aliases", () => {
+test("creates all replicas when every task has large network aliases", () => {
   const leader = new Leader(1);
   leader.submit({ kind: "createNetwork", spec: networkSpec("net", []) });
   const Aliases = Array.from({ length: 1_000 }, (_, at) => `${"a".repeat(55)}${at}`);
@@ -169,7 +169,7 @@ test("quarantines only the affected service when an older version accepted a spe
   expect(leader.count((task) => task.serviceName === "web")).toBe(1);
 });
 
-test("commits a plan without the command when that command makes planning fail", () => {
+test("rejects a command that makes planning fail, and still commits the rest of the plan", () => {
   const { state, mint } = new TestLeader();
   const network = assertPresent([...state.networks()][0], "a network");
   const plan = (draft: Draft): number => {

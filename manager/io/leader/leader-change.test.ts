@@ -28,7 +28,7 @@ const namesAt = async (machine: TestNode): Promise<readonly string[]> =>
   (await machine.request("GET", "/services")).body.map(({ Spec }: { Spec: { Name: string } }) => Spec.Name);
 
 describe("without a quorum", () => {
-  test("blocks reads and writes on the leader until quorum returns, and applies each write once", async () => {
+  test("blocks reads and writes on the leader until quorum returns, and then applies each write exactly once", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();

@@ -232,7 +232,10 @@ export class Leader implements ManagerBackend {
     this.#repeated.record(service);
   }
 
-  /** Returns the data that a follower needs to serve reads with the same results as this leader. */
+  /**
+   * Returns the read index, and the leader-only data that a follower needs to serve reads with the same results as this
+   * leader.
+   */
   readPoint(index: number): skein.v1.ReadPointResponse.$Properties {
     return {
       index,
@@ -369,7 +372,8 @@ export class Leader implements ManagerBackend {
         await this.#reconcileMembers();
         await this.#advanceCaRotation();
       } catch (error) {
-        // The next run retries. A member that cannot be removed now, for example without a quorum, remains a member.
+        // The next reconciliation retries. Until then, a member that could not be removed, for example for lack of a
+        // quorum, stays in Raft.
         if (!this.#shutdown.signal.aborted)
           this.#options.log("failed to reconcile Raft membership", { error: getErrorMessage(error) });
       }

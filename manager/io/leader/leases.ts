@@ -9,7 +9,7 @@ interface Lease {
   readonly delays: DelayTracker;
 }
 
-/** A heartbeat may be late by this multiple of the node's longest recent delay. */
+/** The timeout tolerates a heartbeat delay of this many times the node's longest recent delay. */
 const margin = 4;
 /** The adaptive timeout never exceeds this multiple of the normal timeout. */
 const factorMax = 5;
@@ -20,7 +20,7 @@ export class Leases {
   /** A lower bound on the next expiry. Renewals only extend leases, so they do not need to update it. */
   #earliest = Number.POSITIVE_INFINITY;
 
-  /** Gives the node a lease before its first heartbeat. */
+  /** Sets the liveness deadline of a node that has not sent a heartbeat yet. */
   renew(node: NodeId, until: number): void {
     this.#set(node, { until, dueAt: undefined, delays: new DelayTracker() });
   }

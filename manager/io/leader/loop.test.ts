@@ -76,7 +76,7 @@ afterEach(async () => {
 });
 
 describe("a planning cycle", () => {
-  test("commits all queued inputs as one entry, and responds to each", async () => {
+  test("commits all queued inputs as one Raft entry, and responds to each input", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();
@@ -93,7 +93,7 @@ describe("a planning cycle", () => {
     expect(answers[2]).toContain("s2 already exists");
   });
 
-  test("is split when it exceeds the entry size limit, and the next cycle does the rest", async () => {
+  test("is split when it exceeds the entry size limit, leaving the remaining inputs to the next cycle", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();
@@ -134,7 +134,7 @@ test("retries marking a node as down when Raft rejects the entry", async () => {
   expect(quorum.store.state.node(asId("w1"))?.status.state).toBe("down");
 });
 
-test("suggests unlocking when a manager misses heartbeats and autolock is on", async () => {
+test("suggests `docker swarm unlock` when a manager misses heartbeats and autolock is on", async () => {
   const spec = { ...defaultSwarmSpec, EncryptionConfig: { AutoLockManagers: true } };
   const version = quorum.store.state.cluster()?.meta.version ?? 0;
   await loop.submit({ kind: "updateCluster", version, spec, newUnlockKey: "key" }, signal);
@@ -177,7 +177,7 @@ test("skips unreadable rows after an election, and logs that once", async () => 
 });
 
 describe("loss of leadership", () => {
-  test("reports an unknown outcome for an unresolved proposal, and rejects queued inputs", async () => {
+  test("reports an unknown outcome for a proposal still in flight, and rejects queued inputs", async () => {
     quorum.automatic = false;
     const inFlight = loop.submit(secret("s1"), signal);
     await quorum.arrival();
@@ -299,7 +299,7 @@ describe("a new leader", () => {
       await states(200);
       await seen("w1");
       await states(2_800);
-      await seen("w2"); // A reconnecting node can delay the heartbeats of other nodes.
+      await seen("w2"); // Nodes that are reconnecting can delay the heartbeats of nodes that are already connected.
       expect(await states(5_700)).toEqual({ m1: "ready", w1: "ready", w2: "ready" });
       expect(await states(6_000)).toEqual({ m1: "down", w1: "down", w2: "down" });
     });

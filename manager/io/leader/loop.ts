@@ -56,7 +56,10 @@ export class LeaderLoop {
   readonly #options: LoopOptions;
   readonly #planning = new IncrementalPlanner();
   readonly #leases = new Leases();
-  /** Tracks the previous leader's nodes until they reconnect. Empty until the state is up to date. */
+  /**
+   * Tracks the nodes that have not yet reconnected after the leader change. Empty until this leader has applied all
+   * earlier entries.
+   */
   #reconnectGrace = new ReconnectGrace([], { now: 0, timeoutMs: 0, quietMs: 0, graceMs: 0, timeoutMsMax: 0 });
   readonly #notifier = new Notifier();
   readonly #shutdown = new AbortController();
@@ -78,7 +81,7 @@ export class LeaderLoop {
       // Apply everything that previous leaders committed before making the first decision.
       await raft.readIndex({ signal: this.#shutdown.signal });
     } catch (error) {
-      if (error instanceof RaftError || this.#shutdown.signal.aborted) return; // Leadership was lost before the loop started. The owner calls `stop`.
+      if (error instanceof RaftError || this.#shutdown.signal.aborted) return; // Leadership was lost before the loop started. The Leader that owns this loop will call `stop`.
       throw error;
     }
     if (this.#shutdown.signal.aborted) return;
@@ -148,7 +151,7 @@ export class LeaderLoop {
     return nodes * times.spreadMsPerNode + Math.max(0, nodes - 1_000) * times.spreadMsPerExtraNode;
   }
 
-  /** Marks the nodes as unknown. Each node must connect to this leader before it is ready again. */
+  /** Marks all nodes that are not down as unknown. Each node must connect to this leader before it is ready again. */
   #takeOver(): void {
     const { store, clock } = this.#options;
     const unknown: QueuedInput[] = [];
@@ -157,7 +160,7 @@ export class LeaderLoop {
     for (const { id, status } of store.state.nodes()) {
       if (status?.state === "down") continue; // A row written by an older version may lack any field.
       const isNew = status?.address === "";
-      // A node may have registered before this cycle, and must keep its lease.
+      // A node that connected before this point already has a lease, which must not be replaced.
       if (isNew && !this.#leases.has(id)) this.expect(id);
       if (!this.#leases.has(id)) expected.push(id);
       // The node did not connect to the previous leader either.
@@ -177,8 +180,8 @@ export class LeaderLoop {
       quietMs,
       graceMs,
     });
-    // Queue these first. A node that has already connected reports that it is ready only once, so that report must be
-    // applied last.
+    // Put the "unknown" updates at the front of the queue. A node that has already connected reports "ready" only once,
+    // so that report must be applied after them.
     this.#queue.unshift(...unknown);
   }
 
@@ -245,7 +248,8 @@ export class LeaderLoop {
     } catch (error) {
       this.#planning.markLost();
       const failure = toProposalError(error);
-      // Requeue the leader's own observations, because they will not be reported again.
+      // Requeue the observations that the leader made itself, such as heartbeat timeouts, because no node will send
+      // them again.
       this.#queue.unshift(...decided.filter(({ isOwn }) => isOwn));
       if (failure.code === "OUTCOME_UNKNOWN") this.#respondWhenResolved(decided, cycle, failure);
       else for (const queued of decided) queued.reject(failure);

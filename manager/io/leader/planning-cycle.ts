@@ -20,7 +20,7 @@ export type Input =
   | { readonly kind: "command"; readonly command: Command }
   | { readonly kind: "observation"; readonly observation: Observation };
 
-/** The result of applying an input to the draft. It is valid only once the entry is committed. */
+/** The result of applying one input. It takes effect only once the cycle's Raft entry is committed. */
 export type Outcome =
   | { readonly kind: "done"; readonly result: CommandResult }
   | { readonly kind: "refused"; readonly error: SkeinError };
@@ -36,7 +36,7 @@ export interface PlanningCycle {
 export interface CycleOptions {
   readonly context: Context;
   /**
-   * Writes all consequences of the inputs to the draft, and returns the time of the next plan. May throw
+   * Writes all changes that follow from the inputs to `draft`, and returns when to plan next. May throw
    * UnplannableError.
    */
   readonly plan: (draft: Draft) => Instant;
@@ -48,10 +48,10 @@ export interface CycleOptions {
 }
 
 /**
- * Runs one planning cycle: applies each input to a separate draft, plans over the result, and returns one Raft entry.
- * Reports are limited to what fits into an entry. If the entry is still too large, the cycle retries with half of the
- * inputs, down to a single input, which may use Raft's maximum entry size. The next cycle processes the remaining
- * inputs and continues an unfinished plan.
+ * Runs one planning cycle: applies the inputs, runs the planner on the result, and returns one Raft entry. Each input
+ * is applied in its own transaction (a draft), so that it can fail on its own. If the entry is too large, the cycle
+ * retries with half of the inputs, down to a single input, which may use Raft's maximum entry size. The next cycle
+ * processes the remaining inputs and continues an unfinished plan.
  */
 export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
   for (let applyInput = countFittingInputs(inputs); ; applyInput = Math.ceil(applyInput / 2)) {
@@ -63,7 +63,10 @@ export function runPlanningCycle(state: State, inputs: readonly Input[], options
   }
 }
 
-/** Returns undefined if one of several inputs makes planning fail. The caller then bisects the inputs to find it. */
+/**
+ * Returns undefined if one of several inputs makes planning fail. The caller then bisects the inputs to find the faulty
+ * input.
+ */
 function attemptPlannable(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle | undefined {
   const { quarantine, onInternalError } = options;
   for (;;) {
@@ -78,7 +81,8 @@ function attemptPlannable(state: State, inputs: readonly Input[], options: Cycle
     }
     if (inputs.length > 1) return undefined;
     const isCommand = inputs[0]?.kind === "command";
-    // Commit the plan without the input, because the planner's cache reflects that plan.
+    // Reject the input, but still commit the plan that was made without it, because the planner's cache now reflects
+    // that plan.
     if (cycle.cause instanceof EntryTooLargeError && (isCommand || cycle.faultyRows.length === 0)) {
       return { ...before, outcomes: [{ kind: "refused", error: invalid(cycle.cause.message) }] };
     }
@@ -103,7 +107,10 @@ function tryAttempt(state: State, inputs: readonly Input[], options: CycleOption
   }
 }
 
-/** Returns how many inputs to try first. A discarded cycle costs as much as a committed one. */
+/**
+ * Returns how many inputs to try first, based on the number of task reports. Trying too many is expensive, because a
+ * discarded cycle costs as much as a committed cycle.
+ */
 function countFittingInputs(inputs: readonly Input[]): number {
   let reports = 0;
   const tooMany = inputs.findIndex((input) => {
@@ -123,7 +130,8 @@ function attemptCycle(
   const size = new EntrySize();
   const outcomes: Outcome[] = [];
   for (const input of inputs) {
-    // Otherwise a hundred large configs would be encoded and discarded in each of a hundred cycles.
+    // Stop once the entry is full. Otherwise, with a hundred large configs queued, every cycle would encode all of them
+    // and then discard all but a few.
     if (size.bytes >= limits.entryBytesMax) break;
     outcomes.push(take(draft, input, { context, onInternalError, size }));
   }
@@ -142,8 +150,9 @@ function attemptCycle(
 class EntryTooLargeError extends Error {}
 
 /**
- * Blames the service with the largest share of the entry, so that it is quarantined. Otherwise Raft would reject the
- * same plan in every cycle. Only objects accepted by an older version can be this large.
+ * Builds the error for an oversized entry. It names the service that takes up most of the entry, so that this service
+ * is quarantined. Otherwise Raft would reject the same plan in every cycle. Only objects accepted by an older version
+ * can be this large.
  */
 function tooLarge(bytes: number, changes: readonly Change[], unplanned: readonly Change[]): UnplannableError {
   const cause = new EntryTooLargeError(
@@ -200,7 +209,8 @@ function tryInput(draft: Draft, input: Input, { context, onInternalError, size }
     const result = input.kind === "command" ? execute(sub, input.command, context) : noResult;
     if (input.kind === "observation") observe(sub, input.observation, context);
     for (const change of sub.changes()) {
-      // All commands in a cycle append to one audit record, which appears once in the entry.
+      // All commands in a cycle append to the same audit record, which appears only once in the entry, so count only
+      // the appended part.
       if (change.table === "audit") size.addBytes(jsonBytes(change.row?.changes.at(-1)));
       else size.add(change);
     }
@@ -208,7 +218,8 @@ function tryInput(draft: Draft, input: Input, { context, onInternalError, size }
     return { kind: "done", result };
   } catch (error) {
     if (error instanceof SkeinError) return { kind: "refused", error };
-    // Discard the input's draft. Crashing would not help: the client would retry and crash one manager after another.
+    // Discard the changes made by this input. Crashing would not help: the client would retry and crash one manager
+    // after another.
     const internalError = error instanceof Error ? error : new Error(String(error));
     onInternalError(internalError);
     return toRejection(internalError);

@@ -26,7 +26,8 @@ export class IncrementalPlanner {
   #draft: Draft | undefined;
 
   /**
-   * Writes all consequences of the changes to the draft. Returns the time of the next plan. Throws UnplannableError.
+   * Runs the planner on the uncommitted changes in `draft`, and adds its results to the draft. Returns when to plan
+   * next. Throws UnplannableError.
    */
   plan(draft: Draft, options: { readonly now: Instant; readonly mint: <Kind extends string>() => Id<Kind> }): Instant {
     const { now } = options;
@@ -36,7 +37,7 @@ export class IncrementalPlanner {
     if (this.#quarantine.retry(draft.changes(), now)) this.#resetCache();
     const covered = this.#quarantine.mask(draft);
     try {
-      if (this.#isPlanPending) this.#cache.undo(); // The last plan was part of an entry that was too large, so it was not proposed.
+      if (this.#isPlanPending) this.#cache.undo(); // If a plan is still pending, its entry was too large and was never proposed, so its cache updates were undone above.
       this.#isPlanPending = true;
       const { wakeAt } = plan(covered, { ...options, dirty: this.#dirty, cache: this.#cache });
       if (this.#dirty === "everything") this.#quarantine.writeReasons(draft);

@@ -46,7 +46,7 @@ test("waits longer after each reconnect while more than half of the nodes are mi
   expect([early.next, late.next]).toEqual([5_500, 3_500]);
 });
 
-test("suppresses lease expiry after each reconnect, but not after an ordinary heartbeat", () => {
+test("suspends heartbeat timeouts after each reconnect, but not after an ordinary heartbeat", () => {
   const grace = createGrace();
   expect(grace.suppressExpiryUntil).toBe(Number.NEGATIVE_INFINITY);
   grace.markReconnected(a, 200);

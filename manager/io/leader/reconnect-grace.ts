@@ -7,8 +7,8 @@ export interface ReconnectGraceTimes {
   /** No node is marked down until this long after the latest reconnect. */
   readonly quietMs: number;
   /**
-   * Replaces `quietMs` while so many nodes are missing that they are probably late rather than down. Leases of
-   * connected nodes also do not expire for this long after a reconnect.
+   * Used instead of `quietMs` while so many nodes are missing that they are probably slow to reconnect rather than
+   * down. Heartbeat timeouts of connected nodes are also suspended for this long after each reconnect.
    */
   readonly graceMs: number;
   /** After this time, all missing nodes are marked down unconditionally. */
@@ -17,7 +17,8 @@ export interface ReconnectGraceTimes {
 
 /**
  * Tracks the nodes that have not reconnected after a leader change. A leader needs time to accept thousands of
- * sessions, and a queued node is not dead, so missing nodes are marked down only once reconnects have stopped.
+ * sessions, and a node that is waiting to be accepted is not down. Missing nodes are therefore marked down only once no
+ * more nodes are reconnecting.
  */
 export class ReconnectGrace {
   readonly #missing: Set<NodeId>;

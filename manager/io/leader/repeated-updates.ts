@@ -28,5 +28,5 @@ export class RepeatedUpdates {
   }
 }
 
-/** Every ReadPoint response includes all tracked services. */
+/** The maximum number of tracked services. It is limited because every ReadPoint response lists all of them. */
 const servicesMax = 1_000;

@@ -83,7 +83,7 @@ function setUp(more: Partial<LogsRequest> = {}) {
   };
 }
 
-test("resumes within a timestamp, and delivers a late line of the other stream", async () => {
+test("resumes between lines with the same timestamp, and delivers a delayed line from the other output stream", async () => {
   const { write, reconnect, requests, received } = setUp();
   write(90, "a");
   write(95.5, "bc");
@@ -96,13 +96,13 @@ test("resumes within a timestamp, and delivers a late line of the other stream",
   expect(await received()).toEqual(["a", "bc", "d", "e", "after the clock was set back"]);
 });
 
-test("ignores tail for a task that is created later", () => {
+test("ignores `tail` for a task that is created after the client started following", () => {
   const { commit, requests } = setUp({ tail: "0" });
   commit(taskIn("running", "t2", startedAt + 1));
   expect(requests.map(({ tail }) => tail)).toEqual(["0", "all"]);
 });
 
-test("keeps tail for an interrupted request when the tail reaches back to the start", async () => {
+test("keeps `tail` when retrying a request if the tail still includes all lines written since the client started following", async () => {
   const { write, reconnect, requests, received } = setUp();
   reconnect();
   write(99, "before");
@@ -133,7 +133,7 @@ test("ends a task's stream only after the last lines of the terminated task", as
   expect(await received()).toEqual(["last", "finished"]);
 });
 
-test("warns once about a log that cannot be read, and abandons it when the task has terminated", async () => {
+test("warns once about an unreadable log, and stops retrying after the task has terminated", async () => {
   const { source, commit, received } = setUp();
   commit(taskIn("failed"));
   for (const _ of [1, 2, 3]) {

@@ -68,12 +68,12 @@ export class LogFollower {
       if (change.table !== "task") continue;
       const { id, row } = change;
       if (row === undefined)
-        this.#removed(id as TaskId); // The table is "task".
+        this.#removed(id as TaskId); // The cast is safe because the table is "task".
       else if (target.id === (target.kind === "service" ? row.serviceId : row.id)) this.#follow(row, true);
     }
   }
 
-  /** A task whose log is still being read finishes when its stream ends. */
+  /** Handles a deleted task. If its log is still being read, nothing happens until that stream ends. */
   #removed(id: TaskId): void {
     if (this.#finished.has(id)) this.#forget(id);
     else if (this.#context.request.target.id === id && !this.#followers.has(id)) this.#finish(id);
@@ -88,7 +88,7 @@ export class LogFollower {
     else if (port.view().task(taskId) === undefined) this.#forget(taskId);
   }
 
-  /** Bounds the memory usage of a long-running stream. */
+  /** Drops a deleted task from the list of finished tasks, which bounds the memory usage of a long-running stream. */
   #forget(taskId: TaskId): void {
     this.#finished.delete(taskId);
     this.#context.reader.records.push({ kind: "removed", taskId });
@@ -101,7 +101,7 @@ export class LogFollower {
     if (records.weight === 0) records.push({ kind: "heartbeat" });
   }
 
-  /** Warns once per outage of a node. */
+  /** Warns the client about nodes that are unavailable, once per outage. */
   #checkNodes(): void {
     const { port } = this.#context;
     const view = port.view();

@@ -67,7 +67,7 @@ export function nodeName(view: View, id: NodeId): string {
 export class LogReader {
   readonly records: AsyncQueue<LogRecord>;
   readonly #port: RelayPort;
-  /** The open sources of all readers, by id. */
+  /** The open log requests of all clients, by request ID. */
   readonly #registry: Map<string, LogSource>;
   readonly #sources = new Set<LogSource>();
   readonly #paused = new Set<{ resume(): unknown }>();

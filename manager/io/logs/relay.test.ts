@@ -22,7 +22,7 @@ test("sends response headers immediately, so that the worker does not buffer the
   expect(sent).toHaveLength(1);
 });
 
-test("reports the loss of leadership to a client that follows a service with no tasks", async () => {
+test("reports the loss of leadership to a client that follows the logs of a service with no tasks", async () => {
   let listeners = 0;
   const relay = new LogRelay({
     now: () => 0,
@@ -60,13 +60,13 @@ test("reports no error for a task that was abandoned before it had a container",
   expect(await lines.next()).toEqual({ done: true, value: undefined });
 });
 
-test("streams lines while another node is slow, and names that node at the end if it disconnects", async () => {
+test("streams lines from one node while a second node is slow, and reports at the end that the second node disconnected", async () => {
   const tasks = ["w1", "w2"].map((node) => {
     const task = sampleTask(`t-${node}`, { state: "running", node });
     return { ...task, status: { ...task.status, containerId: `c-${node}` } };
   });
   const requested: skein.v1.ManagerMessage.$Properties[] = [];
-  // The cast is safe because the relay uses only these members.
+  // The cast is safe because the relay uses only these properties.
   const session = {
     send: (message: skein.v1.ManagerMessage.$Properties) => requested.push(message),
   } as unknown as Session;
@@ -93,7 +93,7 @@ test("streams lines while another node is slow, and names that node at the end i
   const lines = relay.read(request, new AbortController().signal)[Symbol.asyncIterator]();
   const first = requested.find(({ logRequest }) => logRequest?.taskId === "t-w1")?.logRequest?.id ?? "";
   const call = Object.assign(new EventEmitter(), { sendMetadata: () => undefined });
-  // The cast is safe because the relay uses only these members.
+  // The cast is safe because the relay uses only these properties.
   relay.publish(asId("w1"), call as unknown as Parameters<LogRelay["publish"]>[1], () => undefined);
   call.emit("data", { id: first, lines: [{ stream: 1, timestamp: "", text: Buffer.from("hello\n") }] });
   call.emit("end");

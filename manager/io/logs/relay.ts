@@ -52,8 +52,8 @@ export class LogRelay {
   publish(node: NodeId, call: PublishCall, reply: PublishReply): void {
     let source: LogSource | undefined;
     let isRejected = false;
-    // Send the headers immediately. Until they arrive, grpc-js on the worker buffers everything that it sends for a
-    // possible retry.
+    // Send the response headers immediately. Until they arrive, the worker's grpc-js keeps a copy of everything it
+    // sends, for a possible retry.
     call.sendMetadata(new grpc.Metadata());
     call.on("data", (chunk: skein.v1.LogChunk.$Properties) => {
       if (isRejected) return;
@@ -89,7 +89,7 @@ export class LogRelay {
     }
   }
 
-  /** Ends all readers' streams with the error. */
+  /** Ends the log streams of all clients with this error. */
   close(error: unknown): void {
     for (const reader of this.#readers) reader.close(error);
   }

@@ -19,7 +19,7 @@ export interface FollowContext {
   readonly reader: LogReader;
   readonly request: LogsRequest;
   readonly port: RelayPort;
-  /** When the client started following, possibly under a previous leader. */
+  /** When the client started following the logs, possibly under a previous leader. */
   readonly startedAt: Instant;
   warn(task: PlacedTask, message: string): void;
   /** Called once, when the task has no more lines. */
@@ -32,15 +32,15 @@ const failuresMax = 3;
 
 type Range = Pick<LogsRequest, "tail" | "since">;
 
-/** Follows the log of one task, and requests the rest again after each interruption. */
+/** Follows the log of one task. After each interruption, it requests the remaining lines. */
 export class TaskFollower {
   readonly task: PlacedTask;
   readonly #context: FollowContext;
   #position: LogPosition | undefined;
   #source: LogSource | undefined;
   /**
-   * Whether the next worker request is sent later than the client's request. If so, `tail` could drop lines written in
-   * between.
+   * True if time has passed between the client's request and the next request to the worker. `tail` could then skip
+   * lines that were written in between.
    */
   #isLate: boolean;
   #ignoresTail = false;
@@ -75,7 +75,7 @@ export class TaskFollower {
     else if (this.#retryInTicks <= 0) this.connect();
   }
 
-  /** Requests the rest of the log, unless a request is open. */
+  /** Requests the remaining lines of the log, unless a request is already in progress. */
   connect(): void {
     if (this.#source !== undefined || this.#isFinished) return;
     const { reader, request } = this.#context;
@@ -107,7 +107,10 @@ export class TaskFollower {
     return { tail: "all", since: formatSince(maxNanos(parseSince(since), this.#startNanos())) };
   }
 
-  /** The task has written at least `tail` lines since the client began to follow. */
+  /**
+   * Requests the log again without `tail`. The task has written at least `tail` lines since the client started
+   * following, so `tail` may have skipped some of them.
+   */
   #restartWithoutTail(): void {
     if (this.#source !== undefined) this.#context.reader.cancel(this.#source);
     this.#source = undefined;

@@ -27,7 +27,7 @@ export function describeFullManagers({ members }: Members, view: View): string |
   return `no space left for the Raft log in ${disks.join(" and in ")}. Free disk space there; recovery is automatic`;
 }
 
-/** Whether full disks prevent a quorum. Only the leader has the reachability of the members. */
+/** Whether full disks prevent a quorum. Only the leader can take unreachable members into account. */
 export function lacksQuorumForSpace({ members }: Members): boolean {
   const voters = members.filter(({ learner }) => !learner);
   const withSpace = voters.filter(({ fullDirectory }) => fullDirectory === undefined);

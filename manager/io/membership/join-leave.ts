@@ -50,13 +50,14 @@ export async function addManager(
   // A new leader's member list may be stale until it has applied all earlier entries.
   if (request.returns) await raft.readIndex({ signal });
   const member = raft.status().members.find(({ id }) => id === raftId);
-  // Do not re-add a removed member. It could process its removal at any moment and stop, while the quorum depends on
-  // its vote.
+  // Do not re-add a member that was removed. It could apply its own removal at any moment and stop, when the quorum
+  // already depends on its vote.
   if (request.returns && member === undefined) return { removed: true };
   const isRegistered = row.manager?.raftId === raftId && row.manager.address === address;
   // Every manager sends this request at startup, including the leader.
   if (nodeId === port.self || (isRegistered && member?.learner === false && member.address === address)) return {};
-  // An earlier call already verified a learner's address, and its link may now be saturated by the state transfer.
+  // Skip the connectivity check for a learner. An earlier call already verified its address, and the state transfer may
+  // now be saturating its link.
   if (!(member?.learner === true && member.address === address)) await dialBack(port, { nodeId, address }, signal);
   leader.joining.add(raftId);
   try {
@@ -74,8 +75,8 @@ export async function addManager(
 }
 
 /**
- * Throws InProgressError if the new member is reachable but has not caught up yet: a large cluster state takes minutes on a slow link. The
- * member stays a learner, and the transfer continues between calls.
+ * Adds a voting member. Throws InProgressError if the member is reachable but has not caught up yet, which can take
+ * minutes for a large state on a slow link. The member then stays a learner, and the transfer continues between calls.
  */
 async function addVoter(
   raft: RaftNode,
@@ -106,7 +107,8 @@ export async function removeManager(
   const registeredRaftId = leader.view().node(nodeId)?.manager?.raftId;
   const raft = port.raft();
   if (nodeId === port.self) {
-    // The next leader removes this manager. A leader that removed itself would leave the swarm leaderless for a while.
+    // Transfer leadership, so that the next leader removes this manager. A leader that removed itself would leave the
+    // swarm leaderless for a while.
     await raft.transferLeadership(undefined, { signal });
     throw new NotLeaderError(raft.status().leaderAddress);
   }
@@ -139,7 +141,7 @@ function requireRaftIdAvailable(
   if (taken) throw new SkeinError("PRECONDITION", { reason: `Raft ID ${raftId} belongs to another node` });
 }
 
-/** Verifies that the address reaches the calling node, before the quorum depends on that node. */
+/** Verifies that the advertised address leads to the calling node, before the quorum starts to depend on that node. */
 async function dialBack(
   port: MemberChangePort,
   { nodeId, address }: { readonly nodeId: NodeId; readonly address: string },

@@ -4,7 +4,7 @@ import type { Node, Role } from "../../../model/node/node.ts";
 import { type MembershipState, nextMembershipAction, UnknownMembers, unknownMemberTimeoutMs } from "./reconcile.ts";
 
 const node = (id: string, wanted: Role, raftId?: number): Node =>
-  // The decision uses only these fields.
+  // The code under test reads only these fields.
   ({
     id,
     spec: { Role: wanted },
@@ -24,11 +24,11 @@ const nextAction = (part: Partial<MembershipState>) =>
 describe("nextMembershipAction", () => {
   const settled = [node("n1", "manager", 1), node("n2", "manager", 2), node("w", "worker")];
 
-  test("returns nothing when the node rows match the Raft members", () => {
+  test("returns no action when the stored managers match the Raft members", () => {
     expect(nextAction({ nodes: settled, members: members(1, 2) })).toBeUndefined();
   });
 
-  test("removes a demoted manager from Raft, then updates its row", () => {
+  test("removes a demoted manager from Raft, then updates its node object", () => {
     const nodes = [node("n1", "manager", 1), node("n2", "worker", 2)];
     expect(nextAction({ nodes, members: members(1, 2) })).toEqual({ kind: "demote", nodeId: "n2", raftId: 2 });
     expect(nextAction({ nodes, members: members(1) })).toEqual({ kind: "clearRow", nodeId: "n2" });
@@ -70,7 +70,7 @@ describe("nextMembershipAction", () => {
     expect(nextAction({ raftId: 9, nodes, members: joined })).toEqual({ kind: "takeOver", manager: own, lost: ["n2"] });
   });
 
-  test("removes a member that has no node row once its join has timed out", () => {
+  test("removes a Raft member that has no node object once its join has timed out", () => {
     const expired = { nodes: settled, members: members(1, 2, 9) };
     const unknown = new UnknownMembers();
     const next = (now: number, ...joining: number[]) =>

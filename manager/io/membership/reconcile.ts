@@ -4,11 +4,11 @@ import type { Member, RaftStatus } from "../../../raft/io/types.ts";
 import { keepsQuorum, type Voter } from "../../control/context.ts";
 import { isHealthy } from "./full-disks.ts";
 
-/** A step that makes Raft's members match the managers in the rows. */
+/** A step towards making the Raft membership match the managers in the cluster state. */
 export type MembershipAction =
   /**
-   * This manager has recovered alone from a loss of quorum. The rows still contain its previous Raft ID and managers
-   * that are no longer members.
+   * This manager has recovered from a loss of quorum as the only member. The cluster state still contains its previous
+   * Raft ID, and managers that are no longer members.
    */
   | { readonly kind: "takeOver"; readonly manager: Member; readonly lost: readonly NodeId[] }
   /** Demotes a manager: removes it from Raft, then updates its row. */
@@ -67,14 +67,20 @@ export function getVoters({ members }: Pick<RaftStatus, "members">): readonly Vo
   return members.filter(({ learner }) => !learner).map((member) => ({ id: member.id, reachable: isHealthy(member) }));
 }
 
-/** How long a member may exist without a node row. It may have started joining under the previous leader. */
+/**
+ * How long a Raft member may exist without a node row before it is removed. The member may have started joining under
+ * the previous leader.
+ */
 export const unknownMemberTimeoutMs = 30_000;
 
 /** Tracks Raft members that have no node row, and reports them for removal after a timeout. */
 export class UnknownMembers {
   readonly #since = new Map<number, number>();
 
-  /** Members in `joining` are exempt, because a join can take several attempts. */
+  /**
+   * Returns the Raft IDs of members that have had no node row for longer than the timeout. Members in `joining` are
+   * exempt, because a join can take several attempts.
+   */
   forgotten(
     { nodes, members }: Pick<MembershipState, "nodes" | "members">,
     joining: ReadonlySet<number>,

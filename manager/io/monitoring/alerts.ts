@@ -19,7 +19,7 @@ export interface AlertsPort {
 }
 
 const periodMs = 10_000;
-/** Transient problems are ignored, because deploys and restarts cause them briefly. */
+/** A problem must last this long to trigger an alert, because deploys and restarts cause brief problems. */
 const settleMs = 30_000;
 const retryMsMax = 600_000;
 
@@ -85,7 +85,7 @@ export class AlertNotifier {
     } catch (error) {
       if (signal.aborted) return;
       failure = getErrorMessage(error);
-      // A webhook that accepted some messages is only rate limiting, so the backoff is reset.
+      // If the webhook accepted some messages before failing, it is only rate limiting, so the backoff is reset.
       const ms = nextBackoffDelay({ first: periodMs, max: retryMsMax }, told === alert.told ? backoff?.ms : undefined);
       this.#backoffs.set(alert.id, { until: now + ms, ms });
     }

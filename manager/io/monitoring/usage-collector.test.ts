@@ -56,7 +56,7 @@ async function cores(leader: UsageCollector, span: Span, subject: UsageSubject =
   return (await leader.chart(subject, span)).steps.map((step) => step?.cpu);
 }
 
-test("stores a day of history in under 4 KB per task, transfers only new samples, and restores it on a new leader", async () => {
+test("keeps a day of usage history in under 4 KB per task, fetches only new samples, and refetches all after a leader change", async () => {
   const leader = newLeader();
   await pass(2_000, leader);
   expect(Math.max(...w1.replyBytes)).toBeLessThan(300);
@@ -82,7 +82,7 @@ test("does not request a history again while the previous reply is in transit", 
   expect(w1.replyBytes).toHaveLength(1);
 });
 
-test("sums a service's tasks without double counting during an update", async () => {
+test("sums the usage of a service's tasks without counting old and new tasks twice during an update", async () => {
   nodes.set("w2", Object.assign(new FakeNode(), { tasks: { t2: 1 } }));
   await pass(5);
   w1.tasks = { t3: 2 };
@@ -91,7 +91,7 @@ test("sums a service's tasks without double counting during an update", async ()
   expect((await cores(newLeader(), "day", { node: asId("w1"), task: asId("t1") })).at(-1)).toBe(2);
 });
 
-test("keeps the history when a node loses it or goes down", async () => {
+test("keeps the leader's copy of a usage history when the node loses its own copy or goes down", async () => {
   const leader = newLeader();
   await pass(2, leader);
   w1.history = new UsageHistory();
@@ -117,7 +117,7 @@ test("ignores an invalid reply without affecting the metrics of other nodes", as
   expect((await cores(newLeader(), "hour")).at(-1)).toBe(2);
 });
 
-test("evicts the tasks that ended first when there are too many", async () => {
+test("evicts the history of the earliest terminated tasks when too many tasks are stored", async () => {
   await pass(15);
   w1.tasks = Object.fromEntries(Array.from({ length: seriesMax }, (_, at) => [`new${at}`, 1]));
   await pass(1);

@@ -14,13 +14,16 @@ type QueryClient = Pick<NodeQueryClient, "knows" | "ask">;
 
 export interface CollectorPort {
   readonly nodes: () => readonly NodeId[];
-  /** Returns undefined while the node has no session. Each session has a distinct object. */
+  /**
+   * Returns the query client of the node's session, or undefined while the node has no session. Each session has its
+   * own client object.
+   */
   readonly questionsOf: (node: NodeId) => QueryClient | undefined;
   readonly clock: Pick<Clock, "now">;
   readonly signal: AbortSignal;
 }
 
-/** The leader's copy of one node's history. */
+/** The leader's copy of one node's resource usage history. */
 interface HistoryCopy {
   readonly history: UsageHistory;
   /** The node's time at its last reply, and its offset from the leader's clock. */
@@ -122,7 +125,7 @@ export class UsageCollector implements UsageBackend {
       if (known !== undefined && (known.minute === minute || this.#copying.has(client))) return known.done;
       this.#copying.add(client);
       const copy = this.#copy(node, client).finally(() => this.#copying.delete(client));
-      // Readers time out quickly, but a late reply is still stored.
+      // Callers stop waiting after a short timeout, but a reply that arrives later is still stored.
       const done = abortable(copy, AbortSignal.timeout(replyMs));
       this.#lastQuery.set(client, { minute, done });
       return done;

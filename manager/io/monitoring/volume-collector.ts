@@ -7,7 +7,7 @@ import { parseInventoryReply } from "../../../model/parse/volume-message.ts";
 import type { NodeClient } from "../../api/backend.ts";
 
 interface CollectorPort {
-  /** Each session has a distinct object. */
+  /** Returns the query client of the node's session. Each session has its own client object. */
   questionsOf(node: NodeId): NodeClient | undefined;
   submit(command: Command, signal: AbortSignal): Promise<unknown>;
 }
@@ -22,7 +22,9 @@ interface CollectorOptions {
 const pollDelayMs = 100;
 const retryMs = 2_000;
 
-/** Keeps one long poll for the volume inventory open in each session, and submits the replies. */
+/**
+ * Keeps a long poll for the volume inventory open on every node session, and stores each reply in the cluster state.
+ */
 export class VolumeCollector {
   readonly #port: CollectorPort;
   readonly #polled = new WeakSet<NodeClient>();
@@ -33,7 +35,10 @@ export class VolumeCollector {
     this.#options = options;
   }
 
-  /** Called when an observation is committed. The first observation of a session starts its poll. */
+  /**
+   * Called when a status report from a node is committed. The first report of a session starts the poll for that
+   * session.
+   */
   onObservation({ nodeId }: Observation): void {
     const client = this.#port.questionsOf(nodeId);
     if (client?.knows("volumes") !== true || this.#polled.has(client)) return;
@@ -43,7 +48,7 @@ export class VolumeCollector {
 
   /** Runs until the session ends. Never rejects. */
   async #poll(nodeId: NodeId, client: NodeClient): Promise<void> {
-    // Thousands of polls must not all listen on one signal.
+    // Derive a separate signal, so that thousands of polls do not all add listeners to the same signal.
     const signal = AbortSignal.any([this.#options.signal]);
     const isOpen = (): boolean => !signal.aborted && client.knows("volumes");
     let known: number | undefined;

@@ -23,7 +23,7 @@ import type { SignerOptions } from "../../ca/io/signer.ts";
 
 /** The ALPN name of relayed connections. */
 export const apiRelayProtocol = "skein-api-relay";
-/** The number of relayed connections that a manager keeps open. */
+/** The maximum number of relayed connections that a manager keeps open. */
 export const apiRelaysMax = 64;
 const apiRelayTimeoutMs = 30_000;
 
@@ -45,7 +45,7 @@ interface Responder {
 }
 
 const requestBytesMax = 16_384;
-/** Limits the work that one node can cause. */
+/** The minimum interval between certificates signed for the same node, which limits the work that a node can cause. */
 const signingIntervalMs = 5_000;
 const responderLifetimeMs = 600_000;
 
@@ -94,7 +94,8 @@ export class ApiRelayHandler {
       return known.server;
     const server = createResponder(spec, this.#options);
     this.#responders.set(key, { purpose, createdAt: now, server });
-    // No request matches an empty purpose, so signing is retried after the interval.
+    // If signing fails, store an empty `purpose`. It matches no request, so signing is retried after
+    // `signingIntervalMs`.
     server.catch(() => this.#responders.set(key, { purpose: "", createdAt: now, server }));
     return server;
   }
@@ -136,7 +137,7 @@ function readLine(socket: TLSSocket): Promise<string> {
 }
 
 function parseRequest(line: string): ApiRelayRequest {
-  const { nodeId, reason, names, addresses } = JSON.parse(line) as Record<string, unknown>; // Each field is checked below.
+  const { nodeId, reason, names, addresses } = JSON.parse(line) as Record<string, unknown>; // The cast is safe because each field is validated below.
   const isReason = (value: unknown): value is ApiRelayRequest["reason"] =>
     typeof value === "string" && Object.hasOwn(unavailableReasons, value);
   if (typeof nodeId !== "string" || !isReason(reason) || !Array.isArray(names) || !Array.isArray(addresses)) {

@@ -6,7 +6,7 @@ import { callOnce, unary } from "./calls.ts";
 
 afterEach(() => void vi.useRealTimers());
 
-test("reports a synchronous throw like a rejection, so that callers are redirected to the leader", async () => {
+test("handles a synchronous throw like a rejected promise, so that callers are still redirected to the leader", async () => {
   const failing = unary(() => {
     throw new NotLeaderError("192.0.2.1:2377");
   });

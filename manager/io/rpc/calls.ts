@@ -143,7 +143,8 @@ export async function callLeader<Request, Response>(
       }
       const redirect = getRedirect(error);
       last = redirect === undefined ? fromServiceError(error) : new SkeinError("NO_LEADER", {});
-      // The only known address belongs to another swarm, so a retry would not help.
+      // The only known address presented an untrusted certificate, so it belongs to another swarm and a retry would not
+      // help.
       if (isCertificateError(error) && addresses.length === 1) throw last;
       if (redirect === undefined && !(last instanceof SkeinError && last.code === "UNAVAILABLE")) throw last;
       const leaderAddress = redirect?.leaderAddress;
@@ -172,7 +173,10 @@ export function unary<Request, Response>(
   };
 }
 
-/** Callers running older versions also retry, until their timeout. */
+/**
+ * Converts the error to UNAVAILABLE with an in-progress marker. Callers that run an older version ignore the marker,
+ * but still retry until their timeout.
+ */
 function inProgressStatus({ message: reason }: InProgressError): grpc.ServerErrorResponse {
   const status = toServiceError(new SkeinError("UNAVAILABLE", { reason }));
   status.metadata?.set(inProgressKey, "1");

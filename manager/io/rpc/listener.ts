@@ -40,7 +40,10 @@ export class ManagerListener {
   readonly #servers: Readonly<Record<CallerKind, grpc.Server>>;
   readonly #stopUpdates: () => void;
   readonly #anonymous = new Set<TLSSocket>();
-  /** Limited separately, so that API clients of a worker cannot prevent nodes from joining. */
+  /**
+   * Relayed API connections. They have their own limit, so that a worker's API clients cannot use up the connections
+   * that joining nodes need.
+   */
   readonly #relays = new Set<TLSSocket>();
 
   /** Throws SkeinError UNKNOWN if it cannot listen on the address. */

@@ -58,7 +58,7 @@ const plain = places.flatMap((place) => [
   ...numbers.map((number) => field(place, 1, number)),
   ...contents.map((content) => field(place, 2, content)),
 ]);
-/** A truncated message, an empty message, and each field above in place of a nested message. */
+/** The malformed inputs: a truncated message, an empty message, and each field above in place of a nested message. */
 const wrong = [Buffer.alloc(0), Buffer.from([0x0a, 0x7f]), ...plain];
 const nested = places.flatMap((place) => plain.map((part) => field(place, 2, part)));
 const hello = field(1, 2, Buffer.alloc(0));
@@ -122,7 +122,7 @@ async function runAdminCommand(name: string): Promise<void> {
   await leader.submit({ kind: "createNetwork", spec: networkSpec(name, []) }, signal);
 }
 
-/** Returns all rows except the callers' own, ignoring the status of nodes that never started. */
+/** Returns all rows except those of the calling nodes. The status of nodes that never started is ignored. */
 function getRows(state: State): readonly string[] {
   const nodes = [...state.nodes()].filter(({ id }) => id !== asId("w1") && id !== asId("m2"));
   const still = nodes.map(({ meta, status, ...row }) => row);
