@@ -32,7 +32,7 @@ test("sorts tasks by CPU usage, falls back to engine stats, and lists unresponsi
   });
 });
 
-test("names the service when it does not exist", async () => {
+test("names the service in the error when the service does not exist", async () => {
   const outcome = await skein(["top", "nothing"], { host: stub.host });
   expect(outcome).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("service nothing not found") });
 });

@@ -115,8 +115,8 @@ async function fetchUsage({ api }: Context, names: readonly string[]): Promise<r
 }
 
 /**
- * Older nodes and leaders collect no usage metrics. For their tasks, the caller falls back to the engine's stats
- * endpoint.
+ * Fetches the usage metrics that the leader has collected. Older nodes and leaders collect none, so the caller falls
+ * back to the engine's stats endpoint for their tasks.
  */
 async function fetchCollectedUsage(
   api: Context["api"],

@@ -21,7 +21,10 @@ export interface WaitOptions {
   readonly quiet?: boolean | undefined;
   /** In nanoseconds. 0 disables the timeout. */
   readonly timeout?: number | undefined;
-  /** Skips the monitor period. Used for dependencies, because a deploy monitors all of its services at the end. */
+  /**
+   * Skips the monitor period. Used while waiting for dependencies, because a deploy monitors all of its services at the
+   * end.
+   */
   readonly skipsMonitor?: boolean;
 }
 
@@ -97,8 +100,8 @@ interface StatusTimes {
 }
 
 /**
- * A service has converged once it has been settled for its monitor period. A failure must persist briefly before it is
- * reported.
+ * Classifies a service's progress. A service has converged once it has stayed in the desired state for its monitor
+ * period. A failure must persist briefly before it is reported.
  */
 function classifyProgress(
   view: Convergence,
@@ -124,7 +127,8 @@ function createPoller(
 ): () => Promise<readonly Convergence[] | UnavailableError> {
   const ids = targets.map(({ id }) => id);
   const known = new Map<string, Node>();
-  // Managers without a leader hold requests for a while, so allow the last response to arrive slightly late.
+  // Managers without a leader delay their responses while they wait for an election, so allow the last response to
+  // arrive slightly after the timeout.
   const deadlineMs = Math.ceil(timeoutMs) + finalResponseGraceMs;
   const deadline = timeoutMs > 0 && deadlineMs < timerMsMax ? AbortSignal.timeout(deadlineMs) : undefined;
   const until = deadline === undefined ? signal : AbortSignal.any([signal, deadline]);

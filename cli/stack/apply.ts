@@ -15,13 +15,14 @@ const attemptsMax = 5;
 
 /**
  * Creates or updates all objects of a stack. Returns undefined if a dependency fails to start. Other clients may deploy
- * or remove the stack concurrently, so this adopts objects that they create and recreates objects that they remove. The
- * stack ends up either complete or absent.
+ * or remove the stack concurrently, so this function reuses objects that they create and recreates objects that they
+ * remove. The stack ends up either complete or absent.
  */
 export async function applyStack(context: Context, request: DeployRequest): Promise<readonly WaitTarget[] | undefined> {
   for (let attempts = 1; ; attempts += 1) {
     const progress: DeployProgress = { touchedPaths: [], hasWaited: false };
-    // A removal while the deploy is waiting for a service is intentional, so do not recreate the stack.
+    // If the stack is removed while this deploy waits for a service, the removal is the newer command, so do not
+    // recreate the stack.
     const isLast = (): boolean => progress.hasWaited || attempts === attemptsMax;
     try {
       const waitTargets = await applyOnce(context, request, progress);
@@ -76,7 +77,10 @@ async function fetchNetworksByName(api: Api, stack: string): Promise<ReadonlyMap
   return new Map((await api.get<readonly Network[]>("/networks", { filters })).map((item) => [item.Name, item]));
 }
 
-/** Whether some but not all services were removed. If all were removed, the removal came after the deploy. */
+/**
+ * Whether some but not all of the deployed services were removed. If all were removed, the removal is treated as having
+ * happened after the deploy.
+ */
 async function isPartiallyRemoved(api: Api, stack: string, waitTargets: readonly WaitTarget[]): Promise<boolean> {
   const existingIds = new Set((await listStackServices(api, stack)).map(({ ID }) => ID));
   const left = waitTargets.filter(({ id }) => existingIds.has(id));

@@ -78,7 +78,7 @@ describe("concurrent deploys of the same files", () => {
     }
   });
 
-  test.runIf(existsSync(docker))("succeed when one or both use the docker CLI", async () => {
+  test.runIf(existsSync(docker))("succeed when one or both deploys use the docker CLI", async () => {
     const folders = [checkout("a", "1"), checkout("b", "1")] as const;
     expect(await cluster.runConcurrently([deployWithSkein(folders[0]), deployWithDocker(folders[1])])).toMatchObject([
       success,
@@ -131,7 +131,7 @@ describe("a deploy that waits for a dependency", () => {
     expect(outcomes).toMatchObject([success, success]);
   });
 
-  test("preserves the changes of a later deploy", async () => {
+  test("does not overwrite the changes of a deploy that started later", async () => {
     const early = deployWithSkein(ordered("a", "1"), attached)();
     await cluster.pauseUntilServiceExists("shop_db");
     expect(await deployWithSkein(ordered("b", "2"))()).toMatchObject(success);

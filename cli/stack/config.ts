@@ -26,7 +26,7 @@ export const config = command({
     const skipInterpolation = values["skip-interpolation"] === true;
     const loaded = await loadFiles(context, values, { skipInterpolation });
     for (const warning of loaded.warnings) context.terminal.warn(`warning: ${warning}\n`);
-    // Names cannot be validated without interpolation.
+    // Skip validation if variables were not interpolated, because names that contain variables cannot be validated.
     if (!skipInterpolation)
       checkStack(loaded, loaded.compose.name ?? placeholderName, createDataReader(context.directory));
     // Redirected output must be exact, because escaping a control character could change its meaning.

@@ -23,7 +23,10 @@ import { type StoredVersions, withNewestVersions } from "./secret-config.ts";
 export interface DeployProgress {
   /** API paths of the objects that this deploy has created or updated. */
   readonly touchedPaths: string[];
-  /** Whether the deploy has waited for a service. If so, concurrent changes to the stack are newer than this deploy. */
+  /**
+   * Whether the deploy has waited for a dependency to start. If so, any concurrent change to the stack counts as newer
+   * than this deploy, and must not be overwritten.
+   */
   hasWaited: boolean;
 }
 
@@ -129,7 +132,10 @@ function concurrentCreateError({ Name }: ServiceSpec): CliError {
   return new CliError(`service ${Name} was created by a concurrent deploy and was left unchanged`);
 }
 
-/** After a wait, a later deploy's changes must not be overwritten. */
+/**
+ * Returns the query parameters that forbid overwriting concurrent changes. They apply once this deploy has waited for a
+ * dependency, because any concurrent deploy is then the newer one.
+ */
 function getOverwriteQuery({ hasWaited }: ServiceUpdate): Readonly<Record<string, string>> {
   return hasWaited ? { overwrite: "false" } : {};
 }

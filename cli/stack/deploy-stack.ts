@@ -35,7 +35,8 @@ export async function deployStack(context: Context, request: StackRequest): Prom
     options.detach === true
       ? reportKeptImages(context, waitTargets)
       : await waitForServices(context, waitTargets, options);
-  // After a failed deploy, a rollback may need the objects of the previous compose file.
+  // Prune only after a successful deploy, because a rollback after a failure may need the objects of the previous
+  // compose file.
   if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
   return exitCode;
 }

@@ -90,8 +90,8 @@ function getStackName({ name }: Compose): string {
 
 async function requireManager(api: Api, stack: string): Promise<void> {
   const { Swarm: swarm } = await api.get<Info>("/info");
-  // The swarm error may be transient, as during an election. This request either succeeds by now or fails with the
-  // actual cause.
+  // The error in /info may be transient, as during an election. Send a manager request, which either succeeds or fails
+  // with the actual cause.
   if ((swarm.Error ?? "") !== "") await listStackServices(api, stack);
   else if (!swarm.ControlAvailable) {
     throw new CliError(

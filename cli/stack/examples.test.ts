@@ -47,7 +47,7 @@ const fixtureDirectory = new URL("../compose/test/examples/", import.meta.url);
 const examples = readdirSync(fixtureDirectory).flatMap((name) => {
   const entries = Object.entries(
     parse(readFileSync(new URL(name, fixtureDirectory), "utf8")) as Readonly<Record<string, Example>>,
-  ); // The fixture format described above.
+  ); // The cast matches the fixture format described above.
   return entries.map(([title, example]) => [`${name}: ${title}`, example] as const);
 });
 
@@ -98,10 +98,10 @@ describe.each(examples)(
     });
 
     test("passes the managers' validation", async () => {
-      await makeExternal(parse((await run("config")).stdout) as Compose); // The output format of `stack config`.
+      await makeExternal(parse((await run("config")).stdout) as Compose); // The cast matches the output format of `stack config`.
       stub.requests.length = 0;
       const { exitCode, said: messages } = await run("deploy", "-d", "--resolve-image", "never", "test");
-      // The stub already has this network, regardless of the file's settings.
+      // Ignore warnings about the network that already exists in the stub, whose settings can differ from the file's.
       const fileWarnings = messages.filter((line) => !line.startsWith("network test_default differs"));
       expect({ exitCode, said: fileWarnings }).toEqual({
         exitCode: 0,

@@ -157,7 +157,7 @@ test.each([
   expect((await deploy(file(after), "--dry-run"))[1]).toContain("differs from the file");
 });
 
-test("the view role gets an export with a missing-values notice and cannot use --dry-run", async () => {
+test("a user with the view role gets an export with a notice about hidden values, and cannot use --dry-run", async () => {
   const file = shop({ environment: { TOKEN: "secret" } });
   await deploy(file);
   cluster.callAs({ name: "ann", role: "view" });

@@ -105,7 +105,7 @@ async function previewNetwork(api: Api, requested: NetworkRequest): Promise<Stac
   );
 }
 
-/** Sending the same spec again resumes a paused update. */
+/** Reports a restart if the service has a paused update, because sending the same spec again resumes that update. */
 function previewResume(before: Service | undefined, { effect, details }: ServiceChange): Partial<StackChange> {
   const isResumed = effect !== "restart" && before?.UpdateStatus?.State.endsWith("paused") === true;
   return isResumed ? { effect: "restart", details: [...details, "resumes the paused update"] } : {};
@@ -157,7 +157,10 @@ async function previewReferences(
   };
 }
 
-/** Stored specs reference networks by ID. Networks that the deploy would create have no ID yet. */
+/**
+ * Replaces network names with IDs, because stored specs reference networks by ID. A network that the deploy would
+ * create has no ID yet, and keeps its name.
+ */
 async function withNetworkIds(api: Api, spec: ServiceSpec): Promise<ServiceSpec> {
   const attachments = (spec.TaskTemplate.Networks ?? []).map(async (attachment) => {
     const found = await findNetwork(api, attachment.Target, "swarm");

@@ -9,8 +9,9 @@ import { listStackObjects, removeIfExists, type StackObject } from "./remove.ts"
 import { versionLabel } from "./secret-config.ts";
 
 /**
- * The stack's networks, secrets and configs that neither the compose file nor a service needs. An object that the file declares as
- * external is needed, even if the stack created it. `isUser` selects the services whose references count.
+ * Returns the stack's networks, secrets and configs that neither the compose file nor a service needs. An object that
+ * the file declares as external counts as needed, even if the stack created it. `isUser` selects the services whose
+ * references are considered.
  */
 export async function findUnusedObjects(
   api: Api,
@@ -35,7 +36,10 @@ export async function findUnusedObjects(
   return candidates.filter(({ id }) => !used.has(id));
 }
 
-/** With `--detach`, an update may still fail and roll back to the previous spec. */
+/**
+ * Returns the specs that the service may still run. This includes the previous spec if an unfinished update (with
+ * `--detach`) could still roll back automatically.
+ */
 function getActiveSpecs({ Spec, PreviousSpec, UpdateStatus }: Service): readonly Service["Spec"][] {
   const mayRollBack = UpdateStatus?.State === "updating" && Spec.UpdateConfig?.FailureAction === "rollback";
   return mayRollBack && PreviousSpec !== undefined ? [Spec, PreviousSpec] : [Spec];

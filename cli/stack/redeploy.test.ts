@@ -79,7 +79,7 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     expect(PreviousSpec).toEqual(Spec);
   });
 
-  test("does not run again for a skein command that sends no rerun parameter, as older versions do", async () => {
+  test("does not run again when the request has no rerun parameter, as with older skein clients", async () => {
     await deployUntil("skein", "complete");
     await run("skein", "service", "update", "-d", "shop_migrate");
     expect(iteration()).toBe(0);
@@ -128,7 +128,7 @@ describe("a deploy right after stack rm", () => {
 });
 
 test.runIf(hasDocker).each(["skein", "docker"] as const)(
-  "%s finds a network with capitals in --network name=",
+  "%s finds a network whose name has capital letters, given as --network name=",
   async (client) => {
     await run(client, "network", "create", "-d", "overlay", "Back");
     await run(
@@ -182,7 +182,7 @@ describe("--prune", () => {
     expect(names()).toEqual(["shop_front", "shop_site", "shop_site.2"]);
   });
 
-  test("with --detach keeps the objects that an automatic rollback needs", async () => {
+  test("with --detach, keeps the objects that an automatic rollback needs", async () => {
     await deploy("skein", before);
     await cluster.pauseUntilServiceExists("shop_web");
     const web = { ...after.services.web, deploy: { update_config: { failure_action: "rollback" } } };

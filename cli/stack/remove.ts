@@ -10,7 +10,10 @@ import { boolFlag } from "../flag.ts";
 import { compareStrings } from "../text/strings.ts";
 
 const pollMs = 200;
-/** Lower than the number of deploy attempts, so that a concurrent deploy wins. */
+/**
+ * The maximum number of removal rounds. It is lower than the number of deploy attempts, so that a concurrent deploy
+ * outlasts the removal and leaves a complete stack.
+ */
 const roundsMax = 3;
 
 export const remove = command({
@@ -37,8 +40,8 @@ export const remove = command({
 });
 
 /**
- * Removes all objects with the stack's label, including objects from a concurrent deploy. Stops after a few rounds, so
- * that a client that keeps deploying the stack wins.
+ * Removes all objects with the stack's label, including objects from a concurrent deploy. Stops after a few rounds if
+ * another client keeps recreating the stack.
  */
 export async function removeStack(context: Context, stack: string): Promise<"removed" | "deployed" | "failed"> {
   const { api, terminal } = context;

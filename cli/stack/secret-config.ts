@@ -18,7 +18,7 @@ export interface StoredVersions {
   readonly kind: Kind;
   /** Maps the name in the compose file to the name of the newest version. */
   readonly renamed: ReadonlyMap<string, string>;
-  /** All versions except the newest two, because a rollback needs the second newest. */
+  /** The versions to remove: all except the newest two. The second newest is kept for a rollback. */
   readonly outdated: readonly SecretOrConfig[];
 }
 
@@ -79,8 +79,8 @@ export interface FilePreview extends StoredFile {
 }
 
 /**
- * Predicts the result of `storeFile`. Managers never return a secret's content, so this sends an update with the
- * existing labels. The update changes nothing, and is rejected if the content differs.
+ * Predicts the result of `storeFile`. Managers never return a secret's content, so this function compares the content
+ * by sending an update with the existing labels. That update changes nothing, and is rejected if the content differs.
  */
 export async function previewFile(api: Api, kind: Kind, spec: SecretOrConfigSpec): Promise<FilePreview> {
   const versions = await listVersions(api, kind, spec.Name);
@@ -109,7 +109,7 @@ export async function removeOutdated({ api, terminal }: Context, { kind, outdate
       terminal.printLine(`Removing outdated ${kind} ${Spec.Name}`);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      // This does not fail the deploy. The next deploy retries the removal.
+      // A failed removal does not fail the deploy. The next deploy retries the removal.
       if (!error.reason.includes("is in use"))
         terminal.warn(`warning: failed to remove ${kind} ${Spec.Name}: ${indentContinuationLines(error.reason)}\n`);
     }

@@ -52,7 +52,7 @@ test.each(["[{ driver: nvidia, count: 1 }]", "[{ count: 1, capabilities: [comput
   },
 );
 
-test("names the missing capabilities of a device reservation", async () => {
+test("reports that a device reservation has no capabilities key", async () => {
   const { stderr } = await config(web("deploy: { resources: { reservations: { devices: [{ count: 1 }] } } }"));
   expect(stderr).toContain("capabilities: is required: add capabilities: [gpu]");
 });
@@ -111,13 +111,13 @@ test.each([
   ["UTF-16 without a byte order mark", Buffer.from(base, "utf16le"), "save it as UTF-8"],
   ["an empty file", "", "1:1 the file is empty"],
   ["a file with only comments", "# services:\n\n", "1:1 the file is empty or has only comments"],
-])("names the cause and its position: %s", async (_, compose, message) => {
+])("names the cause and position of a YAML mistake: %s", async (_, compose, message) => {
   const { exitCode, stderr } = await config(compose);
   expect(exitCode).toBe(1);
   expect(stderr).toMatch(message);
 });
 
-test("accepts fences and no-break spaces inside values", async () => {
+test("accepts Markdown code fences and no-break spaces inside values", async () => {
   const service = await webService(
     web("labels:\n      a: 5\u00a0km\n      b: '\u00a0'\n      c: |\n        ```\n        x:\u00a0y"),
   );

@@ -17,6 +17,6 @@ export function readKeyFile(path: string, directory: string): readonly string[] 
   } catch (error) {
     throw new CliError(`failed to read --key-file ${path}: ${getErrorMessage(error)}`);
   }
-  // Windows editors and PowerShell may have saved the file as UTF-16.
+  // Strip NUL bytes, because Windows editors and PowerShell may have saved the file as UTF-16.
   return parseSecretKeys(bytes.toString("latin1").replaceAll("\0", ""), `--key-file ${path}`);
 }

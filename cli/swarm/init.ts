@@ -68,7 +68,10 @@ export const init = command({
   },
 });
 
-/** Lists the fields that the user explicitly set to the value that the docker CLI sends by default. */
+/**
+ * Lists the fields that the user explicitly set to their default value. The daemon needs this list to tell them apart
+ * from omitted flags, for which the docker CLI sends the same values.
+ */
 function getExplicitDefaults(
   autolock: boolean | undefined,
   maskLength: number | undefined,

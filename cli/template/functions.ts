@@ -38,7 +38,7 @@ const stringFunctions: Functions = {
 
 const functions: Functions = {
   nil: () => null,
-  // JSON.stringify leaves some terminal control characters unescaped.
+  // Escape the result again, because JSON.stringify leaves some terminal control characters unescaped.
   json: ([value]) => escapeControls(JSON.stringify(value ?? null)),
   split: ([value, separator]) => toText(value).split(toText(separator)),
   len: ([value]) => getLength(value),
@@ -83,7 +83,7 @@ function joinWithLimit(parts: readonly string[], separator: string): string {
 function getItem(value: unknown, key: unknown): unknown {
   if (Array.isArray(value)) return (value as readonly unknown[])[toNumber(key)];
   if (typeof value !== "object" || value === null) return undefined;
-  return (value as Readonly<Record<string, unknown>>)[toText(key)]; // Any object can be indexed by a string.
+  return (value as Readonly<Record<string, unknown>>)[toText(key)]; // The cast is safe, because any object can be indexed by a string.
 }
 
 function getLength(value: unknown): number {

@@ -49,7 +49,7 @@ function renderRows(template: string, listing: Listing, sanitize: ((text: string
   return listing.rows.map((row) => `${render(template, row, { strict: true, sanitize })}\n`).join("");
 }
 
-/** Shells pass \t and \n as two literal characters. */
+/** Converts \t and \n to a tab and a newline, because shells pass each of them as two literal characters. */
 function unescapeFormat(format: string): string {
   return format.replaceAll("\\t", "\t").replaceAll("\\n", "\n");
 }

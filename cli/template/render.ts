@@ -51,7 +51,8 @@ function createDialect(sanitize: Sanitizer | undefined): Dialect<unknown> {
     countOutput: addCost,
     format: (value, pipe) => formatGoValue(isGeneratedText(pipe) ? value : mapStrings(value, sanitize)),
     callFunction: (name, args) => {
-      // String functions get sanitized arguments, because the newlines and tabs that they add must reach the output.
+      // Sanitize the arguments of a string function instead of its result, because the newlines and tabs that the
+      // function adds must reach the output.
       const values = args.map(({ value, isLiteral }) =>
         isLiteral || !isStringFunction(name) ? value : mapStrings(value, sanitize),
       );
@@ -83,7 +84,7 @@ function getField(value: unknown, name: string): unknown {
   return Reflect.get(value, name);
 }
 
-/** Some fields of a table row are methods, such as `{{.Label "key"}}`. */
+/** Calls the value if it is a method. Some fields of a table row are methods, such as `{{.Label "key"}}`. */
 function callMethod(value: unknown, args: readonly unknown[]): unknown {
   if (typeof value === "function") return Reflect.apply(value, undefined, args);
   if (args.length > 0) throw new TemplateError("a field takes no arguments");

@@ -61,7 +61,7 @@ export class Cluster {
     this.#script.run(command);
   }
 
-  /** Stops tasks from starting until `work` is called. Resolves when the named service exists. */
+  /** Prevents tasks from starting until `runTasks` is called. Resolves when the named service exists. */
   async pauseUntilServiceExists(service: string): Promise<void> {
     this.#autoStartsTasks = false;
     while (this.world.state.serviceByName(service) === undefined) {

@@ -1,6 +1,6 @@
 /**
  * Command lines for which docker and skein must send the same requests. `before` is setup, and only the requests of
- * `args` are compared. No line has two secrets or a port range in one flag, because docker sends those in random
+ * `args` are compared. No command line uses two secrets or a port range, because docker sends those items in random
  * order.
  */
 export interface CommandLine {
@@ -197,8 +197,8 @@ const creations: readonly (readonly [string, readonly string[]])[] = [
   ],
   ["credential spec", ["--credential-spec", "config://key", "nginx"]],
   ["rollback settings", [...toArguments(rollbackSettings), "nginx"]],
-  ["file of variables", ["--env-file", "full.env", "-e", "PLAIN=flag", "nginx"]],
-  ["isolation and registry login", ["--isolation", "default", "--with-registry-auth", "nginx"]],
+  ["env file", ["--env-file", "full.env", "-e", "PLAIN=flag", "nginx"]],
+  ["isolation and registry credentials", ["--isolation", "default", "--with-registry-auth", "nginx"]],
 ];
 
 const updates: readonly (readonly [string, readonly string[]])[] = [
@@ -259,7 +259,7 @@ const updates: readonly (readonly [string, readonly string[]])[] = [
   ],
   ["health", ["--health-cmd", "true", "--health-retries", "1"]],
   [
-    "times of the health check",
+    "health check timing",
     toArguments({
       "--health-interval": "9s",
       "--health-timeout": "8s",
@@ -267,7 +267,7 @@ const updates: readonly (readonly [string, readonly string[]])[] = [
     }),
   ],
   [
-    "program, isolation and limits",
+    "entrypoint, isolation and limits",
     toArguments({
       "--entrypoint": "sh -c",
       "--isolation": "default",
@@ -279,14 +279,17 @@ const updates: readonly (readonly [string, readonly string[]])[] = [
       "--max-concurrent": "2",
     }),
   ],
-  ["registry login", ["--with-registry-auth"]],
+  ["registry credentials", ["--with-registry-auth"]],
   [
     "groups and search domains",
     toArguments({ "--group-add": "docker", "--dns-option-add": "ndots:2", "--dns-search-add": "lan" }),
   ],
-  ["a secret more", ["--secret-add", "source=key,target=/run/other"]],
+  ["additional secret", ["--secret-add", "source=key,target=/run/other"]],
   ["no healthcheck", ["--no-healthcheck"]],
-  ["hosts and names", ["--host-add", "b:10.0.0.2", "--host-rm", "db", "--dns-add", "8.8.8.8", "--dns-rm", "1.1.1.1"]],
+  [
+    "extra hosts and DNS servers",
+    ["--host-add", "b:10.0.0.2", "--host-rm", "db", "--dns-add", "8.8.8.8", "--dns-rm", "1.1.1.1"],
+  ],
   [
     "kernel",
     [
@@ -332,7 +335,7 @@ const otherCommands: readonly CommandLine[] = [
   { name: "scale", before: [[...web, "nginx"]], args: ["service", "scale", "--detach", "web=4"] },
   { name: "rollback", before: [[...web, "nginx"]], args: ["service", "rollback", "--detach", "web"] },
   {
-    name: "update that takes away",
+    name: "update that removes settings",
     before: [
       [
         ...web,

@@ -75,7 +75,7 @@ describe("waiting for convergence", () => {
     expect(outcome.stderr).toContain(args);
   });
 
-  test("treats a requested rollback as a success", async () => {
+  test("treats a completed rollback as a success when the user requested it", async () => {
     await run(...create, "-d", "nginx");
     stub.state.statusAfterUpdate = { State: "rollback_completed", Message: "rollback completed", StartedAt: "2026" };
     expect(await run("service", "rollback", "web")).toMatchObject({ exitCode: 0 });
@@ -256,7 +256,7 @@ test("service explain shows whether each node is eligible, and every reason why 
   expect(stub.requests.map(({ call }) => call)).toContain("GET /skein/v1/services/web/explain");
 });
 
-test("node outage shows where tasks would move, which would be missing, and the loss of quorum", async () => {
+test("node outage shows where tasks would move, which tasks could not be rescheduled, and whether quorum would be lost", async () => {
   const { exitCode, stdout, stderr } = await run("node", "outage", "m1");
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,

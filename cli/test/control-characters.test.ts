@@ -144,7 +144,7 @@ function failedTask(service: Row): Row {
   return {
     ID: `task${String(service["ID"])}`,
     CreatedAt: "2026-01-01T00:00:00Z",
-    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {}, // A stored service always has a spec.
+    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {}, // The cast is safe, because a stored service always has a spec.
     ServiceID: service["ID"] ?? "",
     Slot: 1,
     NodeID: "node1aaaaaaaaaaaaaaaaaaaa",

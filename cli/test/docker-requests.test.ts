@@ -17,7 +17,7 @@ const file = new URL("./docker-requests.json", import.meta.url);
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
 const docker = "/usr/local/bin/docker";
 const hasDocker = existsSync(docker);
-const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly RecordedRequest[]>; // This test writes the file.
+const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly RecordedRequest[]>; // The cast is safe, because this test writes the file.
 const environment = { FROM_SHELL: "shell", HOME: "/home/user" };
 
 let stub: Stub;
@@ -31,15 +31,18 @@ test("has recorded requests for every command line", () => {
 });
 
 /**
- * Flags that only control waiting, and flags for which the docker CLI sends a different request (it drops the start
- * interval).
+ * Flags without a recorded request: flags that only control waiting, and flags for which the docker CLI sends a
+ * different request (it drops the health check start interval).
  */
 const unrecorded = {
   create: ["quiet", "timeout"],
   update: ["quiet", "timeout", "credential-spec", "health-start-interval"],
 };
 
-/** Detects unimplemented flags, because docker's recorded request would have a field that Skein's request lacks. */
+/**
+ * Recording every flag detects unimplemented flags, because docker's recorded request would then have a field that
+ * Skein's request lacks.
+ */
 test.each([
   ["create", createFlags],
   ["update", updateFlags],
@@ -95,7 +98,10 @@ async function recordWrites(line: CommandLine, runLine: (args: readonly string[]
   return sortWrites(stub.writes()).map(stripCheckoutPath);
 }
 
-/** Docker sends services, networks and environment lines in the random order of a Go map. */
+/**
+ * Sorts the requests, because docker sends services, networks and environment variables in the random order of a Go
+ * map.
+ */
 function sortWrites(writes: readonly RecordedRequest[]): readonly RecordedRequest[] {
   const key = (write: RecordedRequest): string =>
     `${rank(write.call)} ${write.call} ${JSON.stringify(getObjectName(write))}`;
@@ -112,7 +118,7 @@ function getObjectName(write: RecordedRequest): unknown {
 
 /** Removes this checkout's path from the request, so that it is the same on every host. */
 function stripCheckoutPath(write: RecordedRequest): RecordedRequest {
-  return JSON.parse(JSON.stringify(write).replaceAll(directory, "/compose-files")) as RecordedRequest; // The type is unchanged.
+  return JSON.parse(JSON.stringify(write).replaceAll(directory, "/compose-files")) as RecordedRequest; // The cast is safe, because the replacement does not change the type.
 }
 
 function runDocker(args: readonly string[]): Promise<{ status: number | null; stderr: string }> {

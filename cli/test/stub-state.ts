@@ -82,7 +82,7 @@ interface Rows {
 }
 
 function swarmRow({ autolock }: StubState): Row {
-  return { ...swarm, Spec: { ...(swarm["Spec"] as Row), EncryptionConfig: { AutoLockManagers: autolock } } }; // The fixture is an object.
+  return { ...swarm, Spec: { ...(swarm["Spec"] as Row), EncryptionConfig: { AutoLockManagers: autolock } } }; // The cast is safe, because the fixture is an object.
 }
 
 function handleRequest(request: StubRequest, rows: Rows): StubResponse {
@@ -97,7 +97,7 @@ function handleRequest(request: StubRequest, rows: Rows): StubResponse {
     case "version":
       return ok({ Version: "0.1.0", ApiVersion: "1.50", MinAPIVersion: "1.24", Os: "linux", Arch: "amd64" });
     case "info":
-      return ok({ ...info, Swarm: { ...(info["Swarm"] as Row), LocalNodeState: rows.state.localNodeState } }); // The fixture is an object.
+      return ok({ ...info, Swarm: { ...(info["Swarm"] as Row), LocalNodeState: rows.state.localNodeState } }); // The cast is safe, because the fixture is an object.
     case "swarm":
       if (name === "unlockkey") return ok({ UnlockKey: `SWMKEY-1-${"k".repeat(43)}` });
       return name === "init" ? ok("node1aaaaaaaaaaaaaaaaaaaa") : ok(name === undefined ? swarmRow(rows.state) : null);
@@ -177,7 +177,7 @@ function handleServices(
     return ok(found.map(withUpdateStatus));
   }
   if (name === "create") {
-    const spec = request.body as Row; // The request body is a spec.
+    const spec = request.body as Row; // The cast is safe, because the request body is a spec.
     // Derive the ID from the name, because docker creates a stack's services in random order.
     const id = `service${String(spec["Name"] ?? "unnamed")}`.padEnd(25, "a");
     const status = { RunningTasks: 2, DesiredTasks: 3, CompletedTasks: 0 };
@@ -213,7 +213,7 @@ function handleServiceAction(path: string, { services, state }: Rows): StubRespo
   if (verb === "explain") return ok({ Nodes: nodeExplanations });
   const row = services.get(id) ?? [...services.values()].find((service) => getName(service) === id);
   if (row === undefined) return notFound(`service ${id}`);
-  const spec = row["Spec"] as Row; // A stored service always has a spec.
+  const spec = row["Spec"] as Row; // The cast is safe, because a stored service always has a spec.
   if (verb === "rebalance")
     return ok({
       Status: state.rebalance,
@@ -269,13 +269,13 @@ function handleTasks({ services, state }: Rows, name: string | undefined): StubR
 
 /** Returns all desired tasks of a replicated service, running on the first node. */
 function runningTasks(service: Row): readonly Row[] {
-  const spec = service["Spec"] as Row; // A stored service always has a spec.
+  const spec = service["Spec"] as Row; // The cast is safe, because a stored service always has a spec.
   const mode = spec["Mode"] as { readonly Replicated?: { readonly Replicas?: number } };
   const count = mode.Replicated?.Replicas ?? 1;
   return Array.from({ length: count }, (_, index) => ({
     ID: index === 0 ? getLoggingTaskId(String(service["ID"])) : `task${index + 1}of${String(service["ID"])}`,
     CreatedAt: created,
-    Spec: spec["TaskTemplate"] as Row, // A spec always has a task template.
+    Spec: spec["TaskTemplate"] as Row, // The cast is safe, because a spec always has a task template.
     ServiceID: service["ID"] ?? "",
     Slot: index + 1,
     NodeID: "node1aaaaaaaaaaaaaaaaaaaa",
@@ -293,7 +293,7 @@ function handleNetworks(request: StubRequest, { networks }: Rows, name: string |
     );
   }
   if (name === "create") {
-    const body = request.body as Row; // The request body is a network.
+    const body = request.body as Row; // The cast is safe, because the request body is a network.
     const id = `net${String(body["Name"])}`;
     networks.set(String(body["Name"]), { ...body, Id: id, Scope: "swarm" });
     return { status: 201, json: { Id: id, Warning: "" } };
@@ -317,7 +317,7 @@ function handleSecretsOrConfigs(
     return ok(found.filter((row) => labels.every((label) => hasLabel(row, label))));
   }
   if (name === "create") {
-    const spec = request.body as Row; // The request body is a spec.
+    const spec = request.body as Row; // The cast is safe, because the request body is a spec.
     const id = `stored${rows.size + 1}`;
     rows.set(String(spec["Name"]), storedRow(id, spec));
     return { status: 201, json: { ID: id } };
@@ -329,7 +329,7 @@ function handleSecretsOrConfigs(
     return { status: 204 };
   }
   if (verb !== "update") return ok(row);
-  const [before, after] = [row["Spec"], request.body] as readonly Row[]; // The request body is a spec.
+  const [before, after] = [row["Spec"], request.body] as readonly Row[]; // The cast is safe, because the request body is a spec.
   const isSame = before?.["Data"] === undefined || before["Data"] === after?.["Data"];
   return isSame ? ok(null) : { status: 400, json: { message: "only updates to Labels are allowed" } };
 }
@@ -370,26 +370,26 @@ function logBytes(serviceId: string, line: string): Buffer {
 function getFilterValues(request: StubRequest, key: string): readonly string[] {
   const text = request.query.get("filters");
   if (text === null) return [];
-  const filters = JSON.parse(text) as Readonly<Record<string, Readonly<Record<string, boolean>>>>; // Docker's filter format.
+  const filters = JSON.parse(text) as Readonly<Record<string, Readonly<Record<string, boolean>>>>; // The cast matches Docker's filter format.
   return Object.keys(filters[key] ?? {});
 }
 
 function hasLabel(row: Row, label: string): boolean {
-  return hasOwnLabel(row["Spec"] as Row, label); // Every object except a network has a spec.
+  return hasOwnLabel(row["Spec"] as Row, label); // The cast is safe, because every object except a network has a spec.
 }
 
 function hasOwnLabel(object: Row, label: string): boolean {
   const [key = "", value] = label.split("=");
-  const labels = (object["Labels"] ?? {}) as Readonly<Record<string, string>>; // The API defines labels as a string map.
+  const labels = (object["Labels"] ?? {}) as Readonly<Record<string, string>>; // The cast is safe, because the API defines labels as a string map.
   return Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
 }
 
 function getName(row: Row): string {
-  return String((row["Spec"] as Row)["Name"]); // Every object except a network has a spec.
+  return String((row["Spec"] as Row)["Name"]); // The cast is safe, because every object except a network has a spec.
 }
 
 function getHostname(row: Row): string {
-  return String((row["Description"] as Row)["Hostname"]); // Every node has a description.
+  return String((row["Description"] as Row)["Hostname"]); // The cast is safe, because every node has a description.
 }
 
 function storedRow(id: string, spec: Row): Row {

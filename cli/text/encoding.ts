@@ -1,4 +1,7 @@
-/** Decodes a text file: UTF-16 if it starts with that byte order mark, as files written by Windows PowerShell do, and otherwise UTF-8. */
+/**
+ * Decodes a text file as UTF-16 if it starts with a UTF-16 byte order mark, as files written by Windows PowerShell do.
+ * Otherwise decodes it as UTF-8.
+ */
 export function decodeText(bytes: Uint8Array): string {
   const [first, second] = bytes;
   if (first === 0xff && second === 0xfe) return new TextDecoder("utf-16le").decode(bytes);

@@ -28,7 +28,7 @@ export function isImageReference(image: string): boolean {
   return new RegExp(pattern).test(image);
 }
 
-/** A colon before the last slash separates the registry's port, not a tag. */
+/** Whether the image name has a tag. A colon before the last slash separates the registry's port, not a tag. */
 function hasTag(name: string): boolean {
   return /:./s.test(name.slice(name.lastIndexOf("/") + 1));
 }

@@ -1,8 +1,8 @@
 import type { IncomingMessage } from "node:http";
 
 /**
- * Authenticates a single browser. Any local process or web page can connect to the port, but only the dashboard has the
- * session token, which it stores per origin and sends with each request.
+ * Authenticates a single browser. Any local process or web page can connect to the port, but only the dashboard page
+ * has the session token. The page keeps the token in per-origin browser storage, and sends it with each request.
  */
 export class BrowserSession {
   /** A one-time ticket that is exchanged for the session token. */

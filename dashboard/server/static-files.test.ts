@@ -7,7 +7,10 @@ import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createStaticHandler } from "./static-files.ts";
 
-/* On the remote API port these files need no authentication, so no request for them may harm skeind. */
+/*
+ * On the remote API port, these files are served without authentication, so no request for them must be able to harm
+ * skeind.
+ */
 
 let directory: string;
 const server = createServer();
@@ -27,7 +30,7 @@ afterEach(async () => {
 });
 
 function open(path: string, headers: Record<string, string> = {}): Promise<IncomingMessage> {
-  const { port } = server.address() as AddressInfo; // The server listens on TCP.
+  const { port } = server.address() as AddressInfo; // The cast is safe, because the server listens on TCP.
   return new Promise((resolve, reject) => {
     get({ host: "127.0.0.1", port, path, headers, agent: false }, resolve).once("error", reject);
   });
@@ -68,7 +71,7 @@ test("leaks no file descriptor when a client disconnects early", async () => {
     try {
       return readlinkSync(`/proc/self/fd/${fd}`);
     } catch {
-      return ""; // The descriptor that was used to list the directory.
+      return ""; // Excludes the file descriptor that was opened to list the directory.
     }
   });
   expect(files.filter((path) => path.startsWith(directory))).toEqual([]);

@@ -45,14 +45,14 @@ const contentTypes: Readonly<Record<string, string>> = {
 };
 
 interface StaticFile {
-  /** Stored gzipped, which browsers accept and which uses a third of the memory. */
+  /** The gzipped content. Browsers accept it directly, and it uses a third of the memory. */
   readonly body: Buffer;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 /**
- * Serves the directory's files from memory, because they are few and an upgrade replaces them while the process runs.
- * Any other path gets index.html for client-side routing.
+ * Serves the directory's files from memory, because there are few of them and an upgrade replaces them on disk while
+ * the process runs. Any other path gets index.html for client-side routing.
  */
 export function createStaticHandler(directory: string): StaticHandler {
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());

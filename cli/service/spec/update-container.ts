@@ -60,7 +60,7 @@ export function updateContainer(
   };
   const isEmptied = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
   // Like the docker CLI, omit lists that have become empty.
-  return Object.fromEntries(Object.entries(after).filter(([, value]) => !isEmptied(value))) as unknown as ContainerSpec; // Only optional lists were removed.
+  return Object.fromEntries(Object.entries(after).filter(([, value]) => !isEmptied(value))) as unknown as ContainerSpec; // The cast is safe, because only optional lists were removed.
 }
 
 /** Applies --X-add KEY=VALUE and --X-rm KEY to a map. */
@@ -236,12 +236,15 @@ function updateFileReferences(
   };
 }
 
-/** The length of a truncated ID. A shorter string could be the name of an object that was already removed. */
+/**
+ * The minimum length for matching by ID prefix, which is the length of a truncated ID. A shorter string could be the
+ * name of an object that was already removed.
+ */
 const idLengthMin = 12;
 
 type FileReference = SecretReference | ConfigReference;
 
-/** Matches a secret or config by name, ID or target path. Relative targets are resolved against `directory`. */
+/** Matches a secret or config by name, ID or target path. Relative targets are resolved against the given directory. */
 function createFileMatcher(folder: string) {
   const getId = (file: FileReference): string => ("SecretID" in file ? file.SecretID : file.ConfigID);
   const getName = (file: FileReference): string => ("SecretName" in file ? file.SecretName : file.ConfigName);
@@ -259,7 +262,10 @@ function createFileMatcher(folder: string) {
   };
 }
 
-/** Whether the credential spec refers to this config. A runtime config is kept only while it is referenced. */
+/**
+ * Whether the credential spec refers to this config. A runtime config, which has no file in the container, is kept only
+ * while the credential spec refers to it.
+ */
 function isReferencedByCredentialSpec(
   credential: CredentialSpec | undefined,
   file: ConfigReference,

@@ -161,7 +161,8 @@ function updateEndpoint(
 }
 
 /**
- * "80" matches every port with target 80. "8080:80" matches only that mapping, even if 8080 was assigned automatically.
+ * Whether a --publish-rm pattern matches the port. "80" matches every port with target 80. "8080:80" matches only that
+ * mapping, even if 8080 was assigned automatically.
  */
 function matchesPort(port: PortConfig, pattern: PortConfig, currentPorts: readonly PortConfig[]): boolean {
   const hasSameTarget = (item: PortConfig): boolean =>

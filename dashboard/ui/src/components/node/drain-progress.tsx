@@ -16,7 +16,8 @@ export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode 
   const cluster = useCluster();
   // A drained node gets no new tasks, so one request is enough.
   const { data } = useFetch<readonly Task[]>(withFilters("/tasks", { node: node.id }));
-  // A user restricted to some stacks would see the node as empty too early.
+  // Show nothing to a user who is restricted to some stacks. That user cannot see all tasks, so the node would appear
+  // empty too early.
   if (data === undefined || cluster.caller?.stacks !== undefined) return undefined;
   const tasksByService = groupTasksBy(cluster, "service");
   const slots = new Map(data.map((task) => [`${task.ServiceID} ${task.Slot}`, task]));
@@ -61,7 +62,7 @@ interface Move {
   readonly reason?: string;
 }
 
-/** Returns a slot's drain progress, or undefined once its task has moved. */
+/** Returns the drain progress of one replica, or undefined once its task has moved. */
 function getMoveProgress(tasks: readonly LiveTask[], node: string): Move | undefined {
   const alive = tasks.filter(({ state }) => !["complete", "shutdown", "failed", "rejected"].includes(state));
   const localTask = alive.find((task) => task.node === node && task.state !== "pending" && !task.isAway);

@@ -39,7 +39,10 @@ export function NodeActions({ node }: { readonly node: LiveNode }): ReactNode {
   );
 }
 
-/** The hostname of a node that is down may refer to a newer entry of the same host. */
+/**
+ * Returns the node's name for a CLI command. Uses the ID for a node that is down, because its hostname may refer to a
+ * newer entry of the same host.
+ */
 function nodeArgument({ id, name, state }: LiveNode): string {
   return state === "down" ? id : quoteShellArgument(name);
 }

@@ -11,7 +11,8 @@ import { Gauges } from "../usage/gauges.tsx";
 export function NodeCards(): ReactNode {
   const cluster = useCluster();
   const tasks = groupTasksBy(cluster, "node");
-  // The leader is reported only every ten seconds, whereas a down node is reported immediately.
+  // Ignore a leader that is down. Leader updates arrive only every ten seconds, whereas a down node is reported
+  // immediately.
   const leader = cluster.managers.find(
     ({ Leader, NodeID }) => Leader && cluster.tables.node.get(NodeID)?.state !== "down",
   )?.NodeID;
