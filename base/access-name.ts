@@ -1,5 +1,6 @@
 /**
- * Actor names that events already use: root on a node, clients on the loopback interface, and the managers themselves.
+ * Names that an access grant cannot use, because events already use them as actor names: for the root user on a node,
+ * for clients on the loopback interface, and for the managers.
  */
 const reservedNames: readonly string[] = ["root", "localhost", "skein"];
 

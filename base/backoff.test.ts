@@ -11,6 +11,6 @@ test("derives the next delay from the previous delay", () => {
   expect([undefined, 100, 400].map((previous) => nextBackoffDelay(range, previous))).toEqual([100, 200, 500]);
 });
 
-test("keeps a delay with jitter between 50% and 150%", () => {
+test("keeps a jittered delay between 50% and 150% of the original delay", () => {
   expect([0, 0.5, 1].map((fraction) => withJitter(100, fraction))).toEqual([50, 100, 150]);
 });

@@ -1,5 +1,5 @@
 /**
- * Marks a placeholder API certificate. An issuer with this organization has a common name that explains why the node
- * has no trusted certificate.
+ * The issuer organization of a placeholder API certificate, which a node serves while it has no trusted certificate.
+ * The issuer's common name then explains why the trusted certificate is missing.
  */
 export const noticeOrganization = "skein-notice";

@@ -6,7 +6,8 @@ export function addToCount<Key>(counts: Map<Key, number>, key: Key, by: number):
 }
 
 /*
- * Replacements for Math.min and Math.max, because a large service can have more tasks than a call can have arguments.
+ * `minOf` and `maxOf` replace `Math.min(...numbers)` and `Math.max(...numbers)`, which throw on very long arrays, such
+ * as one number per task of a large service.
  */
 
 export function minOf(numbers: readonly number[]): number {
@@ -22,5 +23,5 @@ export function omit<Value extends object, Key extends keyof Value>(
   keys: readonly Key[],
 ): Omit<Value, Key> {
   const kept = Object.entries(value).filter(([key]) => !keys.some((dropped) => dropped === key));
-  return Object.fromEntries(kept) as Omit<Value, Key>; // The filtered entries are exactly the fields of Value without those keys.
+  return Object.fromEntries(kept) as Omit<Value, Key>; // The cast is safe because the remaining entries are exactly the fields of Value without the omitted keys.
 }

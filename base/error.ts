@@ -1,8 +1,8 @@
 /**
- * All errors that a caller can handle, with their HTTP status and gRPC status name. `rpc: true` marks errors that
- * Docker clients expect with swarmkit's prefix ("rpc error: code = X desc = …"). Codes are public, so never reuse a
- * retired code. Other nodes rebuild an error by matching `text` (see proto/grpc-error.ts), so a text is part of the
- * wire format.
+ * Defines all errors that a caller can handle, with their HTTP status and gRPC status name. `rpc: true` marks errors
+ * that Docker clients expect with swarmkit's prefix ("rpc error: code = X desc = …"). Codes are public, so never reuse
+ * a retired code. A node that receives an error over gRPC rebuilds it by matching the message against `text` (see
+ * proto/grpc-error.ts), so each `text` is part of the wire format.
  */
 export const errorDefinitions = {
   INVALID: { http: 400, grpc: "InvalidArgument", rpc: true, text: "{reason}" },
@@ -105,7 +105,10 @@ export class SkeinError<Code extends ErrorCode = ErrorCode> extends Error {
   get http(): number {
     return errorDefinitions[this.code].http;
   }
-  /** The message for Docker clients, with swarmkit's prefix where they expect it. */
+  /**
+   * The message for Docker clients. It has swarmkit's "rpc error" prefix if Docker clients expect the prefix for this
+   * error.
+   */
   get clientText(): string {
     const definition = errorDefinitions[this.code];
     return definition.rpc ? `rpc error: code = ${definition.grpc} desc = ${this.message}` : this.message;

@@ -11,7 +11,10 @@ export type ConfigId = Id<"config">;
 export type GrantId = Id<"grant">;
 export type AlertId = Id<"alert">;
 
-/** Brands a string that is known to be an ID of this kind, such as a value from a row, a label or a route parameter. */
+/**
+ * Casts a string to an ID of this kind, without validation. Use it for known IDs, such as a value from a stored object,
+ * a label or a route parameter.
+ */
 export function asId<Kind extends string>(text: string): Id<Kind> {
   return text as Id<Kind>; // This is the only cast from a string to an ID.
 }

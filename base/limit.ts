@@ -7,8 +7,8 @@ export const limits = {
   /** Maximum number of inputs (commands, reports, events) per planning cycle. */
   cycleInputsMax: 2_000,
   /**
-   * Maximum number of task reports per planning cycle. Each report adds a task row of about 600 bytes to the cycle's
-   * Raft entry.
+   * Maximum number of task status reports per planning cycle. Each report adds a task record of about 600 bytes to the
+   * Raft entry that the cycle writes.
    */
   cycleReportsMax: 2_000,
   /** Target size in bytes of the Raft entry of one planning cycle. A single change may exceed this. */
@@ -21,8 +21,8 @@ export const limits = {
    */
   serviceTasksMax: 100_000,
   /**
-   * Maximum JSON size of a service spec. One entry can hold the service row (spec, previous spec and ports) and a task
-   * with another copy of the spec, and must fit into `proposalBytesMax`.
+   * Maximum JSON size of a service spec. A single Raft entry may hold the stored service (spec, previous spec and
+   * ports) and a task with another copy of the spec, and that entry must fit into `proposalBytesMax`.
    */
   serviceSpecBytesMax: 1024 * 1024,
   /** Maximum JSON size of a network, node or swarm spec, and of a service's registry credentials. */
@@ -32,16 +32,25 @@ export const limits = {
    * task.
    */
   serviceSecretBytesMax: 128 * 1024 * 1024,
-  /** Maximum total size of the rows of a service's networks. The entry that creates a task rewrites these rows. */
+  /**
+   * Maximum total stored size of the networks that a service uses. The Raft entry that creates a task also rewrites
+   * these networks.
+   */
   serviceNetworkBytesMax: 2 * 1024 * 1024,
-  /** Maximum JSON size of a service's ports and network attachments, multiplied by its task count. */
+  /**
+   * Upper limit for this product: the JSON size of a service's ports and network attachments, times its number of
+   * tasks.
+   */
   serviceEndpointBytesMax: 32 * 1024 * 1024,
-  /** Maximum number of finished tasks deleted per service and planning cycle. */
+  /** Maximum number of finished tasks that one planning cycle deletes per service. */
   taskDeletionsPerCycleMax: 20_000,
   /** Maximum number of tasks placed per planning cycle. The next cycle places the rest. */
   placementsPerCycleMax: 5_000,
   requestBytesMax: 16 * 1024 * 1024,
-  /** Maximum rows and JSON characters of a list response to serialize per event loop iteration (about 5 ms of work). */
+  /**
+   * A list response is serialized in batches, one per event loop iteration. These are the maximum objects and JSON
+   * characters per batch (about 5 ms of work).
+   */
   listBatchRowsMax: 1_000,
   listBatchLengthMax: 1024 * 1024,
   secretBytesMax: 512_000,
@@ -78,7 +87,7 @@ export const limits = {
   affinityTermsMax: 100,
   /** Maximum length of a cron schedule. Listing every minute, hour, day, month and weekday takes 360 characters. */
   scheduleLengthMax: 1_000,
-  /** Maximum number of filter values per request. Each value is compared with every row. */
+  /** Maximum number of filter values per request. Each value is compared with every listed object. */
   filterValuesMax: 1_000,
   /** Maximum nesting depth of arrays and objects in a request. */
   jsonDepthMax: 200,
@@ -103,23 +112,20 @@ export const limits = {
   /** Maximum total length of the expanded templates of a task spec. */
   expandedLengthMax: 4 * 1024 * 1024,
   nameLengthMax: 63,
-  /**
-   * Maximum number of previous specs that a service keeps for rollback, and their maximum total size in the service
-   * row.
-   */
+  /** Maximum number of previous specs that a service keeps for rollback, and the maximum total size of those specs. */
   revisionsMax: 10,
   revisionBytesMax: 64 * 1024,
   reportsPerMessageMax: 1_000,
   assignmentsPerMessageMax: 2_000,
   grpcMessageBytesMax: 32 * 1024 * 1024,
   /**
-   * Maximum size of a worker message. The largest holds a thousand task reports, each with an error of a few thousand
-   * characters.
+   * Maximum size of a message from a worker. The largest message holds a thousand task reports, each with an error of a
+   * few thousand characters.
    */
   workerMessageBytesMax: 8 * 1024 * 1024,
   /**
-   * Maximum size of a message from a client without a certificate. It holds a certificate request, a token and a node
-   * description.
+   * Maximum size of a message from a client without a certificate. Such a message holds a certificate request, a join
+   * token and a node description.
    */
   anonymousMessageBytesMax: 128 * 1024,
   /**
@@ -135,7 +141,7 @@ export const limits = {
   connectionsPerCallerMax: 1_000,
   /** Maximum JSON size of a node description, which consists mostly of engine labels and generic resources. */
   descriptionBytesMax: 64 * 1024,
-  /** Maximum number of stopped standalone containers per node that keep their addresses. */
+  /** Maximum number of stopped standalone containers per node whose IP addresses stay reserved. */
   stoppedContainersPerNodeMax: 100,
   /** Maximum number of standalone containers per node on swarm networks, and maximum JSON size of each attachment. */
   attachmentsPerNodeMax: 2_000,
@@ -162,8 +168,8 @@ export const limits = {
   /** Maximum number of changes in the audit log. */
   auditedChangesMax: 1_000,
   /**
-   * Maximum number of denied requests in the audit log, in addition to successful changes. Similar denials share one
-   * record.
+   * Maximum number of denied requests in the audit log. They do not count toward the limit for successful changes.
+   * Similar denials share one record.
    */
   auditedDenialsMax: 200,
   /** Maximum length of each string in an audit record. */
@@ -172,7 +178,7 @@ export const limits = {
   unlockKeysMax: 100,
   /** Maximum number of stored results of idempotent requests. */
   idempotencyKeysMax: 5_000,
-  /** Number of past runs of a scheduled job that are kept in the service row. */
+  /** Number of past runs that are stored with a scheduled job. */
   jobRunsMax: 10,
   /**
    * Maximum number of concurrent DNS queries per container and per node. Each query may use up to four sockets. A mail
@@ -197,21 +203,25 @@ export const limits = {
 export const times = {
   /** Swarm uses 5 s. With 1 s, a task on a failed worker is replaced in less than five seconds. */
   heartbeatMs: 1_000,
-  /** The configurable range. Workers send at most every 50 ms, and timers overflow after a few weeks. */
+  /**
+   * The allowed range for the heartbeat period. Workers send at most one message every 50 ms, and timers overflow after
+   * a few weeks.
+   */
   heartbeatMsMin: 100,
   heartbeatMsMax: 3_600_000,
   /**
-   * Minimum heartbeat period per node in the cluster, so that the leader receives at most 1,000 heartbeats per second.
+   * The heartbeat period is at least this value times the number of nodes, so that the leader receives at most 1,000
+   * heartbeats per second.
    */
   heartbeatMsPerNode: 1,
   /**
-   * After a leader failure, workers spread their reconnects over this much time per node. A manager needs about this
-   * long to accept a worker.
+   * After a leader failure, workers spread their reconnects over this value times the number of nodes. A manager needs
+   * about this long to accept one worker.
    */
   spreadMsPerNode: 3,
   /**
-   * Extra reconnect spread for each node beyond the first thousand, because a manager cannot handle a longer accept
-   * queue.
+   * Each node beyond the first thousand spreads the reconnects over this much more time, because a manager cannot
+   * handle a longer queue of waiting connections.
    */
   spreadMsPerExtraNode: 9,
   /** Number of missed heartbeats after which a node is marked down. */
@@ -224,14 +234,16 @@ export const times = {
   /** If there is no leader for longer than this, nodes start to back off between connection attempts. */
   leaderlessBackoffAfterMs: 5_000,
   /**
-   * Multiplies the grace period after a long time without a leader, to cover one failed connection attempt and its
-   * backoff.
+   * When the cluster has had no leader for a long time, the new leader multiplies the reconnect grace period by this
+   * factor, to cover one failed connection attempt and its backoff.
    */
   lateLeaderGraceFactor: 4,
   /** While nodes keep reconnecting, a new leader extends the reconnect grace period by up to this factor. */
   reconnectGraceFactorMax: 10,
   restartDelayMs: 5_000,
-  /** Swarm has no backoff and uses the same delay before every restart. */
+  /**
+   * The maximum backoff between restarts of a task. Swarm has no backoff and uses the same delay before every restart.
+   */
   restartDelayMaxMs: 5 * 60_000,
   /** A task that has run for this long is not considered to be crash-looping. */
   stableAfterMs: 10 * 60_000,
@@ -247,15 +259,15 @@ export const times = {
    * to exit.
    */
   unkillableMs: 60_000,
-  /** Cooldown between two rebalancing moves of the same service. */
+  /** Minimum time between two task moves that rebalance the same service. */
   rebalanceCooldownMs: 60_000,
   rebalanceCheckMs: 1_000,
   orphanMs: 24 * 3_600_000,
   /**
-   * A scheduled run that is later than this is a misfire, and is handled according to the skein.schedule.misfire label.
-   * A leader change takes less time than this.
+   * A scheduled job run that is overdue by more than this is a misfire, and is handled according to the
+   * skein.schedule.misfire label. A leader change takes less time than this.
    */
   misfireMs: 60_000,
-  /** A missed run that is later than this is always skipped. */
+  /** A missed job run that is overdue by more than this is always skipped. */
   misfireMaxMs: 3_600_000,
 } as const;

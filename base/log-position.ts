@@ -17,7 +17,7 @@ export interface StreamPosition {
   readonly bytes: number;
 }
 
-/** The streams have separate positions, because the engine may write their lines out of timestamp order. */
+/** stdout and stderr have separate positions, because the engine may interleave their lines out of timestamp order. */
 export interface LogPosition {
   /** The timestamp of the first line. Earlier lines were excluded by `tail` or `since`. */
   readonly first: string;
@@ -37,8 +37,8 @@ export function advancePosition(
 }
 
 /**
- * Returns the time to resume from, in nanoseconds. It is one second before the last line, to include late lines from
- * the other stream.
+ * Returns the time to resume from, in nanoseconds. It is one second before the last line received, because stdout and
+ * stderr lines may be written out of timestamp order.
  */
 export function resumeNanos({ first, stdout, stderr }: LogPosition): bigint {
   const last = maxNanos(timestampNanos(stdout?.timestamp ?? first), timestampNanos(stderr?.timestamp ?? first));
@@ -72,7 +72,7 @@ export function formatSince(nanos: bigint): string {
 
 /** Drops the part of a resumed log that the reader has already received. */
 export class ReplayFilter {
-  /** The streams that have not caught up yet. */
+  /** The streams whose replay has not yet reached the reader's position. */
   readonly #pending = new Map<TimedLine["stream"], { readonly nanos: bigint; bytes: number }>();
 
   constructor(position: LogPosition) {
@@ -90,7 +90,7 @@ export class ReplayFilter {
     if (nanos < pending.nanos) return undefined;
     const skipped = nanos === pending.nanos ? Math.min(pending.bytes, text.length) : 0;
     pending.bytes -= skipped;
-    // Later lines pass even if the node's clock is set back.
+    // Stop filtering a stream once it has caught up, so that later lines pass even if the node's clock is set back.
     if (nanos > pending.nanos || pending.bytes === 0) this.#pending.delete(stream);
     return skipped === text.length ? undefined : text.subarray(skipped);
   }

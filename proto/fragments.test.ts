@@ -32,7 +32,7 @@ test("delivers messages of any size intact and in order", () => {
   expect(sender.isIdle).toBe(true);
 });
 
-test("sends a main-lane message ahead of a partly sent background message", () => {
+test("sends a message in the main lane before the rest of a partly sent background message", () => {
   const { sender, drain } = createPair();
   const [reply, report] = [randomBytes(3 * fragmentBytes), randomBytes(2 * fragmentBytes)];
   sender.send(reply, "background");
@@ -40,7 +40,7 @@ test("sends a main-lane message ahead of a partly sent background message", () =
   expect(toStrings(drain())).toEqual(toStrings([report, reply]));
 });
 
-test("rejects an unknown lane, a tiny fragment and a message above the limit", () => {
+test("rejects an unknown lane, an undersized fragment and an oversized message", () => {
   const receiver = new FragmentReceiver(fragmentBytes);
   const bytes = new Uint8Array(fragmentBytes);
   expect(() => receiver.add({ lane: 2, bytes })).toThrow("unknown lane 2");

@@ -3,10 +3,16 @@ import type { skein } from "./gen/skein.js";
 
 type Fragment = skein.v1.Fragment.$Properties;
 
-/** A fragment takes 250 ms at 1 Mbit/s, so several fragments arrive in each heartbeat period. */
+/**
+ * Sending a fragment takes 250 ms at 1 Mbit/s, so several fragments arrive in each heartbeat period even on a slow
+ * link.
+ */
 export const fragmentBytes = 32 * 1024;
 
-/** Messages within a lane are ordered. A background message is sent only while the main lane is empty. */
+/**
+ * A lane is a send queue, and its messages are delivered in order. Background messages are sent only while the main
+ * lane is empty.
+ */
 const lanes = { main: 0, background: 1 } as const;
 export type Lane = keyof typeof lanes;
 
@@ -18,8 +24,9 @@ export interface FragmentSink {
 }
 
 /**
- * Sends encoded session messages in fragments, one fragment at a time. gRPC delivers only whole messages, so a large message would look
- * like silence to the receiver. Heartbeats are written to the call directly, and wait behind at most one fragment.
+ * Sends encoded session messages in fragments, one fragment at a time. gRPC delivers only whole messages, so the
+ * connection would appear dead to the receiver while a large message is in transit. Heartbeats bypass this class, and
+ * wait behind at most one fragment.
  */
 export class FragmentSender {
   readonly #sink: FragmentSink;
@@ -44,7 +51,8 @@ export class FragmentSender {
   }
 
   /**
-   * Writes the rest of the main lane immediately and drops the background lane. Call this before ending the gRPC call.
+   * Immediately writes all messages queued in the main lane, and discards the queued background messages. Call this
+   * before ending the gRPC call.
    */
   flush(): void {
     this.#queues.background.length = 0;
@@ -59,7 +67,7 @@ export class FragmentSender {
     if (fragment === undefined) this.#sink.onIdle?.();
     else {
       this.#sink.write(fragment, (error) => {
-        // An error terminates the call, and the next session sends the current state.
+        // Stop after an error, which terminates the gRPC call. The next session sends the current state again.
         if (error == null) this.#writeNext();
       });
     }
@@ -103,7 +111,7 @@ export class FragmentReceiver {
   }
 }
 
-/** Limits the number of fragments in a message. */
+/** The minimum size of every fragment except the last. This bounds the number of fragments in a message. */
 const partBytesMin = 1024;
 
 function invalidFragment(cause: string): SkeinError {

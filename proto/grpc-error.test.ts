@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { SkeinError } from "../base/error.ts";
 import { fromServiceError, getRedirect, NotLeaderError, toServiceError } from "./grpc-error.ts";
 
-test("converts a shared error correctly for each of several callers", () => {
+test("converts an error correctly when several calls fail with the same error object", () => {
   // When leadership is lost, all pending calls fail with the same error object.
   const failure = new SkeinError("OUTCOME_UNKNOWN", {});
   for (let caller = 0; caller < 3; caller += 1) {
@@ -30,14 +30,14 @@ test.each([
   expect(fromServiceError(toServiceError(failure))).toMatchObject({ code, message });
 });
 
-test("keeps the message of an error that another version words differently", () => {
+test("preserves the message when another Skein version words the error differently", () => {
   const serviceError = Object.assign(toServiceError(new SkeinError("NOT_FOUND", { kind: "node", name: "a" })), {
     details: "gone",
   });
   expect(fromServiceError(serviceError)).toMatchObject({ code: "UNKNOWN", message: "gone" });
 });
 
-test("reports an older manager version instead of the RPC path when a method is unimplemented", () => {
+test('reports an unimplemented RPC as "the managers run an older version", without the RPC path', () => {
   const details = "The server does not implement the method /skein.v1.Dispatcher/Attach";
   const serviceError = { code: grpc.status.UNIMPLEMENTED, details, metadata: new grpc.Metadata() };
   expect(fromServiceError(Object.assign(new Error(details), serviceError))).toMatchObject({

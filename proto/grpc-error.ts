@@ -4,7 +4,7 @@ import { limits } from "../base/limit.ts";
 
 const codeKey = "skein-code";
 const leaderKey = "leader-address";
-/** Older nodes recognize OUTCOME_UNKNOWN only by this exact text, so it stays the wire form of that error. */
+/** Older nodes recognize OUTCOME_UNKNOWN only by this exact text, so this text is still sent over gRPC. */
 const outcomeUnknownWireText =
   "outcome unknown: leadership was lost while the change was being agreed; look, then retry";
 
@@ -23,15 +23,18 @@ export function toStatus(error: unknown): grpc.StatusObject {
 }
 
 /**
- * A status is sent in HTTP/2 headers, with up to nine bytes per character. Headers above 64 KiB are not delivered, and
- * the encoder throws on a lone surrogate.
+ * Makes an error message safe for a gRPC status, which is sent in HTTP/2 headers with up to nine bytes per character.
+ * Headers above 64 KiB are not delivered, and the encoder throws on a lone surrogate.
  */
 function truncateMessage(message: string): string {
   const { reportedTextMax: max } = limits;
   return (message.length > max ? `${message.slice(0, max - 1)}…` : message).toWellFormed();
 }
 
-/** Converts an error to the form that grpc-js handlers return. It is a new object, because several calls may fail with the same error. */
+/**
+ * Converts an error to the form that grpc-js handlers return. Returns a new object, because several calls may fail with
+ * the same error object.
+ */
 export function toServiceError(error: unknown): grpc.ServerErrorResponse {
   return Object.assign(new Error(getErrorMessage(error), { cause: error }), toStatus(error));
 }

@@ -13,8 +13,8 @@ interface Codec<Loose, Strict> {
 type Kind = "unary" | "clientStream" | "serverStream" | "duplex";
 
 /**
- * A grpc-js method definition, typed by the generated classes. The `Loose` types are sent, and the `Strict` types are
- * received.
+ * A grpc-js method definition, typed by the generated classes. The `Loose` types describe messages to send, and the
+ * `Strict` types describe received messages.
  */
 export type Rpc<RequestLoose, RequestStrict, ResponseLoose, ResponseStrict> = MethodDefinition<
   RequestLoose,

@@ -2,7 +2,10 @@ const headerLength = 8;
 const streams = ["stdout", "stdout", "stderr", "system"] as const;
 
 export interface LogFrame {
-  /** Docker reports errors of the log driver on "system". Frames for stdin count as stdout, as in the docker CLI. */
+  /**
+   * Docker uses the "system" stream to report errors of the log driver. Frames for stdin are treated as stdout, as in
+   * the docker CLI.
+   */
   readonly stream: "stdout" | "stderr" | "system";
   readonly payload: Uint8Array;
 }

@@ -1,5 +1,6 @@
 /**
- * The network driver's error for a request that the engine retried without a body. Docker includes this text in its own
- * error. The worker matches on the text, because it is the only indication that the request can be retried.
+ * The error that Skein's network driver returns when Docker Engine retries a driver request without its body. The
+ * engine includes this text in its own error. The worker matches on the text, because nothing else shows that the
+ * failed operation can be retried.
  */
 export const retryableDriverError = "the connection to Skein's network driver broke during the call: try again";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CoalescedJob } from "./coalesced-job.ts";
 
-test("never overlaps runs, and resolves each request with a run that started after it", async () => {
+test("never overlaps runs, and resolves a request only after a run that started later than the request", async () => {
   let running = 0;
   let started = 0;
   let maxRunning = 0;
@@ -13,7 +13,8 @@ test("never overlaps runs, and resolves each request with a run that started aft
     running -= 1;
   });
   const requests: Promise<void>[] = [];
-  // Regression test for overlapping runs: request a run at every microtask offset from the end of the current run.
+  // Regression test for overlapping runs. Each iteration requests a new run a different number of microtasks after the
+  // current run finishes.
   for (let offset = 0; offset < 200; offset += 1) {
     const before = started;
     requests.push(job.request().then(() => expect(started).toBeGreaterThan(before)));
@@ -43,7 +44,7 @@ test("coalesces all requests during a run into one more run", async () => {
   expect(started).toBe(2);
 });
 
-test("rejects only the requests of a failed run, and still starts the next run", async () => {
+test("rejects only the requests that were waiting for the failed run, and still starts the next run", async () => {
   let started = 0;
   const job = new CoalescedJob(async () => {
     started += 1;

@@ -13,7 +13,7 @@ export class CoalescedJob {
 
   /** Resolves when a run that started after this call has finished. Rejects if that run failed. */
   request(): Promise<void> {
-    // Check this first, because between two runs there is a moment when no run is active but the next is already
+    // Check `#next` first, because between two runs there is a moment when no run is active but the next run is already
     // scheduled.
     if (this.#next !== undefined) return this.#next;
     if (this.#running === undefined) return this.#run();
@@ -22,7 +22,7 @@ export class CoalescedJob {
     return this.#next;
   }
 
-  /** Resolves when no run is active, whether or not the last one failed. */
+  /** Resolves when no run is active, even if the last run failed. */
   async idle(): Promise<void> {
     for (;;) {
       const last = this.#next ?? this.#running;

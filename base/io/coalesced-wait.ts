@@ -1,4 +1,7 @@
-/** Half the default heartbeat period, so that every wait overlaps a heartbeat. */
+/**
+ * How early or late a wait may finish. This is half the default heartbeat period, so that a heartbeat always falls
+ * within the allowed range.
+ */
 const slackMs = 500;
 
 const pendingWaits = new Set<{ readonly dueAt: number; readonly end: () => void }>();

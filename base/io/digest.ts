@@ -8,10 +8,15 @@ export function digestStrings(strings: readonly string[]): string {
   return hash("sha256", strings.toSorted().join("\n"), "base64").slice(0, 22);
 }
 
-/** Cached, because many workers have the same config, and all reconnect after a leader change. */
+/**
+ * Digests are cached, because many workers have the same config, and they all reconnect at once after a leader change.
+ */
 const digests = new WeakMap<object, string>();
 
-/** The digest of an immutable value's JSON. The leader and the workers must compute the same digest. */
+/**
+ * Returns the digest of an immutable value's JSON. The leader and the workers must compute the same digest for the same
+ * value.
+ */
 export function digestJson(value: object): string {
   const digest = digests.get(value) ?? digestStrings([JSON.stringify(value)]);
   digests.set(value, digest);

@@ -18,7 +18,10 @@ let engine: DockerEngine;
 let offered: string | undefined;
 let requests: string[];
 let body: unknown;
-/** Requests whose URL contains this string get no response, unless a test responds through `unanswered`. */
+/**
+ * The fake engine does not respond to requests whose URL contains this string. A test can respond later through
+ * `pendingResponse`.
+ */
 let ignored: string | undefined;
 let pendingResponse: ServerResponse;
 /** The open event stream. */
@@ -64,7 +67,7 @@ function create(container: Partial<ContainerSpec>): Promise<string> {
   return engine.create({ name: "web.1.t1", labels: {}, spec, networking: { attachments: [], dns: [] }, files: [] });
 }
 
-test("sends a field that the engine supports", async () => {
+test("sends a request field when the engine's API version supports the field", async () => {
   offered = "1.45";
   const bind = { Type: "bind", Source: "/a", Target: "/b", BindOptions: { CreateMountpoint: true } } as const;
   const volume = { Type: "volume", Source: "v", Target: "/v", VolumeOptions: { Subpath: "p" } } as const;
@@ -76,7 +79,7 @@ test("sends a field that the engine supports", async () => {
   });
 });
 
-test("rejects an unsupported field with its name and the required API version", async () => {
+test("rejects a field that the engine does not support, naming the field and the required API version", async () => {
   offered = "1.41";
   await expect(create(withStartInterval)).rejects.toThrow(
     "Healthcheck.StartInterval needs engine API 1.44 (Docker Engine 25); this node's engine supports 1.41",
@@ -84,7 +87,7 @@ test("rejects an unsupported field with its name and the required API version", 
   expect(requests).toEqual(["GET /_ping"]);
 });
 
-test("uses the newest supported API version with a newer engine", async () => {
+test("uses the newest API version that Skein implements when the engine offers a newer version", async () => {
   offered = "1.99";
   await create({});
   await create({});
@@ -134,7 +137,7 @@ describe("an unresponsive engine", () => {
     const eventIterator = (await events())[Symbol.asyncIterator]();
     const eventStream = stream;
     ignored = "/info";
-    await expect(shortTimeoutEngine.info()).rejects.toMatchObject(timeoutError); // Now more than callMs has passed.
+    await expect(shortTimeoutEngine.info()).rejects.toMatchObject(timeoutError); // By now, callMs has elapsed.
     eventStream.write('{"Type":"container","Action":"die","Actor":{"ID":"c1"}}\n');
     expect((await eventIterator.next()).value).toMatchObject({ containerId: "c1", action: "die" });
   });
@@ -153,7 +156,7 @@ test("caches the engine's info until the engine reloads its configuration", asyn
   });
 });
 
-test("treats a broken call between the engine and the network driver as retryable", async () => {
+test("treats a broken connection between the engine and the network driver as a retryable error", async () => {
   offered = "1.41";
   ignored = "/start";
   const start = engine.start("c1");
@@ -162,7 +165,7 @@ test("treats a broken call between the engine and the network driver as retryabl
   await expect(start).rejects.toMatchObject({ kind: "away", message: expect.stringContaining("try again") });
 });
 
-test("lets a pull go without progress for longer than the request timeout", async () => {
+test("does not apply the request timeout to an image pull that makes no progress", async () => {
   offered = "1.45";
   ignored = "/images/create";
   const shortTimeoutEngine = new DockerEngine(socketPath, { callMs: 20 });
@@ -170,11 +173,11 @@ test("lets a pull go without progress for longer than the request timeout", asyn
     registryAuth: undefined,
     signal: AbortSignal.timeout(20_000),
   });
-  pull.catch(() => undefined); // Awaited below.
+  pull.catch(() => undefined); // The promise is awaited below.
   await vi.waitFor(() => expect(requests.at(-1)).toContain(ignored));
   const pulling = pendingResponse;
   ignored = "/info";
-  await expect(shortTimeoutEngine.info()).rejects.toMatchObject({ kind: "away" }); // Now more than callMs has passed.
+  await expect(shortTimeoutEngine.info()).rejects.toMatchObject({ kind: "away" }); // By now, callMs has elapsed.
   pulling.end('{"status":"Pull complete"}');
   await pull;
   shortTimeoutEngine.close();
@@ -199,7 +202,7 @@ describe("a slow container start", () => {
     shortTimeoutEngine = new DockerEngine(socketPath, { pingMs: 20_000, callMs: 20 });
     controller = new AbortController();
     start = shortTimeoutEngine.start("c1", controller.signal);
-    start.catch(() => undefined); // The tests await it.
+    start.catch(() => undefined); // The tests await this promise.
     await vi.waitFor(() => expect(requests.filter((line) => line === "GET /_ping").length).toBeGreaterThan(3));
   });
   afterEach(() => shortTimeoutEngine.close());
@@ -231,7 +234,7 @@ test.each(['{"errorDetail":{"message":"no space left"}}', '{"error":"no space le
     ignored = "/images/create";
     const request = { registryAuth: undefined, signal: AbortSignal.timeout(20_000) };
     const pull = engine.pull("app:1", request);
-    pull.catch(() => undefined); // Awaited below.
+    pull.catch(() => undefined); // The promise is awaited below.
     await vi.waitFor(() => expect(requests.at(-1)).toContain(ignored));
     pendingResponse.end(`{"status":"Pulling"}\n${line}\n`);
     await expect(pull).rejects.toMatchObject({ kind: "refused", message: "no space left" });

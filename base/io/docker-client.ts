@@ -29,7 +29,10 @@ export interface HttpRequest {
   readonly isLongLived?: boolean;
   /** The timeout that applies to this request. Defaults to `callMs`. */
   readonly timeout?: keyof IdleTimeouts;
-  /** If set, the call has no timeout while the engine responds to pings and this signal has not aborted. */
+  /**
+   * If set, the request does not time out as long as the engine responds to pings. Aborting this signal cancels the
+   * request.
+   */
   readonly keepWaiting?: AbortSignal | undefined;
 }
 

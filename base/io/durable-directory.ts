@@ -1,7 +1,10 @@
 import { mkdir, open } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
-/** Creates a directory and any missing parents with mode 0700. Once the promise resolves, they survive a power loss. */
+/**
+ * Creates a directory and any missing parents with mode 0700. Once the promise resolves, the new directories survive a
+ * power loss.
+ */
 export async function createDurableDirectory(path: string): Promise<void> {
   const firstCreated = await mkdir(resolve(path), { recursive: true, mode: 0o700 });
   if (firstCreated === undefined) return;

@@ -16,10 +16,13 @@ export function enableWindowScaling(): void {
 }
 
 const windowBytes = { first: 65_535, most: 2 * 1024 * 1024 } as const;
-/** The window is sized to the bytes that the link carries in this time, which also bounds the queueing delay. */
+/**
+ * The window is sized to hold the bytes that the link carries in this many milliseconds. This also bounds the queueing
+ * delay.
+ */
 const windowMs = 500;
 /**
- * The default window is sufficient if the round-trip time is below `rttMs`. The next measurement is taken after
+ * If the round-trip time is below `rttMs`, the default window is large enough, and the next measurement is delayed by
  * `pauseMs`.
  */
 const lowLatency = { rttMs: 10, pauseMs: 2_000 } as const;
@@ -43,20 +46,23 @@ function nextWindow(current: number, { bytes, rttMs }: WindowSample): number {
 const windows = new WeakMap<Http2Session, ReceiveWindow>();
 
 function watchStream(message: unknown): void {
-  const { stream } = message as { readonly stream: Http2Stream }; // Both channels publish messages of this type.
+  const { stream } = message as { readonly stream: Http2Stream }; // Both diagnostics channels publish messages of this type.
   const { session } = stream;
   if (session === undefined) return;
   const window = windows.get(session) ?? new ReceiveWindow(session);
   windows.set(session, window);
-  // Unlike on(), this does not start the flow of a stream that has no reader yet.
+  // Unlike on("data"), prependListener() does not switch a stream that has no reader yet to flowing mode.
   stream.prependListener("data", (chunk: Buffer) => window.count(chunk.length));
 }
 
-/** Measures one connection with pings while bulk data arrives. An idle connection costs nothing. */
+/**
+ * Sizes the receive window of one connection, by measuring its throughput with pings while bulk data arrives. An idle
+ * connection is not pinged.
+ */
 class ReceiveWindow {
   readonly #session: Http2Session;
   #size: number = windowBytes.first;
-  /** Bytes since the last ping was sent or acknowledged. */
+  /** The number of bytes received since the last ping was sent or acknowledged. */
   #bytes = 0;
   #nextPingAt = 0;
 
@@ -70,7 +76,7 @@ class ReceiveWindow {
     if (performance.now() < this.#nextPingAt || !this.#isOpen) return;
     this.#nextPingAt = Number.POSITIVE_INFINITY;
     const { socket } = this.#session;
-    // An unauthenticated peer keeps the small window.
+    // Do not grow the window for an unauthenticated peer.
     if (socket instanceof TLSSocket && !socket.authorized) return;
     this.#bytes = 0;
     this.#session.ping((error, rttMs) => {

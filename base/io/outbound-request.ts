@@ -14,13 +14,13 @@ export interface OutboundPost {
   /** The client certificate and its key, in PEM format. */
   readonly certificate?: string | undefined;
   readonly key?: string | undefined;
-  /** A CA certificate to trust in addition to the host's. */
+  /** A CA certificate to trust in addition to the host's CA store. */
   readonly extraCa?: string | undefined;
 }
 
 /**
- * Sends a POST request to a server outside the cluster, on its own connection. Uses the proxy in the environment and
- * trusts the host's CA store. The caller must consume the response.
+ * Sends a POST request to a server outside the cluster, on a dedicated connection. Uses the proxy set in the
+ * environment variables, and trusts the host's CA store. The caller must consume the response.
  */
 export async function postOutbound(url: string, post: OutboundPost): Promise<http.IncomingMessage> {
   const { body, timeoutMs, certificate: cert, key, extraCa } = post;
@@ -50,7 +50,10 @@ export async function postOutbound(url: string, post: OutboundPost): Promise<htt
   }
 }
 
-/** Node's bundled roots, `NODE_EXTRA_CA_CERTS` and the host's store. Node reads each once per process. */
+/**
+ * Returns Node's bundled root CAs, `NODE_EXTRA_CA_CERTS`, the host's CA store and `extraCa`. Node reads the first three
+ * only once per process.
+ */
 function trustedCas(extraCa: string | undefined): string[] {
   const trusted = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
   return extraCa === undefined ? [...trusted] : [...trusted, extraCa];

@@ -12,15 +12,15 @@ export async function replaceFile(path: string, text: string): Promise<void> {
     await writeFile(temporary, text, { mode: 0o600, flush: true });
     await rename(temporary, path);
   } catch (error) {
-    await rm(temporary, { force: true }); // The partial file may contain a key, and the disk may be full.
+    await rm(temporary, { force: true }); // Remove the partial file, because it may contain a key, and because the disk may be full.
     throw error;
   }
   await syncDirectory(dirname(path));
 }
 
 /**
- * Returns the path of the temporary file for a replacement. A crash may leave this file behind until the next
- * replacement.
+ * Returns the path of the temporary file that `replaceFile` writes. After a crash, this file may remain until the next
+ * `replaceFile` call.
  */
 export function getTemporaryPath(path: string): string {
   return `${path}.new`;

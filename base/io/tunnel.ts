@@ -65,7 +65,8 @@ export class Tunnel extends Duplex {
   }
 
   override _destroy(error: Error | null, done: Callback): void {
-    // Written bytes may still be in flight, and cancelling the call would drop them.
+    // After the last write, end the call instead of canceling it, because canceling would drop bytes that are still in
+    // flight.
     if (this.writableFinished) this.#call.end();
     else this.#call.cancel();
     done(error);

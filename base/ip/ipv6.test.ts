@@ -39,7 +39,7 @@ test("allows host bits only in an interface address", () => {
   expect(formatSubnet6(parseInterface6("FD00:1::5/64"))).toBe("fd00:1::/64");
 });
 
-test("computes the size, membership and overlap at subnet boundaries", () => {
+test("computes size, containment and overlap correctly at subnet boundaries", () => {
   const subnet = parseSubnet6("fd00::100/120");
   expect(subnetSize6(subnet)).toBe(256n);
   const inside = ["ff", "100", "1ff", "200"].filter((end) => contains6(subnet, parseAddress6(`fd00::${end}`)));

@@ -11,7 +11,9 @@ export interface Dialect<Value> {
   /** Returns the keys and values that `range` iterates over. Throws if the value is not iterable. */
   getEntries(value: Value): readonly (readonly [Value, Value])[];
   callFunction(name: string, args: readonly Argument<Value>[]): Value;
-  /** Evaluates a field or variable that starts a command. It is called with arguments in `{{.Label "key"}}`. */
+  /**
+   * Evaluates a field or variable that is the first term of a command. It may have arguments, as in `{{.Label "key"}}`.
+   */
   callMethod(value: Value, args: readonly Value[]): Value;
   /** Converts the result of a pipeline to output. */
   format(value: Value, pipe: Pipe): string;
@@ -32,7 +34,10 @@ type Block = Extract<Part, { kind: "if" | "with" | "range" }>;
 
 interface Scope<Value> {
   readonly dot: Value;
-  /** Each block has a copy of the map, so its declarations end with the block but its assignments remain visible. */
+  /**
+   * Each block gets a shallow copy of this map. Variables declared in a block therefore go out of scope with the block,
+   * while assignments to outer variables remain visible.
+   */
   readonly variables: Map<string, { value: Value }>;
 }
 

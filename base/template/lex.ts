@@ -7,9 +7,9 @@ export type Segment =
   | { readonly kind: "action"; readonly words: readonly Token[] };
 
 /**
- * A "mark" is punctuation. A field includes its leading dot, and a variable its dollar sign. Fields that directly
- * follow a closing parenthesis are part of that token, because they select from the parenthesized value and are not a
- * separate operand.
+ * A token of kind "mark" is punctuation. A field token includes its leading dot, and a variable token includes its
+ * dollar sign. Fields that directly follow a closing parenthesis belong to the parenthesis token, because they select
+ * from the parenthesized value and are not a separate operand.
  */
 export interface Token {
   readonly kind: "string" | "number" | "field" | "variable" | "name" | "mark";
@@ -54,7 +54,7 @@ function trimTrailingSpace(text: string): string {
 interface Action {
   readonly trimsBefore: boolean;
   readonly trimsAfter: boolean;
-  /** Absent for a comment. */
+  /** The tokens of the action. Undefined if the action is a comment. */
   readonly words?: readonly Token[];
   readonly end: number;
 }

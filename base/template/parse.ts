@@ -24,7 +24,7 @@ export interface Pipe {
 
 export type Term =
   | { readonly kind: "literal"; readonly value: string | number | boolean }
-  /** Without a variable, the path starts at the dot. */
+  /** If `variable` is not set, the path starts at the current value ("."). */
   | { readonly kind: "path"; readonly variable?: string; readonly names: readonly string[] }
   | { readonly kind: "call"; readonly name: string }
   | { readonly kind: "pipe"; readonly pipe: Pipe; readonly names: readonly string[] };

@@ -9,7 +9,7 @@ export interface BenchContext {
   readonly scope: RunScope;
   readonly certificate: Certificate;
   readonly client: Worker<ClientCalls>;
-  /** Runs fewer, shorter rounds as a smoke test. The results are not fit for publishing. */
+  /** If true, runs fewer and shorter rounds as a smoke test. Do not publish these results. */
   readonly quick: boolean;
   /** Prints a progress message to stderr. Results go to stdout. */
   readonly progress: (text: string) => void;

@@ -7,7 +7,10 @@ import { type Cell, formatTable } from "./table.ts";
 
 interface LeaderFailure {
   readonly label: string;
-  /** Whether members connect through link proxies. A proxy would keep accepting connections for a killed member. */
+  /**
+   * Whether members connect through link proxies. Failures that kill a member do not use proxies, because the proxy
+   * would keep accepting connections for the dead member.
+   */
   readonly usesProxies: boolean;
   readonly inject: (leader: Member, proxies: LinkProxies) => void;
   readonly undo: (leader: Member, proxies: LinkProxies) => void;

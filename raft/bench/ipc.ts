@@ -71,7 +71,7 @@ export class Worker<Exposed extends Calls> {
   }
 }
 
-/** Returns the setup that `Worker` passed to this process. The caller vouches for its type. */
+/** Returns the setup object that `Worker` passed to this process. Its type is not checked. */
 export function readSetup<Setup>(): Setup {
   return JSON.parse(process.argv[2] ?? "") as Setup;
 }

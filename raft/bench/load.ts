@@ -1,4 +1,6 @@
-/** The number of clients and the duration of a run. Each client sends its writes sequentially. */
+/**
+ * The number of clients and the duration of a run. Each client waits for one write to finish before it sends the next.
+ */
 export interface Load {
   readonly clients: number;
   readonly seconds: number;

@@ -106,7 +106,7 @@ export class RaftSystem implements System {
     return (await this.waitForLeader()).setup.address;
   }
 
-  /** Waits until all members follow the same leader, and returns it. */
+  /** Waits until all members follow the same leader, and returns that leader. */
   waitForLeader(): Promise<Member> {
     return poll("a leader", async () => {
       const states = await Promise.all(this.members.map(({ worker }) => worker.call("status", {})));

@@ -55,7 +55,7 @@ async function write(directory: string, current: Key): Promise<number> {
   for (let first = 1; first <= entryCount; first += batchEntries) {
     const length = Math.min(batchEntries, entryCount - first + 1);
     const entries = Array.from({ length }, (_, at) => createEntry(first + at, data));
-    // As after a bootstrap, the entry that adds the first member is marked as committed.
+    // Mark the entry that adds the first member as committed, as a real bootstrap does.
     const hard = first === 1 ? { term: 1, vote: 0, commit: 1 } : undefined;
     await new Promise<void>((done) => log.append({ hard, mark: undefined, entries, mustSync: true, done }));
   }
@@ -126,7 +126,8 @@ function readInChildProcess(directory: string, current: Key, keepFrom: number): 
   };
   const { stdout, stderr } = spawnSync(process.execPath, ["--expose-gc", script], { env: environment });
   if (stdout.length === 0) throw new Error(stderr.toString());
-  // The cast is safe because this script printed the JSON (see its last lines).
+  // The cast is safe because the child process runs this same script, which prints a ReplayResult (see the end of the
+  // file).
   return JSON.parse(stdout.toString()) as ReplayResult;
 }
 

@@ -29,7 +29,7 @@ export async function measureStability(bench: BenchContext): Promise<BenchResult
     const load = { path, targets, clients: 32, valueBytes: 256, connections: 8, seconds, warmUpSeconds: 0 };
     const outcome = await client.call("load", load);
     end();
-    // A member that resumed late may still cause an election.
+    // Wait, because a member that resumed near the end of the run may still cause an election.
     await sleep(3_000);
     const after = await (await system.waitForLeader()).worker.call("status", {});
     rows.push([label, String(seconds), String(after.term - before.term), outcome.writesPerSecond, outcome.maxMs]);
@@ -55,7 +55,7 @@ function listDisturbances(quick: boolean): readonly Disturbance[] {
   ];
 }
 
-/** Runs one endless loop per core, at the same priority as the members and the clients. */
+/** Starts one busy-loop process per CPU core, at the same priority as the members and the clients. */
 function keepCoresBusy({ scope }: BenchContext): Promise<() => void> {
   const loops = Array.from({ length: availableParallelism() }, () => {
     const loop = spawn(process.execPath, ["--eval", "for (;;) {}"], { stdio: "ignore" });

@@ -10,8 +10,8 @@ const config: ConfigState = { voters: [1, 2, 3], outgoing: [], learners: [], lea
 const compactEvery = 10_000;
 
 /**
- * Benchmarks the core without I/O: three in-memory cores propose, replicate, commit and apply, and saves complete
- * instantly.
+ * Benchmarks RaftCore without I/O. Three in-memory members propose, replicate, commit and apply entries, and every save
+ * completes instantly.
  */
 export async function measureSteps(bench: BenchContext): Promise<BenchResults> {
   const rows: Cell[][] = [];

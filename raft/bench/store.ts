@@ -5,7 +5,8 @@ import { getKey } from "./put.ts";
 const chunkBytes = 256 * 1024;
 
 /**
- * Stores the last value of each key. Snapshots are padded with ballast, so they can be large without using much memory.
+ * A state machine that stores the last value of each key. Snapshots are padded with filler bytes (ballast), so they can
+ * be large without using much memory.
  */
 export class Store implements StateMachine {
   readonly #ballastBytes: number;
@@ -36,7 +37,7 @@ export class Store implements StateMachine {
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    // The values come first and take a few kilobytes. The ballast after them is read and discarded.
+    // The values come first and take a few kilobytes. The filler bytes after them are read and discarded.
     const parts: Uint8Array[] = [];
     let bytes = 0;
     for await (const chunk of chunks) {

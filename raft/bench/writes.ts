@@ -35,14 +35,14 @@ export async function measureWrites(bench: BenchContext): Promise<BenchResults> 
   for (const shape of listWorkloads(quick)) {
     if (shape.clients !== warmFor) await warmUp(bench, systems, shape.clients);
     warmFor = shape.clients;
-    // etcd's log is not encrypted. Encryption affects single writes most, so one row is enough to show its cost under
-    // load.
+    // etcd does not encrypt its log, so unencrypted raft-ts is measured too. Encryption affects single writes most, so
+    // only one multi-client workload is measured without it.
     const isPlainShown = shape.clients === 1 || (shape.clients === 32 && shape.valueBytes === 256);
     const compared = systems.filter((system) => system !== plain || isPlainShown);
     const found = new Map<string, Measurement[]>(compared.map(({ name }) => [name, []]));
     for (let round = 0; round < rounds; round += 1) {
       bench.progress(`writes: ${shape.clients} clients, ${shape.valueBytes} bytes, round ${round + 1} of ${rounds}`);
-      // Alternate the order, so that no system always runs after the same other system.
+      // Reverse the order in every second round, so that a system does not always run after the same system.
       const order = round % 2 === 0 ? compared : compared.toReversed();
       for (const system of order) found.get(system.name)?.push(await measure(bench, system, shape, seconds));
     }
@@ -154,7 +154,8 @@ interface Pair {
 }
 
 /**
- * Computes ratios per round and then their medians, because conditions are only equal for both systems within a round.
+ * Computes the raft-ts/etcd ratios for each round, and reports their medians. The two systems only run under equal
+ * conditions within a round.
  */
 function compare({ name, shape, ours, theirs }: Pair): string {
   const [rate, p50, p99, cost] = metrics.map((metric) => {

@@ -20,25 +20,25 @@ test("does not extend timeouts when heartbeats are at most half an interval late
   expect(getFactorAfter(Array.from({ length: 100 }, (_, at) => 1 + (at % 6) / 10))).toBe(1);
 });
 
-test("ignores one long gap, but extends timeouts after two", () => {
+test("ignores a single long gap between heartbeats, but extends timeouts after two long gaps", () => {
   expect(getFactorAfter([1, 9, 1, 1])).toBe(1);
   expect(getFactorAfter([1, 9, 1, 5, 1])).toBeCloseTo(2.1, 1);
   expect(getFactorAfter([1, 5, 1, 9, 1])).toBeCloseTo(2.1, 1);
 });
 
-test("caps the timeout factor and lets it decay", () => {
+test("caps the timeout factor, and lowers it again over time", () => {
   expect(getFactorAfter([500, 500])).toBe(10);
   expect(getFactorAfter([9, 9], 600)).toBeGreaterThan(3);
   expect(getFactorAfter([9, 9], 3_000)).toBe(1);
 });
 
-test("ignores the gap between two leaders", () => {
+test("ignores the gap in heartbeats during a leader change", () => {
   const slowness = new AdaptiveTimeout({ electionTicks: 10, heartbeatTicks: 1, factorMax: 10 });
   for (let term = 1; term < 10; term += 1) slowness.recordContact(1 + (term % 2), term, term * 100);
   expect(slowness.factor(900)).toBe(1);
 });
 
-/** Creates three members where the heartbeats of leader 1 arrive only every `silence` ticks. */
+/** Creates a three-member cluster in which heartbeats from the leader (member 1) arrive only every `silence` ticks. */
 function createSlowCluster(silence: number): CoreNetwork {
   const net = new CoreNetwork([1, 2, 3], threeVoters, { slownessMax: 10 });
   net.elect(1);
@@ -68,7 +68,7 @@ test("extends the election timeout and denies votes for longer when heartbeats a
   expect(slow.core(3).soft.role).toBe("leader");
 });
 
-test("extends the leader's quorum check by a bounded amount when responses are late", () => {
+test("delays the leader's quorum check by a bounded amount when responses are late", () => {
   const fastNet = createSlowCluster(1);
   fastNet.tick(1, 20);
   expect(fastNet.core(1).soft.role).toBe("follower");

@@ -1,12 +1,12 @@
 import { DelayTracker } from "./delay-tracker.ts";
 
-/** Timeouts allow for this multiple of the recently observed delay. */
+/** A timeout is extended to tolerate this multiple of the recently observed delay. */
 const margin = 5;
 
 export interface AdaptiveTimeoutOptions {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** The maximum factor. A value of 1 disables adaptive timeouts. */
+  /** The maximum factor by which timeouts are extended. A value of 1 disables adaptive timeouts. */
   readonly factorMax: number;
 }
 

@@ -14,7 +14,7 @@ test("requests votes only after the candidate's own vote is saved", () => {
 test("abandons the campaign when the candidate learns of its removal, even if more votes arrive", () => {
   const net = new CoreNetwork([1, 2, 3, 4], { voters: [1, 2, 3, 4] }, { preVote: false, checkQuorum: false });
   net.elect(1);
-  // Member 3 receives the change, but not the commit index that covers it.
+  // Member 3 receives the configuration change, but does not learn that the change is committed.
   net.passes = ({ kind, to }) => to !== 3 || kind !== "append" || net.core(3).lastIndex < 3;
   net.change(1, { kind: "remove", id: 3, address: "" });
   expect(net.core(3).config.voters).toEqual([1, 2, 3, 4]);

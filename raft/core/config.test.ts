@@ -13,7 +13,7 @@ function applyChanges(
     .filter((token) => token !== "")
     .map(
       (token): MemberChange => ({
-        kind: kinds[token[0] as keyof typeof kinds], // The tables below use these letters only.
+        kind: kinds[token[0] as keyof typeof kinds], // The test tables below only use these letters.
         id: Number(token.slice(1)),
         address: "",
       }),
@@ -44,12 +44,12 @@ test.each([
   expect(applyChanges(before, tokens)).toEqual(after);
 });
 
-test("supports joint consensus for a single change, with explicit or automatic leave", () => {
+test("enters a joint configuration for a single change on request, and exits it explicitly or automatically", () => {
   expect(applyChanges({ voters: [1] }, "v2", "explicit")).toEqual({ voters: [1, 2], outgoing: [1] });
   expect(applyChanges({ voters: [1] }, "v2", "implicit")).toEqual({ voters: [1, 2], outgoing: [1], autoLeave: true });
 });
 
-test("leaves a joint configuration on an empty change, and rejects an empty change otherwise", () => {
+test("exits a joint configuration on an empty change, and rejects an empty change when the configuration is not joint", () => {
   expect(applyChanges({ voters: [1, 2], outgoing: [1] }, "", "explicit")).toEqual({ voters: [1, 2] });
   expect(applyChanges({ voters: [1] }, "", "explicit")).toBe("the configuration is not joint");
 });

@@ -5,7 +5,10 @@ import { appendAsLeader, broadcastAppend } from "./replicate.ts";
 import { becomeFollower, isPromotable, type RaftState, reset, send } from "./state.ts";
 import { type Message, nobody, type VoteReply, type VoteRequest } from "./types.ts";
 
-/** `transfer` skips the pre-vote and overrides the lease, because the old leader requested the election. */
+/**
+ * A `transfer` campaign skips the pre-vote and overrides the leader lease, because the old leader requested the
+ * election.
+ */
 export type CampaignKind = "pre-election" | "election" | "transfer";
 
 /** Returns true if a message may be sent before the sender's state is saved. Pre-vote responses are non-binding. */
@@ -51,15 +54,19 @@ export function rejectVote(state: RaftState, request: VoteRequest): void {
 }
 
 /**
- * Adopts the commit index from a vote rejection, which is valid regardless of terms. Without it, a candidate that
- * missed the commit of a change could wait for a vote that it no longer needs. This happens when a removed leader
- * crashes before announcing the commit: its longer log makes it reject all candidates, but it cannot be elected itself.
+ * Adopts the commit index from a vote rejection. A commit index is valid regardless of the sender's term. Without this,
+ * a candidate that has not learned that a membership change is committed could wait for a vote that it no longer needs.
+ * Example: a removed leader crashes before it announces that its removal is committed. That member then rejects all
+ * candidates because its log is longer, but it cannot be elected itself.
  */
 export function adoptCommitIndex(state: RaftState, { commit, commitTerm }: VoteReply): void {
   if (state.role !== "leader" && commitTerm > 0 && state.log.term(commit) === commitTerm) state.log.commitTo(commit);
 }
 
-/** Counts a vote in the current election. Ignores pre-vote responses during the real vote, and vice versa. */
+/**
+ * Counts a vote in the current election. Ignores pre-vote responses during the real election, and vote responses during
+ * the pre-vote.
+ */
 export function handleVoteReply(state: RaftState, reply: VoteReply): void {
   const expected = state.role === "pre-candidate" ? "pre-vote-reply" : "vote-reply";
   if (reply.kind !== expected || (state.role !== "pre-candidate" && state.role !== "candidate")) return;
@@ -123,8 +130,8 @@ function becomeLeader(state: RaftState): void {
   assert(ownProgress !== undefined, "an elected leader must be a member");
   ownProgress.becomeReplicate();
   ownProgress.recentActive = true;
-  // The log may contain unapplied configuration changes. Waiting until the whole log is applied is cheaper than
-  // scanning it.
+  // The log may contain unapplied configuration changes. Instead of scanning for them, reject new changes until the
+  // whole log is applied.
   state.pendingChangeIndex = state.log.lastIndex;
   // Append a no-op, because entries from earlier terms can only be committed along with an entry from the current term.
   appendAsLeader(state, [{ kind: "normal", data: noData }]);

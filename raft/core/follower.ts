@@ -2,7 +2,10 @@ import { fromConfigState } from "./config.ts";
 import { becomeFollower, type RaftState, send } from "./state.ts";
 import { type Append, type Heartbeat, type InstallSnapshot, nobody, type SnapshotMark } from "./types.ts";
 
-/** Appends the leader's entries, or rejects them with a hint at the last index where the logs may match. */
+/**
+ * Appends the leader's entries. If they do not match this log, rejects them with a hint: the last index where the two
+ * logs may still match.
+ */
 export function handleAppend(state: RaftState, message: Append): void {
   const { log } = state;
   if (message.previousIndex < log.committed) {
@@ -40,13 +43,16 @@ export function handleSnapshot(state: RaftState, message: InstallSnapshot): void
   acknowledge(state, message.from, restored ? state.log.lastIndex : state.log.committed);
 }
 
-/** Notifies a stale leader of the newer term. Acknowledging index 0 has no effect on replication. */
+/**
+ * Notifies a stale leader of the newer term, by acknowledging index 0. That acknowledgement has no effect on
+ * replication.
+ */
 export function notifyStaleLeader(state: RaftState, to: number): void {
   acknowledge(state, to, 0);
 }
 
 /**
- * Replaces the log and configuration with the snapshot's. Returns false if the log already contains the entries that
+ * Replaces the log and the configuration with the snapshot. Returns false if the log already contains the entries that
  * the snapshot covers.
  */
 function restore(state: RaftState, snapshot: SnapshotMark): boolean {
@@ -56,7 +62,8 @@ function restore(state: RaftState, snapshot: SnapshotMark): boolean {
     becomeFollower(state, { term: state.term + 1, leader: nobody });
     return false;
   }
-  // The snapshot's configuration may not include this member if it joined later. Subsequent entries will add it.
+  // The snapshot's configuration may not include this member, if the member joined after the snapshot was taken. Later
+  // log entries add the member.
   if (log.term(snapshot.index) === snapshot.term) {
     // The log already has these entries, so only the commit index needs to advance.
     log.commitTo(snapshot.index);

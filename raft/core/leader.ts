@@ -70,8 +70,9 @@ export function requestLeaseRead(state: RaftState, id: number): void {
 }
 
 /**
- * Returns a read index for another member if that member and this leader form a quorum. The member was still in this
- * term when it sent the request, so no later leader had been elected and this leader has every committed entry.
+ * Returns a read index for `member`, without a heartbeat round, if `member` and this leader together form a quorum.
+ * This is safe because `member` was still in this term when it sent the request. So no later leader had been elected,
+ * and this leader has every committed entry.
  */
 export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
   if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
@@ -79,13 +80,16 @@ export function readIndexFor(state: RaftState, member: number, term: number): nu
   return isQuorum ? state.log.committed : undefined;
 }
 
-/** Brings a voter up to date and then sends it TimeoutNow. Proposals are rejected during the transfer. */
+/**
+ * Brings the target voter's log up to date, and then sends TimeoutNow to that voter. Proposals are rejected during the
+ * transfer.
+ */
 export function transferLeadership(state: RaftState, to: number): void {
   const progress = state.tracker.progress.get(to);
   if (progress === undefined || progress.learner || to === state.transferee) return;
   if (to === state.id) {
-    // A transfer to the leader itself cancels a pending transfer, although its target may already have received
-    // TimeoutNow.
+    // A transfer to the leader itself cancels a pending transfer. The earlier target may already have received
+    // TimeoutNow, however.
     state.transferee = nobody;
     return;
   }
@@ -107,7 +111,8 @@ export function reportUnreachable(state: RaftState, id: number): void {
 export function reportSnapshot(state: RaftState, id: number, delivered: boolean): void {
   const progress = state.tracker.progress.get(id);
   if (progress?.state !== "snapshot") return;
-  // After a failed snapshot, the probe must not start after entries that the member does not have.
+  // If the snapshot was not delivered, the member lacks the entries that it covers, so probing must not resume from the
+  // snapshot's index.
   if (!delivered) progress.pendingSnapshot = 0;
   progress.becomeProbe();
   // Appends resume when the member responds to the snapshot or to the next heartbeat.
@@ -115,8 +120,9 @@ export function reportSnapshot(state: RaftState, id: number, delivered: boolean)
 }
 
 /**
- * Makes a leader that is no longer a voter step down, once a successor has all entries and has seen the removal commit.
- * If it stepped down immediately, the remaining members might still need votes from removed members.
+ * Completes the removal or demotion of the leader. The leader steps down only when a successor has all entries and has
+ * learned that the removal is committed. If the leader stepped down earlier, the remaining members might still need
+ * votes from removed members.
  */
 export function completeRemoval(state: RaftState): void {
   const { incoming } = state.tracker.config;
@@ -135,7 +141,10 @@ export function completeRemoval(state: RaftState): void {
   becomeFollower(state, { term: state.term, leader: nobody });
 }
 
-/** Steps down and sends TimeoutNow to the most up-to-date voter, which wins immediately if its log is recent enough. */
+/**
+ * Steps down and sends TimeoutNow to the most up-to-date voter. That voter wins the election immediately if its log is
+ * recent enough.
+ */
 export function stepDownAndTransfer(state: RaftState): void {
   const { incoming } = state.tracker.config;
   const successors = [...state.tracker.progress]
@@ -146,14 +155,17 @@ export function stepDownAndTransfer(state: RaftState): void {
   becomeFollower(state, { term: state.term, leader: nobody });
 }
 
-/** Returns the latest time by which this leader had processed responses from a quorum, or 0 if it never has. */
+/**
+ * Returns the most recent time at which this leader was in contact with a quorum, or 0 if a quorum has not responded
+ * yet.
+ */
 function getQuorumContactTime({ id: self, now, tracker }: RaftState): number {
   return tracker.getQuorumValue((id) => (id === self ? now : (tracker.progress.get(id)?.answeredAt ?? 0)));
 }
 
 function checkQuorum(state: RaftState): void {
-  // A removed leader stays in charge until a successor takes over, because it may be the only member with the latest
-  // entries.
+  // A removed leader skips the quorum check and remains leader until a successor takes over, because it may be the only
+  // member with the latest entries.
   const hasLostQuorum = !state.isLeaving && !state.tracker.quorumActive();
   if (hasLostQuorum) becomeFollower(state, { term: state.term, leader: nobody });
   for (const [id, progress] of state.tracker.progress) {
@@ -178,7 +190,8 @@ function handleAcknowledgement(state: RaftState, progress: Progress, reply: Appe
   } else if (progress.state === "replicate") {
     progress.inflights.freeUpTo(reply.index);
   } else if (progress.match + 1 >= state.log.firstIndex) {
-    // This log has all entries after the snapshot that the member restored.
+    // The member has restored the snapshot, and the leader's log has all later entries, so normal replication can
+    // resume.
     progress.becomeProbe();
     progress.becomeReplicate();
   }
@@ -189,7 +202,7 @@ function handleAcknowledgement(state: RaftState, progress: Progress, reply: Appe
   } else if (isPeer && progress.canBumpCommit(state.log.committed)) {
     sendAppend(state, { to: reply.from, progress, evenIfEmpty: true });
   }
-  // The acknowledgement may have freed enough of the window for several messages.
+  // The acknowledgement may have freed space for several messages in the in-flight window.
   while (isPeer && sendAppend(state, { to: reply.from, progress, evenIfEmpty: false })) {}
   if (reply.from === state.transferee && progress.match === state.log.lastIndex) {
     sendTimeoutNow(state, reply.from);

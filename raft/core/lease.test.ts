@@ -5,7 +5,10 @@ import type { Message } from "./types.ts";
 const threeVoters = { voters: [1, 2, 3] };
 const leaseTicks = 7;
 
-/** Creates three members with leases and member 1 as leader, past the startup period in which they do not vote. */
+/**
+ * Creates a three-member cluster with leases enabled and member 1 as leader. The startup period, in which members do
+ * not vote, has already passed.
+ */
 function createLedCluster(): CoreNetwork {
   const net = new CoreNetwork([1, 2, 3], threeVoters, { leaseTicks });
   for (const core of net.cores.values()) advanceTicks(core, 10);
@@ -18,7 +21,10 @@ function advanceTicks(core: { tick(randomizedTimeout: number): void }, ticks: nu
   for (let tick = 0; tick < ticks; tick += 1) core.tick(19);
 }
 
-/** Requests a lease read at `now` on the leader's clock, which includes 10 ticks before the election. */
+/**
+ * Requests a lease read at the time `now` on the leader's clock. That clock had already advanced 10 ticks before the
+ * election.
+ */
 function leaseRead(net: CoreNetwork, now: number): readonly number[] {
   net.reads.length = 0;
   net.seen.length = 0;
@@ -39,7 +45,7 @@ test("serves a read without messages while the lease is valid", () => {
   expect(heartbeats(net)).toEqual([]);
 });
 
-test("measures the lease from when the heartbeat was sent, not from the response", () => {
+test("starts the lease when the heartbeat is sent, not when the response arrives", () => {
   const net = createLedCluster();
   const leader = net.core(1);
   leader.tick(19);
@@ -87,7 +93,7 @@ test("revokes the lease for the rest of the term after sending TimeoutNow", () =
   expect(heartbeats(net)).toHaveLength(2);
 });
 
-test("honors a granted lease even after moving to a later term", () => {
+test("keeps denying votes during a lease that the follower granted, even after moving to a later term", () => {
   const net = createLedCluster();
   net.tick(1, 1);
   const follower = net.core(2);

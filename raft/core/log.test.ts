@@ -7,7 +7,7 @@ function entry(index: number, term: number): Entry {
   return { kind: "normal", index, term, data: noData };
 }
 
-/** A saved log with these terms from index 1 on. */
+/** Creates a saved log whose entries have these terms, starting at index 1. */
 function createLog(terms: readonly number[], commit = 0): Log {
   const hard = { term: terms.at(-1) ?? 0, vote: 0, commit };
   const entries = terms.map((term, at) => entry(at + 1, term));
@@ -25,7 +25,7 @@ test("rejects a non-matching append, and truncates only conflicting entries on a
   expect(log.term(3)).toBe(3);
 });
 
-test("commits only up to the last index that the append has matched", () => {
+test("commits only up to the last index that an append has confirmed to match the leader's log", () => {
   const log = createLog([1, 1, 2, 2]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1)], 4);
   expect(log.committed).toBe(2);
@@ -36,7 +36,7 @@ test("never overwrites committed entries", () => {
   expect(() => log.appendAfter({ index: 1, term: 1 }, [entry(2, 2)], 0)).toThrow("must be after the commit index");
 });
 
-test("does not commit entries from an older term on their own", () => {
+test("does not commit entries from an older term without an entry from the current term", () => {
   const log = createLog([1, 2]);
   expect(log.maybeCommit(2, 3)).toBe(false);
   log.append([entry(3, 3)]);
@@ -52,7 +52,7 @@ test.each([
   expect(createLog([1, 1, 2, 4, 4]).findConflictByTerm(Math.min(index, 5), term)).toEqual(result);
 });
 
-test("does not mark replacement entries as durable when an earlier save completes", () => {
+test("does not mark entries as durable when the completed save wrote the entries that they replaced", () => {
   const log = createLog([1]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1), entry(3, 1)], 0);
   log.takeUnsaved(1);
@@ -85,7 +85,7 @@ test("applies nothing while a snapshot is waiting to be installed", () => {
   expect(log.takeApplicable(false, 1_000).map(({ index }) => index)).toEqual([11]);
 });
 
-test("keeps the term at the compaction index and all later entries", () => {
+test("keeps all later entries and the term of the last discarded entry when compacting", () => {
   const log = createLog([1, 1, 2, 2], 4);
   log.takeApplicable(true, 1_000);
   log.appliedTo(3);

@@ -4,18 +4,18 @@ import type { Entry, SavedState, SnapshotMark } from "./types.ts";
 
 interface PendingSave {
   readonly sequence: number;
-  /** The last entry this save covers that has not been overwritten since. */
+  /** The index of the last entry in this save that has not been overwritten since the save started. */
   last: number;
   readonly snapshot: SnapshotMark | undefined;
 }
 
 /**
- * The in-memory log. It tracks five indexes: saving, saved, committed, applying and applied. Saves complete in the
- * order in which they were issued.
+ * The in-memory log. It tracks the last index in each of five stages: saving, saved, committed, applying and applied.
+ * Saves complete in the order in which they were issued.
  */
 export class Log {
   #entries: Entry[];
-  /** Index and term just before the first entry in memory. */
+  /** The index and term of the entry that precedes the first entry in memory. */
   #base: { readonly index: number; readonly term: number };
   #savedTo: number;
   #savingTo: number;
@@ -66,7 +66,7 @@ export class Log {
     return this.#savedTo;
   }
 
-  /** Whether a snapshot is waiting to be saved and restored. Nothing is applied before that. */
+  /** Whether a snapshot is waiting to be saved and restored. No entries are applied until it has been restored. */
   get restoring(): boolean {
     return this.#restoring !== undefined;
   }
@@ -197,7 +197,7 @@ export class Log {
     return { entries, snapshot };
   }
 
-  /** Marks all saves up to `sequence` as durable. Returns the snapshot that they restored, if any. */
+  /** Marks all saves up to `sequence` as durable. If one of these saves restored a snapshot, returns that snapshot. */
   saved(sequence: number): SnapshotMark | undefined {
     let restored: SnapshotMark | undefined;
     for (
@@ -222,7 +222,10 @@ export class Log {
     return !this.restoring && !this.#applyPaused && this.applying < this.#applicableTo(applyUnsaved);
   }
 
-  /** Returns the next entries to apply, keeping the total size of outstanding entries within `maxBytes`. */
+  /**
+   * Returns the next entries to apply. The total size of entries that were returned but not yet applied stays within
+   * `maxBytes`.
+   */
   takeApplicable(applyUnsaved: boolean, maxBytes: number): readonly Entry[] {
     if (!this.hasApplicable(applyUnsaved)) return [];
     const limit = this.#applicableTo(applyUnsaved);
@@ -243,7 +246,10 @@ export class Log {
     this.applying = Math.max(this.applying, index);
   }
 
-  /** Releases the apply budget that these entries used, after they have been applied. */
+  /**
+   * Call this after the entries have been applied, so that they no longer count toward the size limit of
+   * `takeApplicable`.
+   */
   releaseApplyBudget(entries: readonly Entry[]): void {
     this.#applyingBytes = Math.max(0, this.#applyingBytes - totalEntryBytes(entries));
     this.#applyPaused = this.#applyingBytes >= this.#maxApplyBytes;
@@ -259,7 +265,8 @@ export class Log {
     this.#entries.length = index - this.#base.index - 1;
     this.#savedTo = Math.min(this.#savedTo, index - 1);
     this.#savingTo = Math.min(this.#savingTo, index - 1);
-    // An in-progress save still writes the old entries, but the new entries follow them on disk and supersede them.
+    // A save in progress still writes the truncated entries. That is harmless, because the new entries follow them on
+    // disk and supersede them.
     for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, index - 1);
   }
 }

@@ -16,7 +16,8 @@ export function propose(state: RaftState, proposals: readonly Proposal[]): Propo
     return toRejection("too-large", `the maximum proposal size is ${maxProposalBytes} bytes`);
   }
   const bytes = totalPayloadBytes(proposals);
-  // Accept any size while nothing is uncommitted. Otherwise a proposal above the limit could never succeed.
+  // Accept any size while no entries are uncommitted. Otherwise a proposal larger than `maxUncommittedBytes` could
+  // never succeed.
   if (state.uncommittedBytes > 0 && bytes > 0 && state.uncommittedBytes + bytes > maxUncommittedBytes) {
     return toRejection("full", `${state.uncommittedBytes} of ${maxUncommittedBytes} bytes are uncommitted`);
   }
@@ -36,7 +37,10 @@ export function propose(state: RaftState, proposals: readonly Proposal[]): Propo
   return { kind: "appended", firstIndex };
 }
 
-/** Rejects a change while another is pending, because each change is validated against the preceding configuration. */
+/**
+ * Rejects a configuration change while an earlier change is pending, because a change is validated against the
+ * configuration that precedes it.
+ */
 function validateChange(state: RaftState, change: ConfigChange): ProposalResult | undefined {
   if (state.pendingChangeIndex > state.log.applied) {
     return toRejection("change-pending", `the change at index ${state.pendingChangeIndex} has not been applied yet`);

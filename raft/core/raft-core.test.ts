@@ -183,7 +183,7 @@ test("delays a read on a single member until an entry of the current term is com
   expect(core.ready().reads).toEqual([{ id: 2, index: 2 }]);
 });
 
-test("completes a pending read when the members that it waits for are removed", () => {
+test("completes a pending read when the members that have not confirmed it are removed", () => {
   const net = new CoreNetwork([1, 2], { voters: [1, 2] });
   net.elect(1);
   net.passes = ({ kind }) => kind !== "heartbeat";
@@ -242,7 +242,7 @@ test("allows only one pending membership change", () => {
   expect(net.core(4).config.voters).toEqual([1, 3, 4]);
 });
 
-test("reports the newer term to a stale leader when the member cannot campaign", () => {
+test("notifies a stale leader of the newer term when the member in that term cannot campaign", () => {
   const withoutPreVote = { preVote: false, checkQuorum: false };
   const append = { kind: "heartbeat", from: 1, term: 2, commit: 1, read: 0 } as const;
   const responses = [2, 4].map((id) => {
@@ -255,7 +255,7 @@ test("reports the newer term to a stale leader when the member cannot campaign",
   expect(responses).toEqual([[], ["append-reply to 1 in term 9"]]);
 });
 
-test("rejects two changes in one proposal and leaves no change pending", () => {
+test("rejects a proposal with two membership changes, and leaves neither change pending", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   const changes = [4, 5].map(
@@ -301,7 +301,7 @@ test("transfers leadership to the most up-to-date voter when the leader is remov
   expect(net.core(2).config.voters).toEqual([2, 3]);
 });
 
-test("rejects a proposal that exceeds a limit with the reason, and appends nothing", () => {
+test("rejects a proposal that exceeds a size limit, reports the reason, and appends nothing", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters, { maxProposalBytes: 10, maxUncommittedBytes: 15 });
   expect(net.propose(2, "x")).toMatchObject({ kind: "refused", refusal: "not-leader" });
   net.elect(1);
@@ -340,7 +340,7 @@ test("campaigns after the randomized timeout passed to tick", () => {
   expect(core.soft.role).toBe("pre-candidate");
 });
 
-test("steps down immediately on removal when configured to", () => {
+test('steps down as soon as the leader is removed when stepDownOnRemoval is "at-once"', () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters, { stepDownOnRemoval: "at-once" });
   net.elect(1);
   net.change(1, member("remove", 1));
@@ -373,7 +373,7 @@ test("cancels a transfer when the target is the leader itself", () => {
   expect(net.core(1).soft.role).toBe("leader");
 });
 
-test("limits the size of entries that are returned but not yet applied", () => {
+test("limits the total size of entries that were handed out for applying but are not yet applied", () => {
   const core = createCore(2, threeVoters, { applyUnsaved: true, maxApplyBytes: 100 });
   const entries = [2, 3, 4].map((index) => ({ kind: "normal", index, term: 2, data: new Uint8Array(30) }) as const);
   const place = { previousIndex: 1, previousTerm: 1, commit: 4 };
@@ -385,7 +385,7 @@ test("limits the size of entries that are returned but not yet applied", () => {
   expect(core.ready().committed.map(({ index }) => index)).toEqual([3]);
 });
 
-test("includes self-addressed votes and acknowledgements in Ready.promises", () => {
+test("includes the votes and acknowledgements that a member sends to itself in Ready.promises", () => {
   const core = createCore(1, threeVoters, { preVote: false });
   core.campaign();
   const { messagesAfterSave, promises } = core.ready();
@@ -407,7 +407,7 @@ test("returns a read index to a follower without contacting the third member", (
   expect(net.seen).toEqual([]);
 });
 
-test("returns no read index from a stale leader to a member in a later term", () => {
+test("returns no read index when the requesting member is in a later term than the leader", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = only(2, 3);
@@ -417,7 +417,7 @@ test("returns no read index from a stale leader to a member in a later term", ()
   for (const reader of [2, 3]) expect(net.core(1).readIndexFor(reader, net.core(reader).hard.term)).toBeUndefined();
 });
 
-test("returns no read index before the first commit of the term, or when two members are not a quorum", () => {
+test("returns no read index before the first commit of the term, or when the leader and the requester are not a quorum", () => {
   const silent = new CoreNetwork([1, 2, 3], threeVoters);
   silent.passes = ({ kind }) => kind !== "append-reply";
   silent.elect(1);

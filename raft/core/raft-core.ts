@@ -50,7 +50,10 @@ export class RaftCore {
   #sequence = 0;
   #soft: SoftState;
   #hard: HardState;
-  /** This member's self-addressed votes and acknowledgements. They take effect once their Ready is saved. */
+  /**
+   * The votes and acknowledgements that this member sends to itself. They take effect once the Ready that produced them
+   * is saved.
+   */
   #selfMessages: { readonly sequence: number; readonly messages: readonly Message[] }[] = [];
 
   constructor(options: CoreOptions, saved: SavedState) {
@@ -62,8 +65,8 @@ export class RaftCore {
 
   /**
    * Advances the logical clock by one tick. `randomizedTimeout` is a fresh random election timeout of at least
-   * `electionTicks`, which is used when a new wait begins. `now` is monotonic time in ticks, and must keep advancing
-   * even if ticks are dropped because the process stalled.
+   * `electionTicks`. It is only used if the election timer has just been reset. `now` is monotonic time in ticks, and
+   * must keep advancing even if ticks are dropped because the process stalled.
    */
   tick(randomizedTimeout: number, now = this.#state.now + 1): void {
     const state = this.#state;
@@ -84,8 +87,8 @@ export class RaftCore {
   }
 
   /**
-   * Processes a message from another member. `now` is the receive time, as for `tick`. Responses from members outside
-   * the configuration are rejected, because those members have left the cluster.
+   * Processes a message from another member. `now` is the time of receipt, in ticks. Responses from members outside the
+   * configuration are rejected, because those members have left the cluster.
    */
   step(message: Message, now = this.#state.now): "stepped" | "unknown-peer" {
     this.#state.now = Math.max(this.#state.now, now);
@@ -106,9 +109,9 @@ export class RaftCore {
   }
 
   /**
-   * Requests a read index, identified by `id`. Returns false and does nothing if this member is not the leader. With
-   * `lease`, the result is in the next Ready if the lease is valid at `now` (as for `tick`). Otherwise the read is
-   * confirmed by a quorum.
+   * Requests a read index, identified by `id`. Returns false and does nothing if this member is not the leader. If
+   * `lease` is given and the leader lease is valid at `lease.now` (in ticks), the result is in the next Ready.
+   * Otherwise a quorum must confirm the read first.
    */
   read(id: number, lease?: { readonly lease: true; readonly now: number }): boolean {
     const state = this.#state;
@@ -123,8 +126,8 @@ export class RaftCore {
   }
 
   /**
-   * Returns a read index for `member` if its request, sent in `term`, is enough to confirm leadership. Returns
-   * undefined if this member is not the leader or needs more confirmations. Use `read` in that case.
+   * Returns a read index for `member` if the request that it sent in `term` is enough to confirm leadership. Returns
+   * undefined if this member is not the leader or needs confirmation from more members. Use `read` in that case.
    */
   readIndexFor(member: number, term: number): number | undefined {
     return this.#state.role === "leader" ? readIndexFor(this.#state, member, term) : undefined;
@@ -140,7 +143,7 @@ export class RaftCore {
     if (this.#state.role === "leader") stepDownAndTransfer(this.#state);
   }
 
-  /** Sets whether this member may be elected. A leader that may not be elected steps down. */
+  /** Sets whether this member may be elected. Passing false makes a leader step down. */
   setElectable(electable: boolean): void {
     this.#state.electable = electable;
     if (!electable) this.stepDown();
@@ -231,7 +234,7 @@ export class RaftCore {
     return { ...save, soft, messages, committed, reads };
   }
 
-  /** Reports that all Readys up to `sequence` are durable, and that any snapshot in them has been restored. */
+  /** Reports that every Ready up to `sequence` is durable, and that any snapshot in one of them has been restored. */
   saved(sequence: number): void {
     for (
       let first = this.#selfMessages[0];
@@ -253,8 +256,9 @@ export class RaftCore {
   }
 
   /**
-   * The number of ticks that can be batched into one wakeup, because all but the last only increment counters. A
-   * follower needs every tick on time, or several followers would campaign simultaneously.
+   * The number of ticks that the caller may batch into one wakeup. A leader can batch the ticks until its next
+   * heartbeat, because they only increment counters. A follower needs every tick on time, or several followers would
+   * campaign simultaneously.
    */
   get ticksTogether(): number {
     const { role, options, heartbeatElapsed } = this.#state;

@@ -5,8 +5,8 @@ interface PendingRead {
 }
 
 /**
- * Pending ReadIndex requests. The commit index at the time of a request is safe to read once a quorum has responded to
- * a later heartbeat, which confirms that this member was still the leader.
+ * Pending ReadIndex requests. Each request records the commit index at the time it was made. That index is safe to read
+ * once a quorum has responded to a later heartbeat, which confirms that this member was still the leader.
  */
 export class ReadIndexTracker {
   #sequence = 0;
@@ -14,7 +14,10 @@ export class ReadIndexTracker {
   #waiting: PendingRead[] = [];
   readonly #acknowledged = new Map<number, number>();
 
-  /** The sequence number of the newest pending read or mark, or 0. Every heartbeat carries this number. */
+  /**
+   * The sequence number of the newest pending read or heartbeat round (see `mark`), or 0. Every heartbeat carries this
+   * number.
+   */
   get newest(): number {
     return Math.max(this.#waiting.at(-1)?.sequence ?? 0, this.#lastMark);
   }

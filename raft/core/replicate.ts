@@ -47,7 +47,8 @@ export function sendAppend(
   const previousIndex = progress.next - 1;
   const previousTerm = state.log.term(previousIndex);
   if (previousTerm === undefined) return sendSnapshot(state, to, progress);
-  // When the window is full, send only empty appends. Their responses reveal whether the in-flight messages were lost.
+  // When the in-flight window is full, send only empty appends. Their responses reveal whether the in-flight messages
+  // were lost.
   const full = progress.state === "replicate" && progress.inflights.full;
   const { maxMessageBytes } = state.options;
   const entries = full ? [] : state.log.slice(progress.next, state.log.lastIndex, maxMessageBytes);
@@ -63,7 +64,8 @@ export function broadcastHeartbeat(state: RaftState): void {
   const { leaseTicks } = state.options;
   if (leaseTicks > 0) state.lease.recordHeartbeat(state.reads.mark(), state.now, state.now - leaseTicks);
   forEachPeer(state, (id, progress) => {
-    // Cap the commit index at the match index, because the follower may have entries from another leader beyond it.
+    // Cap the commit index at the match index, because the follower's entries after that index may come from another
+    // leader.
     const commit = Math.min(progress.match, state.log.committed);
     send(state, { kind: "heartbeat", from: state.id, to: id, term: state.term, commit, read: state.reads.newest });
     progress.sentCommit(commit);

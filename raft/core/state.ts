@@ -31,18 +31,21 @@ export interface RaftState {
   electable: boolean;
   electionElapsed: number;
   heartbeatElapsed: number;
-  /** Ticks since the last leader contact, or since startup, because lease promises are not persisted. */
+  /**
+   * Ticks since the last contact with the leader. It also starts at 0 on startup, because the member may have granted a
+   * lease before the restart, and that is not persisted.
+   */
   promiseElapsed: number;
   /** The randomized election timeout in ticks. Undefined until the next tick supplies a fresh value. */
   randomizedTimeout: number | undefined;
   /** Extends the timeouts for heartbeats and responses. Preserved across term and role changes. */
   readonly adaptiveTimeout: AdaptiveTimeout;
   transferee: number;
-  /** Set on a leader that is no longer a voter. It remains leader only until a successor has caught up. */
+  /** True on a leader that is no longer a voter. Such a leader steps down as soon as a successor has caught up. */
   isLeaving: boolean;
   /**
-   * A successor that acknowledges this heartbeat round has the latest commit index. 0 until a successor has all
-   * entries.
+   * Used by a removed leader: the heartbeat round that a successor must acknowledge to prove that it has the latest
+   * commit index. 0 until a successor has all entries.
    */
   leaveMark: number;
   /** Set if this member received TimeoutNow but must first apply a committed configuration change. */
@@ -52,7 +55,10 @@ export interface RaftState {
   uncommittedBytes: number;
   reads: ReadIndexTracker;
   lease: Lease;
-  /** Reads requested before this leader committed an entry in its term, while its commit index may still be stale. */
+  /**
+   * Reads that were requested before this leader committed an entry in its term. They must wait, because until then the
+   * leader's commit index may be stale.
+   */
   deferredReads: number[];
   messages: Message[];
   messagesAfterSave: Message[];
@@ -97,10 +103,10 @@ export function newState(options: CoreOptions, saved: SavedState): RaftState {
 }
 
 /**
- * Queues a message. Votes and append acknowledgements are held until the state behind them is durable, because a vote
- * lost in a crash could be cast twice in one term and elect two leaders. Vote requests are held too, because they
- * depend on the candidate's own vote and on its log. A candidate that lost both could campaign again in the same term
- * with a shorter log, and win with the votes from its first attempt.
+ * Queues a message. Votes and append acknowledgements are not sent until the state that they report is durable, because
+ * a vote lost in a crash could be cast twice in one term and elect two leaders. Vote requests also wait, because they
+ * depend on the candidate's own vote and on its log. A candidate that lost its vote and its newest entries in a crash
+ * could campaign again in the same term with a shorter log, and win with the votes from its first attempt.
  */
 export function send(state: RaftState, message: Message): void {
   switch (message.kind) {
@@ -152,8 +158,8 @@ export function getSoftState(state: RaftState): SoftState {
 }
 
 /**
- * Sends TimeoutNow to a member. This revokes the lease, because members vote for a transfer target despite their
- * promises.
+ * Sends TimeoutNow to a member. This revokes the leader lease, because members vote for a transfer target even while
+ * they have granted a lease.
  */
 export function sendTimeoutNow(state: RaftState, to: number): void {
   state.lease.revoke();

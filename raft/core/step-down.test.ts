@@ -16,7 +16,7 @@ test("sends TimeoutNow to the most up-to-date voter when stepping down", () => {
   expect(net.texts(2)).toEqual(["a"]);
 });
 
-test("waits a normal election timeout after stepping down with no reachable voter", () => {
+test("waits for a normal election timeout when the leader steps down and no voter is reachable", () => {
   const net = new CoreNetwork([1], { voters: [1] });
   net.elect(1);
   net.core(1).stepDown();
@@ -54,7 +54,7 @@ test("replaces a leader whose process has exited without waiting for the electio
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("follows a wrongly suspected leader again, with the normal election timeout", () => {
+test("resumes following a leader that was wrongly suspected of having exited, and restores the normal election timeout", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).suspectLeader(3);

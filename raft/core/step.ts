@@ -8,8 +8,8 @@ import { type Append, type Heartbeat, type InstallSnapshot, type Message, nobody
 /** Processes a message from another member, or this member's own vote or acknowledgement once it is durable. */
 export function step(state: RaftState, message: Message): void {
   const isVoteRequest = message.kind === "vote" || message.kind === "pre-vote";
-  // Ignore the request regardless of term, because the leader may still be serving reads under this member's lease
-  // promise.
+  // Ignore the vote request regardless of its term, because the leader may still be serving reads under a lease that
+  // this member granted.
   if (isVoteRequest && !message.forced && isBoundByLease(state)) return;
   if (message.kind === "vote-reply" || message.kind === "pre-vote-reply") adoptCommitIndex(state, message);
   if (message.term > state.term && !enterTerm(state, message)) return;
@@ -46,13 +46,15 @@ export function step(state: RaftState, message: Message): void {
 }
 
 /**
- * Moves to the message's higher term if its type requires that. Returns false if the message needs no further handling.
+ * Moves to the higher term of the message, unless the message type does not change the term. Returns false if the
+ * message needs no further handling.
  */
 function enterTerm(state: RaftState, message: Message): boolean {
   switch (message.kind) {
     case "vote":
     case "pre-vote":
-      // Ignore vote requests while the leader is active, so that a member returning from a partition cannot depose it.
+      // Ignore vote requests while the leader is active, so that a member returning from a partition cannot depose the
+      // leader.
       if (!message.forced && hasActiveLeader(state)) return false;
       if (message.kind === "vote") becomeFollower(state, { term: message.term, leader: nobody });
       else handleVoteRequest(state, message);
@@ -78,11 +80,12 @@ function hasActiveLeader(state: RaftState): boolean {
 
 function handleStaleMessage(state: RaftState, message: Message): void {
   const { checkQuorum, preVote } = state.options;
-  // Without these options, an electable member announces its higher term by campaigning.
+  // Without checkQuorum and preVote, an electable member does not need to notify the stale leader, because its next
+  // campaign announces the higher term.
   const mustNotifyLeader = checkQuorum || preVote || !isPromotable(state);
   if (mustNotifyLeader && (message.kind === "append" || message.kind === "heartbeat")) {
-    // The stale leader may be the only member that this member can reach. It must learn the higher term, or this member
-    // could never follow it again.
+    // The stale leader may be the only reachable member. Unless that leader learns the higher term, this member could
+    // never follow it again.
     notifyStaleLeader(state, message.from);
   } else if (message.kind === "pre-vote") {
     // Send the newer term to a stale candidate, or the cluster could wait for that candidate forever.

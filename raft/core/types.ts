@@ -5,7 +5,7 @@ export const nobody = 0;
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 
 /**
- * The part of a configuration change that affects one member. The core ignores the address, which is for the caller.
+ * The part of a configuration change that affects one member. The core ignores `address`, which only the caller uses.
  */
 export interface MemberChange {
   readonly kind: "add-voter" | "add-learner" | "remove" | "update";
@@ -14,12 +14,12 @@ export interface MemberChange {
 }
 
 /**
- * `auto` uses joint consensus only for multiple changes. `implicit` and `explicit` always use it. With `explicit`,
- * leaving the joint configuration requires a separate change.
+ * How a configuration change uses joint consensus. `auto` uses joint consensus only if several members change.
+ * `implicit` and `explicit` always use it. With `explicit`, leaving the joint configuration requires a separate change.
  */
 export type Transition = "auto" | "implicit" | "explicit";
 
-/** An empty list of changes leaves the joint configuration. */
+/** A configuration change. An empty `changes` list makes the cluster exit the joint configuration. */
 export interface ConfigChange {
   readonly transition: Transition;
   readonly changes: readonly MemberChange[];
@@ -84,7 +84,8 @@ export interface Append extends Addressed {
 }
 
 /**
- * In a rejection, `index` is the rejected `previousIndex`, and the hint is the last position where the logs may match.
+ * The response to an Append. In a rejection, `index` is the rejected `previousIndex`, and `hintIndex` and `hintTerm`
+ * give the last position where the logs may match.
  */
 export interface AppendReply extends Addressed {
   readonly kind: "append-reply";
@@ -94,7 +95,7 @@ export interface AppendReply extends Addressed {
   readonly hintTerm: number;
 }
 
-/** `read` is the sequence number of the newest pending read or lease round, or 0. The reply echoes it. */
+/** `read` is the sequence number of the newest pending read or heartbeat round, or 0. The reply echoes this number. */
 export interface Heartbeat extends Addressed {
   readonly kind: "heartbeat";
   readonly commit: number;
@@ -102,7 +103,8 @@ export interface Heartbeat extends Addressed {
 }
 
 /**
- * With `promise`, the sender will not vote for another member for one election timeout after receiving the heartbeat.
+ * If `promise` is true, the sender grants a lease: it will not vote for another member for one election timeout after
+ * receiving the heartbeat.
  */
 export interface HeartbeatReply extends Addressed {
   readonly kind: "heartbeat-reply";
@@ -158,10 +160,10 @@ export interface ReadPoint {
 }
 
 /**
- * The effects that the caller must perform, in this order. `messages` may be sent immediately. Save `hard`, `snapshot`
- * and `entries` in Ready order. Once this and all earlier Readys are saved (with fdatasync if `mustSync`), send
- * `messagesAfterSave` and call `saved(sequence)`. Non-binding messages among them may be sent immediately. Apply
- * `committed`, and then call `applied(committed)`.
+ * The effects that the caller must perform, in this order. First send `messages`. Then save `hard`, `snapshot` and
+ * `entries`, after those of earlier Readys. Once they are saved (with fdatasync if `mustSync`), send
+ * `messagesAfterSave` and call `saved(sequence)`. Non-binding messages in `messagesAfterSave` (pre-vote responses) may
+ * be sent before the save. Finally apply `committed`, and call `applied(committed)`.
  */
 export interface Ready {
   readonly sequence: number;
@@ -175,8 +177,8 @@ export interface Ready {
   readonly committed: readonly Entry[];
   readonly reads: readonly ReadPoint[];
   /**
-   * `messagesAfterSave` plus this member's self-addressed votes and acknowledgements, in order. `saved` processes the
-   * self-addressed messages, so do not send anything from this list.
+   * `messagesAfterSave` plus the votes and acknowledgements that this member sends to itself, in order. Do not send
+   * anything from this list, because `saved` processes the messages to this member.
    */
   readonly promises: readonly Message[];
 }
@@ -204,7 +206,7 @@ export interface CoreOptions {
   readonly electionTicks: number;
   /**
    * The maximum factor by which timeouts are extended while heartbeats and responses are late on CPU-starved hosts. The
-   * default of 1 disables this.
+   * default of 1 never extends timeouts.
    */
   readonly slownessMax?: number;
   /** The heartbeat interval in ticks. Must be less than `electionTicks`. */
@@ -219,19 +221,26 @@ export interface CoreOptions {
    */
   readonly checkQuorum: boolean;
   /**
-   * How long a leader serves reads locally after a quorum has confirmed it, or 0 to disable leases. Must be shorter
-   * than `electionTicks` by more than the possible clock drift. With leases, a member does not vote for another
-   * candidate until `electionTicks` after its last leader contact and after its own startup.
+   * The leader lease: for how many ticks a leader serves reads locally after a quorum has confirmed its leadership. 0
+   * disables leases. Must be shorter than `electionTicks` by more than the possible clock drift. With leases, a member
+   * does not vote for another candidate for `electionTicks` after its last leader contact, or after its own startup.
    */
   readonly leaseTicks: number;
   /**
-   * When a leader steps down after it is no longer a voter. "never": only when another member is elected. "at-once":
-   * immediately, even if other members lack entries that only it has. "after-handover": once a successor has caught up.
+   * Controls when a leader steps down once it is no longer a voter. "never": only when another member is elected.
+   * "at-once": immediately, even if the leader has entries that no other member has. "after-handover": once a successor
+   * has caught up.
    */
   readonly stepDownOnRemoval: "never" | "at-once" | "after-handover";
-  /** False for callers that check changes when they apply them, and pass only valid ones to `applyChange`. */
+  /**
+   * Whether `propose` validates configuration changes. Set this to false if the caller validates changes when it
+   * applies them, and passes only valid changes to `applyChange`.
+   */
   readonly checkChanges: boolean;
-  /** True for callers that save a Ready before they apply it: `committed` may then have entries of the same Ready. */
+  /**
+   * Whether `committed` may include entries that the same Ready asks to save. Set this to true only if the caller saves
+   * each Ready before applying it.
+   */
   readonly applyUnsaved: boolean;
   /** Maximum size of the entries in one append. At least one entry is always sent, regardless of its size. */
   readonly maxMessageBytes: number;
@@ -244,8 +253,8 @@ export interface CoreOptions {
   /** Maximum size of a single proposal. */
   readonly maxProposalBytes: number;
   /**
-   * Maximum size of entries that are returned in `committed` but not yet applied. At least one entry is always
-   * returned, regardless of its size.
+   * Maximum total size of the entries that were returned in `committed` but are not yet applied. At least one entry is
+   * always returned, regardless of its size.
    */
   readonly maxApplyBytes: number;
 }
@@ -253,7 +262,7 @@ export interface CoreOptions {
 /** The state that the caller loaded from disk. `entries` must be contiguous with `base`. */
 export interface SavedState {
   readonly hard: HardState;
-  /** Index and term of the entry just before the first one in `entries`. */
+  /** The index and term of the entry that precedes the first entry in `entries`. */
   readonly base: { readonly index: number; readonly term: number };
   readonly entries: readonly Entry[];
   /** All entries up to this index are already in the state machine. */

@@ -50,7 +50,10 @@ export class DiskFullError extends RaftError {
   }
 }
 
-/** Leadership was lost, or this member stopped, after the proposal was appended: it may or may not take effect. */
+/**
+ * Leadership was lost, or this member stopped, after the proposal was appended. The proposal may or may not take
+ * effect.
+ */
 export class OutcomeUnknownError extends RaftError {
   constructor(why: string) {
     super("OUTCOME_UNKNOWN", `the outcome is unknown: ${why}`);
@@ -95,14 +98,14 @@ export class MemberExistsError extends RaftError {
   }
 }
 
-/** No member has this id, or the member was removed while the call waited for it. */
+/** No member has this ID, or the member was removed while the call was waiting for it to catch up. */
 export class MemberUnknownError extends RaftError {
   constructor(id: number) {
     super("MEMBER_UNKNOWN", `member ${id} not found`);
   }
 }
 
-/** The new member did not catch up in time, and was removed again. */
+/** The new member did not catch up in time, so it was removed from the cluster. */
 export class CatchUpTimeoutError extends RaftError {
   constructor(member: { readonly id: number; readonly seconds: number }) {
     super("CATCH_UP_TIMEOUT", `member ${member.id} did not catch up within ${member.seconds} s`);
@@ -146,8 +149,8 @@ export class DamagedError extends RaftError {
 }
 
 /**
- * An older copy of the directory lacks votes and entries that this member has already acknowledged. Starting from such
- * a copy could elect a second leader.
+ * The recovery advice in a DamagedError. It warns against restoring an older copy of the data directory, because that
+ * copy lacks votes and entries that this member has already acknowledged. Starting from it could elect a second leader.
  */
 const replaceMember =
   "Do not repair the file or replace it with an older copy. Remove this member from the cluster, empty its " +

@@ -38,7 +38,9 @@ export interface FileLayer {
   syncDirectory(directory: string): Promise<void>;
 }
 
-/** Plain descriptors, because a call on Node's promise-based FileHandle costs twice as much. */
+/**
+ * These functions use plain file descriptors, because a call on Node's promise-based FileHandle costs twice as much.
+ */
 const system = {
   open: promisify(open),
   read: promisify(read),

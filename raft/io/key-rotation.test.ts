@@ -61,7 +61,7 @@ test("re-encrypts all files with the new key while the member keeps running", as
   expect(member.recorder.values).toEqual([...before]);
 });
 
-test("requires the old key for a restart during rotation, and then completes the rotation", async () => {
+test("requires the old key when restarted during a rotation, and then completes the rotation", async () => {
   await bootstrapMember({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();
@@ -91,7 +91,7 @@ test('reads unencrypted files only when "plain" is allowed, and then encrypts th
   expect(member.recorder.values).toEqual(values);
 });
 
-test("keeps the segment and key of entries that are not yet committed", async () => {
+test("keeps an old log segment and its key while the segment has uncommitted entries", async () => {
   let syncs = 0;
   const files = faultyFiles(({ name }) => {
     syncs += name === "fdatasync" ? 1 : 0;
@@ -119,7 +119,10 @@ test("rejects a key that is not 32 bytes long, and honors the abort signal", asy
   expect(member.running.keysInUse()).toEqual([nameOfKey(first)]);
 });
 
-/** Simulates a killed process: once armed, it allows `limit` modifying calls and blocks all later calls. */
+/**
+ * Simulates a killed process. Once armed, it allows `limit` file system calls that modify data, and blocks all later
+ * calls.
+ */
 class CrashInjector {
   armed = false;
   calls = 0;
@@ -136,7 +139,7 @@ class CrashInjector {
   }
 }
 
-test("loses nothing after a crash at any step of a rotation, whichever key is current on restart", async () => {
+test("loses no data after a crash at any step of a key rotation, whether it restarts with the old or the new key as current", async () => {
   await bootstrapMember({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();

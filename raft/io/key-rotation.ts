@@ -8,7 +8,10 @@ export interface EncryptedStorage {
   readonly snapshots: Snapshots;
 }
 
-/** Resolves once the log continues with the new key. The next snapshot replaces the files with older keys. */
+/**
+ * Rotates the encryption key. Resolves once new log records are written with the new key. The next snapshot replaces
+ * the files that use older keys.
+ */
 export async function rotateKey(
   storage: EncryptedStorage,
   key: Uint8Array,

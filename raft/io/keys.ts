@@ -87,8 +87,8 @@ export function keyName(id: Buffer): string {
 
 /**
  * Derives a per-file key from the encryption key and the file's salt, which makes it safe to use the frame number as
- * the nonce. Returns a KeyObject, because with raw bytes each cipher would create its own, which takes three times as
- * long as encrypting a small record.
+ * the nonce. Returns a KeyObject, because a cipher that is given raw bytes creates a KeyObject each time, which takes
+ * three times as long as encrypting a small record.
  */
 export function fileKey(key: Key, salt: Buffer): KeyObject | undefined {
   if (key === undefined) return undefined;

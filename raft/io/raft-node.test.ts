@@ -124,7 +124,7 @@ test("keeps all entries across a cluster restart", async () => {
   }
 });
 
-test("restores from a snapshot on restart and on a new member", async () => {
+test("restores the state from a snapshot after a restart and when a new member joins", async () => {
   const options = { snapshotEntries: 20, keepEntries: 5, encryptionKey: randomBytes(32) };
   const first = await cluster.bootstrap(options);
   for (let at = 0; at < 100; at += 1) await first.running.propose(bytes(`value ${at}`));
@@ -257,7 +257,7 @@ test("adds two members concurrently", async () => {
   ]);
 });
 
-test("removes an unreachable learner while addMember is still waiting for it", async () => {
+test("allows removing an unreachable learner while addMember is still waiting for it to catch up", async () => {
   const first = await cluster.bootstrap();
   const joining = first.running.addMember({ id: 9, address: "127.0.0.1:1" });
   const outcome = expect(joining).rejects.toMatchObject({ code: "MEMBER_UNKNOWN" });
@@ -335,12 +335,12 @@ test("lets the leader of a two-member cluster remove itself under load and stop 
   expect(second.recorder.values.at(-1)).toBe("alone");
 });
 
-test("transfers leadership from a self-removing leader under load after the followers have applied its removal", async () => {
+test("transfers leadership only after the followers have applied the leader's removal, under load", async () => {
   await threeMembers();
   const old = await cluster.leader();
   let isDone = false;
   const load = async (): Promise<void> => {
-    // Rejected proposals do not matter. The test only needs entries that closely follow the removal.
+    // Ignore rejected proposals. The test only needs some entries right after the removal in the log.
     while (!isDone) await old.running.propose(bytes("x")).catch(() => undefined);
   };
   const loads = Array.from({ length: 20 }, load);

@@ -39,7 +39,7 @@ const invalidOptions: readonly Partial<RaftOptions>[] = [
 ];
 
 test.each(invalidOptions)("rejects %o and names the invalid option", async (wrong) => {
-  // In each case, the first option is the invalid one.
+  // In each test case, the first option is the invalid option.
   const [option] = Object.keys(wrong);
   await expect(startRaft({ ...validOptions, ...wrong })).rejects.toMatchObject({ code: "OPTION_INVALID", option });
 });

@@ -76,7 +76,10 @@ const minimums = {
   segmentBytes: 4 * 1024,
 } as const;
 
-/** A segment is written in full when it is preallocated, and read in full at startup. */
+/**
+ * The maximum segment size. It is limited because a whole segment is written when it is preallocated, and is read into
+ * memory at startup.
+ */
 const segmentBytesMax = 1024 * mebibyte;
 
 function applyDefaults(options: RaftOptions): Settings {
@@ -133,7 +136,7 @@ function leaseTicks(electionTicks: number): number {
 
 /**
  * Returns a randomized election timeout in ticks, so that one member campaigns before the others. It exceeds
- * `electionTicks` by at least one tick, because other members deny votes until then.
+ * `electionTicks` by at least one tick, because the other members deny votes until `electionTicks` have passed.
  */
 export function pickElectionTimeout({ electionTicks }: Settings): number {
   return electionTicks + 1 + Math.floor(Math.random() * (electionTicks / 2));

@@ -181,22 +181,25 @@ test.each([
   { label: "that is newer than the log", log: [1, 1, 1], index: 6, next: [2, 2] },
   { label: "that conflicts with the log", log: [1, 1, 1, 1, 1, 1], index: 4, next: [2] },
   { label: "in an empty log", log: [], index: 4, next: [2] },
-])("keeps entries after a snapshot $label when a crash lost the snapshot marker", async ({ log, index, next }) => {
-  const before = await start();
-  await append(before.log, entries(1, log), 1);
-  await before.log.close();
-  const chunks = (async function* (): AsyncGenerator<Uint8Array> {
-    yield Buffer.from("state");
-  })();
-  const { header } = snapshot(index, 2);
-  await publishSnapshot(before.store, await writeSnapshot(before.store, { header, chunks, name: "received" }));
-  const after = await start();
-  expect(after.saved).toMatchObject({ base: { index, term: 2 }, entries: [], applied: index });
-  await append(after.log, entries(index + 1, next), 2);
-  await after.log.close();
-  const again = await start();
-  await again.log.close();
-  expect(again.saved.base).toEqual({ index, term: 2 });
-  const places = again.saved.entries.map((entry) => ({ index: entry.index, term: entry.term }));
-  expect(places).toEqual(next.map((term, at) => ({ index: index + 1 + at, term })));
-});
+])(
+  "keeps entries written after a snapshot $label when a crash lost the snapshot marker in the log",
+  async ({ log, index, next }) => {
+    const before = await start();
+    await append(before.log, entries(1, log), 1);
+    await before.log.close();
+    const chunks = (async function* (): AsyncGenerator<Uint8Array> {
+      yield Buffer.from("state");
+    })();
+    const { header } = snapshot(index, 2);
+    await publishSnapshot(before.store, await writeSnapshot(before.store, { header, chunks, name: "received" }));
+    const after = await start();
+    expect(after.saved).toMatchObject({ base: { index, term: 2 }, entries: [], applied: index });
+    await append(after.log, entries(index + 1, next), 2);
+    await after.log.close();
+    const again = await start();
+    await again.log.close();
+    expect(again.saved.base).toEqual({ index, term: 2 });
+    const places = again.saved.entries.map((entry) => ({ index: entry.index, term: entry.term }));
+    expect(places).toEqual(next.map((term, at) => ({ index: index + 1 + at, term })));
+  },
+);

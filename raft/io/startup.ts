@@ -51,7 +51,10 @@ export async function load(options: LoadOptions): Promise<LoadedStorage> {
   }
 }
 
-/** Combines the log with the newest snapshot. After a crash, either may be older than the other. */
+/**
+ * Combines the log with the newest snapshot. After a crash, the log may be behind the snapshot, or the snapshot behind
+ * the log.
+ */
 export function combineLogAndSnapshot(
   recovered: Pick<ReplayedLog, "hard" | "entries" | "mark">,
   snapshot: Pick<SnapshotFile, "header"> | undefined,
@@ -65,8 +68,8 @@ export function combineLogAndSnapshot(
   const behind = hard.term < lastTerm;
   return {
     hard: {
-      // The member crashed after saving a snapshot or entry, but before saving the hard state for that term. It has not
-      // voted in that term yet.
+      // If the hard state is behind, the member crashed after saving a snapshot or entry, but before saving the hard
+      // state for that term. So it has not voted in that term yet.
       term: behind ? lastTerm : hard.term,
       vote: behind ? 0 : hard.vote,
       commit: Math.min(Math.max(hard.commit, header.index), lastIndex),
@@ -80,8 +83,8 @@ export function combineLogAndSnapshot(
 }
 
 /**
- * Returns the snapshot marker that the log lacks if the member crashed between publishing a snapshot and logging its
- * marker. Without the marker, entries after the snapshot would appear to follow older entries, and the next startup
+ * Returns the snapshot marker to add to the log, if the member crashed after publishing a snapshot but before logging
+ * its marker. Without the marker, entries after the snapshot would appear to follow older entries, and the next startup
  * would reject or drop them.
  */
 export function findMissingMark(

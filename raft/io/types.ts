@@ -5,7 +5,7 @@ import type { OlderKey } from "./keys.ts";
 
 /** A member in the cluster configuration. Its ID never changes, but its address may. */
 export interface Member {
-  /** From 1 to 2^48 - 1. */
+  /** The member ID, from 1 to 2^48 - 1. */
   readonly id: number;
   /** The address that peers connect to, "host:port". */
   readonly address: string;
@@ -18,9 +18,9 @@ export interface Member {
  * contains internal entries.
  */
 export interface AppliedEntry {
-  /** Strictly increasing, and the same on every member. */
+  /** The log index. It is strictly increasing, and the same on every member. */
   readonly index: number;
-  /** The term of the leader that wrote it. */
+  /** The term of the leader that wrote the entry. */
   readonly term: number;
   /** The data that was passed to `propose`. Do not modify it. */
   readonly data: Uint8Array;
@@ -63,13 +63,13 @@ export type PeerCall = Pick<grpc.ServerReadableStream<unknown, unknown>, "metada
 
 /** The options of `startRaft`. The defaults suit a local network. */
 export interface RaftOptions {
-  /** From 1 to 2^48 - 1. Never reuse an ID for another member. */
+  /** This member's ID, from 1 to 2^48 - 1. Never reuse an ID for another member. */
   readonly id: number;
   /** The address that peers connect to, "host:port". */
   readonly address: string;
   /** The data directory for this member's persistent state. It is created if needed and must not be shared. */
   readonly directory: string;
-  /** 32 bytes. Log and snapshots are encrypted with keys derived from it. */
+  /** A 32-byte key. The log and the snapshots are encrypted with keys derived from this key. */
   readonly encryptionKey?: Uint8Array;
   /**
    * Keys that existing files may be encrypted with. "plain" allows unencrypted files. A file that needs any other key
@@ -83,9 +83,9 @@ export interface RaftOptions {
   readonly bootstrap?: readonly Member[];
   /**
    * Forces a new cluster after a permanent loss of quorum. Start the surviving member with a new `id`, and list the IDs
-   * of all previous members here, including its own previous ID. It becomes the only member and commits its whole log,
-   * including unacknowledged entries. Keep this option while old members may still return, so that they are notified of
-   * their removal. Ignored once `id` is a member.
+   * of all previous members here, including the survivor's previous ID. The survivor becomes the only member and
+   * commits its whole log, including unacknowledged entries. Keep this option while old members may still return, so
+   * that they are notified of their removal. No new cluster is forced once `id` is a member.
    */
   readonly formerIds?: readonly number[];
   /** An empty state machine. The member restores it from disk. */
@@ -108,14 +108,17 @@ export interface RaftOptions {
   /** The heartbeat interval in ticks. Must be less than `electionTicks`. */
   readonly heartbeatTicks?: number;
   /**
-   * Lets `readIndex` use the leader's lease instead of contacting a quorum. Only members with this option count toward
-   * the lease. In exchange, such a member does not vote until an election timeout after its last leader contact and
-   * after its own startup.
+   * Lets `readIndex` use the leader's lease instead of contacting a quorum. Only members with this option grant a
+   * lease. Such a member does not vote for one election timeout after its last leader contact, or after its own
+   * startup.
    */
   readonly leaseReads?: boolean;
-  /** A snapshot is taken after this many entries, or after 64 MiB of them (or the size of the last snapshot, if that is larger). */
+  /**
+   * A snapshot is taken after this many entries. It is also taken once the new entries total 64 MiB or the size of the
+   * last snapshot, whichever is larger.
+   */
   readonly snapshotEntries?: number;
-  /** This many entries before a snapshot stay in the log, up to 32 MiB. */
+  /** The number of entries before a snapshot that stay in the log, unless they exceed 32 MiB. */
   readonly keepEntries?: number;
   /**
    * Called before every snapshot, to support changing limits at run time. The result overrides `snapshotEntries` and
@@ -158,9 +161,9 @@ export interface LogLimits {
  * just confirmed.
  */
 export interface RaftStatus {
-  /** This member's id. */
+  /** This member's ID. */
   readonly id: number;
-  /** Increases with every election. */
+  /** The current term, which increases with every election. */
   readonly term: number;
   /** "leader" or "follower"; "pre-candidate" and "candidate" during an election. Learners are followers. */
   readonly role: Role;
@@ -168,14 +171,15 @@ export interface RaftStatus {
   readonly leaderId: number;
   /** The leader's address, if it is known. */
   readonly leaderAddress?: string;
-  /** The highest index that this member has seen committed on a quorum. */
+  /** The highest index that this member has seen to be committed. */
   readonly commitIndex: number;
   /** All entries up to this index are in this member's state machine. */
   readonly appliedIndex: number;
   /**
-   * `reachable` is set only on the leader, and is true if the member has responded within the last election timeout.
-   * `fullDirectory` is the data directory of a member whose disk is full. Such a member is reachable but does not help
-   * to commit entries. Leaders and candidates report this for every member, and followers only for themselves.
+   * The members of the cluster. `reachable` is set only on the leader, and is true if the member has responded within
+   * the last election timeout. `fullDirectory` is the data directory of a member whose disk is full. Such a member is
+   * reachable but does not help to commit entries. Leaders and candidates report `fullDirectory` for every member, and
+   * followers only for themselves.
    */
   readonly members: readonly (Member & { readonly reachable?: boolean; readonly fullDirectory?: string })[];
   /** True while the disk has no space for the log. This member then cannot be leader or accept proposals. */
@@ -211,9 +215,9 @@ export interface ReadOptions extends CallOptions {
    */
   readonly consistency?: "quorum" | "lease";
   /**
-   * For a follower read: the follower's ID and its term at the time of the request. The request counts as the
-   * follower's confirmation of the leader, so a three-member cluster needs no further round trip. The returned index
-   * may not be applied on the leader yet.
+   * For a follower read: the follower's ID and its term at the time of the request. The request itself proves that the
+   * follower still accepts this leader, so a three-member cluster needs no further round trip. The returned index may
+   * not be applied on the leader yet.
    */
   readonly reader?: { readonly id: number; readonly term: number };
 }
@@ -241,13 +245,13 @@ export interface RaftNode {
   /** Adds a learner, waits until it has caught up, and promotes it to voter. Idempotent for the same address. */
   addMember(member: { readonly id: number; readonly address: string }, options?: MembershipOptions): Promise<void>;
   /**
-   * Removes a member. Resolves immediately if it does not exist. A leader that removes itself resolves after stepping
-   * down.
+   * Removes a member. Resolves immediately if the member does not exist. If the leader removes itself, the call
+   * resolves after the leader has stepped down.
    */
   removeMember(id: number, options?: CallOptions): Promise<void>;
   /**
-   * Updates a member's address in the configuration. The member may listen on both addresses for a while, or move
-   * before this call, because it advertises its address to each peer that it connects to.
+   * Updates a member's address in the configuration. The member may listen on the old and the new address for a while.
+   * It may also move before this call, because it advertises its address to each peer that it connects to.
    */
   updateMember(member: { readonly id: number; readonly address: string }, options?: CallOptions): Promise<void>;
   /**
@@ -270,7 +274,10 @@ export interface RaftNode {
    * `nameOfKey` from "raft-ts/keys" to get the name of a key.
    */
   keysInUse(): readonly string[];
-  /** "status": role, term, leader, members or diskFull changed. "removed": this member is no longer in the cluster. */
+  /**
+   * Adds a listener. "status" is emitted when the role, term, leader, members or `diskFull` change. "removed" is
+   * emitted when this member is no longer in the cluster.
+   */
   on(event: "status", listener: (status: RaftStatus) => void): () => void;
   /** Returns a function that removes the listener. Listeners must not throw. */
   on(event: "removed", listener: () => void): () => void;

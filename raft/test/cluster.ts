@@ -142,7 +142,7 @@ export class TestCluster {
     return member;
   }
 
-  /** Waits until a majority of the members follows one leader, and returns it. */
+  /** Waits until a majority of the members follows one leader, and returns that leader. */
   async leader(deadlineMs = 30_000): Promise<TestMember> {
     const find = (): TestMember | undefined => {
       const running = this.members.filter((member) => member.node !== undefined);

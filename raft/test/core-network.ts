@@ -12,7 +12,7 @@ const coreOptionsForTests: Omit<CoreOptions, "id"> = {
   applyUnsaved: false,
 };
 
-/** Creates a core that starts from a snapshot at index 1 with the given configuration. */
+/** Creates a RaftCore that starts from a snapshot at index 1 with the given configuration. */
 export function createCore(id: number, config: Partial<ConfigState>, options: Partial<CoreOptions> = {}): RaftCore {
   const mark = { index: 1, term: 1, config: { ...emptyConfigState, ...config } };
   return new RaftCore(
@@ -28,7 +28,7 @@ export function createCore(id: number, config: Partial<ConfigState>, options: Pa
   );
 }
 
-/** A set of in-memory cores that save and apply instantly, and exchange messages until they are idle. */
+/** A set of in-memory RaftCore instances that save and apply instantly, and exchange messages until they are idle. */
 export class CoreNetwork {
   readonly cores: ReadonlyMap<number, RaftCore>;
   readonly applied = new Map<number, Entry[]>();

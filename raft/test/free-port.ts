@@ -3,7 +3,10 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer } from "node:net";
 
-/** Below the ephemeral ports, which the kernel assigns to outgoing connections and to `listen(0)` at any time. */
+/**
+ * This port range is below the ephemeral ports, which the kernel may assign to outgoing connections and to `listen(0)`
+ * at any time.
+ */
 const ports = { first: 20_000, end: 30_000 };
 const attemptsMax = 100;
 

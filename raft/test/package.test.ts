@@ -16,8 +16,8 @@ let project: string;
 let modules: string;
 
 /**
- * Packs the package offline and installs it like npm would, in a directory that cannot resolve the repository's
- * sources.
+ * Packs the package offline and installs it as npm would, in a directory from which imports cannot reach the
+ * repository's sources.
  */
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), "raft-package-"));
@@ -105,7 +105,7 @@ test("type-checks the packed declarations in strict mode without the package's s
   expect(outcome).toBe("no errors");
 }, 120_000);
 
-test("contains the required files and nothing else", async () => {
+test("packs the required files and nothing else", async () => {
   const installed = join(project, "node_modules", "raft-ts");
   const files = (await readdir(installed, { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())

@@ -3,7 +3,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** Owns the temporary directory and child processes of a run, and cleans them up however the run exits. */
+/**
+ * Owns the temporary directory and the child processes of a test or benchmark run, and cleans them up no matter how the
+ * run exits.
+ */
 export class RunScope {
   readonly directory: string;
   readonly #children = new Set<ChildProcess>();

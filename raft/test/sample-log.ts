@@ -20,7 +20,10 @@ export interface LogBytes {
   readonly provenTo: number;
 }
 
-/** Zeros that represent preallocated space. Corruption there must be either harmless or detected. */
+/**
+ * The number of zero bytes that represent preallocated space. Corruption in that space must be either harmless or
+ * detected.
+ */
 const preallocatedBytes = 48;
 
 const emptyContent: Content = { hard: { term: 0, vote: 0, commit: 0 }, entries: [], mark: undefined };

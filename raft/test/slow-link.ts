@@ -14,7 +14,7 @@ const unlimited: LinkSpeed = { megabitsPerSecond: Number.POSITIVE_INFINITY, rttM
  */
 export class SlowLink {
   speed = unlimited;
-  /** From the callers to the target. */
+  /** The direction from the callers to the target. */
   readonly inward = new Direction(() => this.speed);
   readonly outward = new Direction(() => this.speed);
   readonly #sockets = new Set<Socket>();
@@ -54,7 +54,7 @@ export class SlowLink {
   #forward(from: Socket, to: Socket, direction: Direction): void {
     this.#sockets.add(from);
     from.on("data", (bytes: Buffer) => direction.send(bytes, to));
-    from.on("error", () => undefined); // A "close" event follows.
+    from.on("error", () => undefined); // Ignore the error, because a "close" event follows.
     from.on("close", () => {
       this.#sockets.delete(from);
       direction.end(to);
@@ -64,7 +64,7 @@ export class SlowLink {
 
 interface Piece {
   readonly dueAt: number;
-  /** Undefined for the end of the connection. */
+  /** The data to deliver, or undefined to close the connection. */
   readonly bytes: Buffer | undefined;
   readonly to: Socket;
 }

@@ -69,8 +69,8 @@ export class TcpProxy {
   }
 
   /**
-   * Breaks all connections each time the next byte count in the list has been forwarded to the target. Consumes the
-   * list.
+   * Breaks all connections repeatedly. Each number in the list is how many bytes are forwarded to the target before the
+   * next break. The list is modified.
    */
   cutAfter(forwardedBytes: number[]): void {
     this.#cuts = forwardedBytes;

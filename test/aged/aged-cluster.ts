@@ -87,7 +87,7 @@ export class AgedCluster {
     this.#expected = getDigest(leader);
   }
 
-  /** A snapshot is due after 10,000 entries, or after 64 MiB of entries. Both happen here. */
+  /** Commits enough entries to trigger both kinds of snapshot: after 10,000 entries, and after 64 MiB of entries. */
   async #age(): Promise<void> {
     await this.#churn(10_000 * this.#scale, 10);
     await this.#churn(110 * this.#scale, 1_000_000);
@@ -151,7 +151,7 @@ export class AgedCluster {
     await this.#leader();
     await this.#churn(2, 10);
     for (const manager of this.#managers.values()) {
-      // A follower's read waits for the leader's commit index.
+      // A read on a follower waits until the follower has caught up with the leader's commit index.
       await expect.poll(async () => (await manager.request("GET", "/swarm")).status, this.#polling).toBe(200);
       await expect.poll(() => getDigest(manager), { ...this.#polling, interval: 1_000 }).toEqual(this.#expected);
     }

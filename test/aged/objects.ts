@@ -24,7 +24,7 @@ export function createData(
  * are part of the state without needing 3,000 containers.
  */
 export async function createServices(manager: TestNode, prefix: string): Promise<void> {
-  // Creating a network checks that the node's own engine has none with that name.
+  // Start a fake engine, because creating a network checks that the node's Docker Engine has no network with that name.
   const engine = new FakeEngine();
   await engine.listen(manager.engineSocket);
   for (let network = 0; network < 100; network += 1) {

@@ -39,7 +39,10 @@ try {
   await world.close();
 }
 
-/** A new key makes Raft take a snapshot and delete the whole log, which keeps the archive small. */
+/**
+ * Compacts the Raft log to keep the archive small. It does this by changing the encryption key, which makes Raft take a
+ * snapshot and delete the whole log.
+ */
 async function compact(stateDir: string): Promise<void> {
   const path = join(stateDir, "identity.json");
   const identity = JSON.parse(readFileSync(path, "utf8"));

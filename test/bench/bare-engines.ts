@@ -4,7 +4,10 @@ import { benchImage, RestClient } from "./rest-client.ts";
 
 export interface BareOptions {
   readonly tasks: number;
-  /** `bridge` is Docker's default network. Any other name creates a bridge network on every engine for this run. */
+  /**
+   * The network for the containers. `bridge` is Docker's default network. For any other name, a bridge network is
+   * created on every engine for this run.
+   */
   readonly network: string;
   /** If true, replaces the containers one at a time afterwards, and measures only the replacement. */
   readonly replace?: boolean;

@@ -71,7 +71,7 @@ async function getNodes(socket: string): Promise<readonly NodeResponse[]> {
   const rest = new RestClient(socket, 1);
   try {
     const { status, body } = await rest.request("GET", "/nodes");
-    return status === 200 ? (body as readonly NodeResponse[]) : []; // The cast follows the Docker API's response type.
+    return status === 200 ? (body as readonly NodeResponse[]) : []; // The cast matches the Docker API's response type.
   } finally {
     await rest.close();
   }

@@ -58,7 +58,8 @@ export class Deployment {
   /** Waits until the given number of tasks is running across all services. */
   async running(count: number): Promise<void> {
     await until({ what: `${count} running tasks`, timeoutMs: 180_000, everyMs: 20 }, async () => {
-      // Polling takes CPU time from the engines, which would bias the comparison with bare engines.
+      // Do not poll the API until enough containers have started. Polling takes CPU time from the engines, which would
+      // bias the comparison with engines that run without an orchestrator.
       if (this.#starts.count < count) return false;
       const services = (await this.#rest.requestOk("GET", `/services?status=true&filters=${this.#filter}`)) as {
         ServiceStatus: { RunningTasks: number };
@@ -127,8 +128,8 @@ export class Deployment {
   #spec({ name, replicas, port, host, version = 0 }: ServiceOptions): object {
     return {
       Name: `${this.#name}-${name}`,
-      // Every engine already has the image. Swarm skips the registry for an image ID, and Skein skips it with this
-      // label.
+      // Avoid contacting the registry, because every engine already has the image. Swarm skips the registry when given
+      // an image ID, and Skein skips it with this label.
       Labels: { bench: this.#name, "skein.pull": "missing" },
       Mode: { Replicated: { Replicas: replicas } },
       TaskTemplate: {

@@ -5,9 +5,9 @@ import { Deployment } from "./deployment.ts";
 import { cpuSecondsWithChildren, residentMb } from "./process-cost.ts";
 import type { Row } from "./run.ts";
 
-/** V8 keeps compiling and collecting garbage for a while after the last activity. */
+/** The wait before measuring, because V8 keeps compiling and collecting garbage for a while after the last activity. */
 const settleSeconds = 60;
-/** Long enough to include all work that runs once a minute. */
+/** The measurement duration, which is long enough to include all work that runs once a minute. */
 const seconds = 120;
 const tasksOn: Readonly<Record<string, number>> = { w1: 20, w2: 2 };
 

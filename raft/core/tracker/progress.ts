@@ -74,7 +74,8 @@ export class Progress {
   }
 
   /**
-   * Returns true if sending this commit index could advance the member's commit index beyond what it was already sent.
+   * Returns true if sending `commit` would let the member commit more entries than the last commit index that was sent
+   * to it.
    */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;
@@ -89,13 +90,16 @@ export class Progress {
     return true;
   }
 
-  /** Handles a rejection of the append after the index `rejected`. Returns false if the rejection is stale. */
+  /**
+   * Handles a rejected append. `rejected` is the index that preceded the entries of that append. Returns false if the
+   * rejection is stale.
+   */
   retreatTo(rejected: number, hint: number): boolean {
     if (this.state === "replicate") {
       if (rejected <= this.match) return false;
       this.next = this.match + 1;
     } else {
-      // In the other states only one probe is in flight, so any other index belongs to an older probe.
+      // While probing, only one append is in flight, so a rejection for any other index belongs to an older probe.
       if (this.next - 1 !== rejected) return false;
       this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
       this.flowPaused = false;

@@ -28,7 +28,7 @@ export function majorityVote(voters: ReadonlySet<number>, votes: ReadonlyMap<num
   return granted + missing >= needed ? "pending" : "lost";
 }
 
-/** Both halves of a joint configuration must agree. */
+/** Combines the election results of the two voter sets of a joint configuration. A candidate must win in both sets. */
 export function jointVote(left: VoteResult, right: VoteResult): VoteResult {
   if (left === right) return left;
   return left === "lost" || right === "lost" ? "lost" : "pending";

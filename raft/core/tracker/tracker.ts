@@ -55,7 +55,7 @@ export class ProgressTracker {
     return Number.isFinite(value) ? value : 0;
   }
 
-  /** Records a member's first vote and returns the current election result. */
+  /** Records a member's vote, unless that member has already voted. Returns the current election result. */
   recordVote(id: number, granted: boolean): VoteResult {
     if (!this.votes.has(id)) this.votes.set(id, granted);
     return this.#tally(this.votes);

@@ -231,9 +231,9 @@ export class Driver implements RaftNode {
   }
 
   /**
-   * Updates whether this member is electable, after a change in disk space or after its removal. A leader that cannot
-   * save would block all commits. A removed member must not lead either, although members that missed the removal would
-   * follow it.
+   * Updates whether this member is electable, after a change in free disk space or after its removal. A leader with a
+   * full disk would block all commits. A removed member must not become leader either, even though members that have
+   * not seen the removal would follow it.
    */
   updateElectability(): void {
     const { full } = this.#disk;
@@ -270,8 +270,9 @@ export class Driver implements RaftNode {
   }
 
   /**
-   * Returns true if a campaigning member was removed while it was offline. Only a leader that a quorum has just
-   * confirmed can decide this, because a stale leader might not have seen a member that joined later.
+   * Returns true if the member `id`, which is requesting votes, was removed from the cluster while it was offline. Only
+   * a leader that a quorum has just confirmed can decide this, because a stale leader might not have seen a member that
+   * joined later.
    */
   async isRemovedMember(id: number): Promise<boolean> {
     const isUnknownToLeader = (): boolean => this.#core.soft.role === "leader" && !this.#core.progress.has(id);
@@ -350,7 +351,8 @@ export class Driver implements RaftNode {
   }
 
   /**
-   * Sends messages first, so that followers write in parallel with this member. Returns the number of bytes applied.
+   * Performs the effects of a Ready, and returns the number of bytes applied. Messages are sent first, so that
+   * followers write to disk in parallel with this member.
    */
   #processReady(ready: Ready): number {
     for (const message of ready.messages) this.#send(message);
@@ -449,7 +451,7 @@ export class Driver implements RaftNode {
     return this.#disk.full ? new DiskFullError(this.settings.directory, leader) : leader;
   }
 
-  /** Returns monotonic time in ticks. It keeps advancing even when the Ticker drops ticks. */
+  /** Returns the monotonic time in ticks. This time keeps advancing even when the Ticker drops ticks. */
   #now(): number {
     return performance.now() / this.settings.tickMs;
   }
@@ -475,7 +477,8 @@ export class Driver implements RaftNode {
     this.#proposals.rejectQueued(error);
     this.#reads.rejectAll(error);
     this.#waiters.close();
-    // This closes the peers' streams with the "not running" status, so that they start an election if needed.
+    // Aborting closes the incoming peer streams with the "not running" status, so that the peers can start an election
+    // right away if this member was the leader.
     this.#stopping.abort(new StoppedError());
   }
 }

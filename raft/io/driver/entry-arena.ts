@@ -26,7 +26,7 @@ export class EntryArena {
     return kept;
   }
 
-  /** Returns the message with the payloads of its entries passed through `keep`. */
+  /** Returns the message with the payloads of its entries passed through `store`. */
   storeEntries(message: Message): Message {
     if (message.kind !== "append" || message.entries.length === 0) return message;
     const entries = message.entries.map((entry) =>

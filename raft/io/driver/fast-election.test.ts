@@ -24,7 +24,7 @@ test("reacts only to the exit of the leader", () => {
   expect(collectReactions([[3, "follower"]])).toEqual(["asks"]);
 });
 
-test("keeps a running wait, and retries a failed campaign", () => {
+test("does not restart the election timer on repeated exit reports, but retries a failed campaign", () => {
   const states = [
     [3, "follower"],
     [0, "follower"],
@@ -35,7 +35,7 @@ test("keeps a running wait, and retries a failed campaign", () => {
   expect(collectReactions(states)).toEqual(["asks", "waits", "asks later", "asks later", "waits"]);
 });
 
-test("suspects an exited leader again after its late messages, and stops once there is a new leader", () => {
+test("suspects an exited leader again when its delayed messages arrive, until a new leader is elected", () => {
   const states = [
     [3, "follower"],
     [3, "follower"],

@@ -3,12 +3,12 @@ import type { Log } from "../types.ts";
 
 /** A member campaigns within this many ticks after the leader's process exits. */
 const spreadTicks = 4;
-/** The number of ticks that a campaign may take on slow disks. */
+/** The number of ticks that a campaign is given to finish, which allows for slow disks. */
 const campaignTicks = 2;
 
 /** Triggers an early election when the leader's process has exited. */
 export class FastElection {
-  /** The ID of the exited leader until a new leader is known, otherwise 0. */
+  /** The ID of the leader whose process has exited. Reset to 0 once a new leader is known. */
   #suspected = 0;
 
   /**
@@ -24,7 +24,8 @@ export class FastElection {
       log("info", "the leader's process has exited", { leader: id });
       core.suspectLeader(jitter);
     } else if (id === this.#suspected && (role === "pre-candidate" || role === "candidate")) {
-      // No quorum yet, because the other members had not detected the exit or campaigned at the same time.
+      // The campaign has not reached a quorum yet, because the other members had not detected the exit or campaigned at
+      // the same time. Schedule a retry.
       core.suspectLeader(campaignTicks + jitter);
     }
   }

@@ -7,7 +7,7 @@ interface Waiter {
   readonly proposal: Proposal;
   readonly resolve: (index: number) => void;
   readonly reject: (error: unknown) => void;
-  /** Set once the caller's signal has aborted. An entry that was already appended may still be committed. */
+  /** Set once the caller's signal has aborted. If the proposal was already appended, it may still be committed. */
   isAborted: boolean;
 }
 
@@ -18,7 +18,10 @@ const queueBytesMax = 64 * 1024 * 1024;
 const batchMax = 1_024;
 const batchBytesMax = 4 * 1024 * 1024;
 
-/** Pending proposals. They are queued until they are appended, and then tracked by index until they are applied. */
+/**
+ * Pending proposals. A proposal is queued until it is appended to the log, and is then tracked by its index until it is
+ * applied.
+ */
 export class ProposalQueue {
   #queue: Waiter[] = [];
   #queueBytes = 0;

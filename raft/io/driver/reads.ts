@@ -6,8 +6,9 @@ interface ReadWaiter {
 }
 
 /**
- * Pending linearizable reads. A read is first queued, then requested from the core (one request per iteration and
- * consistency level), and then confirmed. It completes when its index is applied.
+ * Pending linearizable reads. A read is first queued, then submitted to the core, and then confirmed by the core with a
+ * read index. It completes when that index is applied. Reads with the same consistency level share one core request per
+ * driver iteration.
  */
 export class ReadQueue {
   #queued: Record<Consistency, ReadWaiter[]> = { quorum: [], lease: [] };

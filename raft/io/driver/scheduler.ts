@@ -1,14 +1,14 @@
 /**
  * Schedules the driver's next iteration. Each iteration costs a write, an fdatasync and a message per follower,
- * regardless of batch size. Under load, the driver runs once per event loop iteration and batches all input. With at
- * most one pending proposal there is nothing to batch, so it runs in a microtask to avoid adding latency at every hop.
+ * regardless of batch size. Under load, the driver therefore runs once per event loop iteration and batches all input.
+ * With at most one pending proposal there is nothing to batch, so the driver runs in a microtask for lower latency.
  */
 export class IterationScheduler {
   readonly #runIteration: () => void;
   readonly #countPending: () => number;
   #immediate: NodeJS.Immediate | undefined;
   #isMicrotaskQueued = false;
-  /** True from a run that `soon` triggered until the next event loop iteration. */
+  /** True if `scheduleSoon` has already triggered a run in the current event loop iteration. */
   #ranInMicrotask = false;
   #stopped = false;
 
@@ -24,8 +24,8 @@ export class IterationScheduler {
   }
 
   /**
-   * Requests a run that a caller is waiting for. At most one such run happens per event loop iteration, because a
-   * caller that immediately sends its next request could otherwise starve the event loop.
+   * Requests a run as soon as possible, because a caller is waiting. At most one run per event loop iteration uses a
+   * microtask, because a caller that immediately sends its next request could otherwise starve the event loop.
    */
   scheduleSoon(): void {
     if (this.#stopped || this.#isMicrotaskQueued || this.#immediate !== undefined) return;

@@ -9,8 +9,8 @@ export interface TickerOptions {
 }
 
 /**
- * Calls `tick` at a steady rate. After the event loop was blocked, most missed ticks are dropped, because they would
- * trigger an election while messages from a healthy leader are waiting to be read.
+ * Calls `tick` at a steady rate. After the event loop was blocked, most missed ticks are dropped. Running them would
+ * trigger an election while messages from a healthy leader are still waiting to be read.
  */
 export class Ticker {
   readonly #options: TickerOptions;

@@ -115,7 +115,7 @@ test.each([0, 1, 39, 40, 41, 200, 350])(
     freeBytes = part;
     for (const index of [4, 5, 6]) appender.append(index);
     await eventually(() => log.full, "the log to be full");
-    // A crash at this point leaves part of a frame.
+    // Simulate a crash at this point, which leaves a partial frame on disk.
     const copy = join(root, "crashed");
     await cp(directory, copy, { recursive: true });
     const crashed = await open(realFiles, copy);
@@ -133,7 +133,7 @@ test.each([0, 1, 39, 40, 41, 200, 350])(
   },
 );
 
-test("keeps writing when there is no space for the next segment, until that segment is needed", async () => {
+test("keeps writing to the current segment when there is no space to preallocate the next segment", async () => {
   let isFailing = false;
   let created = 0;
   let refused = 0;
@@ -186,7 +186,7 @@ const faults: readonly Fault[] = [
 ];
 
 test.each(faults)(
-  "fails on $code from $label without confirming more saves or losing confirmed saves",
+  "stops on $code from $label, confirms no further saves, and keeps the confirmed saves",
   async (fault) => {
     for (const healthy of [0, 1, 2, 3, 5, 8]) {
       await rm(directory, { recursive: true, force: true });

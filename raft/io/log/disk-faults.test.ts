@@ -90,7 +90,7 @@ test.each(variants)("keeps all complete saves when the last segment is truncated
     const { replayed, cut } = replayBytes([...earlier, whole.subarray(0, size)], keys);
     const validEnd = ends.findLast((offset) => offset <= size) ?? 0;
     expect(cut?.offset, `cut at ${size}`).toBe(validEnd);
-    // A reason is reported whenever more than preallocated space is truncated.
+    // A reason is reported whenever the truncation removes more than unused preallocated space.
     expect(cut?.reason === undefined, `cut at ${size}`).toBe(ends.includes(size) || size > end);
     // The first frame of a segment repeats the hard state and does not count as a save.
     const saves = Math.max(0, ends.indexOf(validEnd));
@@ -102,7 +102,7 @@ test.each(variants)("keeps all complete saves when the last segment is truncated
   }
 });
 
-test("rejects the only segment of a compacted log if it is truncated before its first hard state", () => {
+test("rejects a compacted log whose only segment is truncated before the first hard state record", () => {
   const log = writeLog(groups, { key: undefined, random: new Random(2), idleAtEnd: false });
   const whole = log.segments.at(-1) ?? Buffer.alloc(0);
   const [firstFrame = 0, firstEnd = 0] = frameOffsets(whole);
@@ -148,7 +148,7 @@ function getOutcome(segments: readonly Buffer[], keys: KeyRing): Outcome {
   }
 }
 
-/** Classifies the outcome of a bit flip, or describes reason that outcome is unacceptable. */
+/** Classifies the outcome of a bit flip, or describes why that outcome is unacceptable. */
 function classifyOutcome(log: LogBytes, flip: Flip, outcome: Outcome): string {
   const location = `bit ${flip.bit} of byte ${flip.byte} in file ${flip.segment + 1}`;
   const whole = log.segments.at(-1) ?? Buffer.alloc(0);
@@ -186,7 +186,8 @@ test.each(variants)("detects or tolerates every single-bit flip ($name)", (varia
   console.info(`bit flips, ${variant.name}: ${JSON.stringify(Object.fromEntries(counts))}`);
   expect(wrong).toEqual([]);
   expect(counts.get("refused")).toBeGreaterThan(5_000);
-  // Only the last save can be mistaken for a torn write, and only until the idle log writes a durability proof.
+  // Corruption can be mistaken for a torn write only in the last save, and only until the log goes idle and writes a
+  // frame that proves this save durable.
   const inLastFile = variant.groups.at(-1)?.length ?? 0;
   const lastIsUnproven = inLastFile > 0 && !variant.idleAtEnd;
   expect([...losses]).toEqual(lastIsUnproven ? [contentAfter(log, variant, inLastFile - 1)] : []);

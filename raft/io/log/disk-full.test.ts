@@ -147,7 +147,7 @@ describe.runIf(isRoot)("on a tiny file system", () => {
   });
 });
 
-/** Simulates a full disk for this many writes to files with the given suffix. */
+/** Makes the given number of writes fail as if the disk were full. Only affects files with the given suffix. */
 function failWrites(
   ending: string,
   code: "ENOSPC" | "EDQUOT",

@@ -170,20 +170,21 @@ test("detects corruption of the last entry after a clean shutdown", async () => 
   const { log } = await open();
   await append(log, [entry(1)]);
   const [name = ""] = await segments(directory);
-  // The end of the entry. On a busy host, the idle log may already have written a durability proof after it.
+  // The offset where the entry ends. On a busy host, the log may already have gone idle and written a durability proof
+  // after the entry.
   const end = frameOffsets(await readFile(join(directory, name)))[2] ?? 0;
   await log.close();
   await flip(join(directory, name), end - 20);
   await expect(open()).rejects.toBeInstanceOf(DamagedError);
 });
 
-test("writes one durability proof without an fdatasync when the log is idle", async () => {
+test("writes a single durability proof frame, without an fdatasync, when the log becomes idle", async () => {
   const sync = vi.fn(realFiles.fdatasync);
   const write = vi.fn(realFiles.write);
   const { log } = await open({ files: { fdatasync: sync, write } });
   await append(log, [entry(1)]);
   const [name = ""] = await segments(directory);
-  // The offsets of hard state, entry and proof, and the end of the last frame.
+  // The offsets of the hard state, the entry and the durability proof, followed by the end of the last frame.
   const frames = await vi.waitFor(async () => {
     const offsets = frameOffsets(await readFile(join(directory, name)));
     expect(offsets).toHaveLength(4);
@@ -193,7 +194,7 @@ test("writes one durability proof without an fdatasync when the log is idle", as
   await flip(join(copy, name), (frames[2] ?? 0) - 20);
   await expect(open({ at: copy })).rejects.toBeInstanceOf(DamagedError);
   expect(sync).toHaveBeenCalledTimes(2);
-  // Large writes go to the spare segment, which is being preallocated concurrently.
+  // Ignore large writes, which preallocate the next segment in the background.
   expect(write.mock.calls.filter(([, bytes]) => bytes.length < 1_000)).toHaveLength(3);
   await log.close();
 });
@@ -231,11 +232,12 @@ test("removes whole segments on compaction and keeps the hard state", async () =
   await again.close();
 });
 
-test('defers an "after-sending" save by one event loop iteration, keeps its order, and flushes it on close', async () => {
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }); // On a busy host the idle timer would start the write.
+test('delays an "after-sending" save by one event loop iteration without reordering it, and writes it on close', async () => {
+  // Use fake timers, because on a busy host the idle timer could start the write.
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const write = vi.fn(realFiles.write);
   const { log } = await open({ files: { write } });
-  // Small writes go to the log. Large writes go to the spare segment, which is being preallocated.
+  // Count only small writes, which go to the log. Large writes preallocate the next segment.
   const writes = (): number => write.mock.calls.filter(([, bytes]) => bytes.length < 1024).length;
   const before = writes();
   const order: string[] = [];

@@ -51,7 +51,7 @@ const lastRetryMs = 2_000;
 /**
  * The write-ahead log. Segments are append-only. All queued saves share one write and one fdatasync, and saves that
  * arrive in the meantime form the next batch. Any error is fatal, because the disk state is unknown after a failed
- * fdatasync. The exception is a full disk, which is retried.
+ * fdatasync. The only exception is a full disk, in which case the write is retried.
  */
 export class DiskLog {
   readonly #options: DiskLogOptions;
@@ -86,7 +86,7 @@ export class DiskLog {
   static async open(options: DiskLogOptions): Promise<{ readonly log: DiskLog; readonly recovered: ReplayedLog }> {
     const { directory, files } = options;
     await files.makeDirectory(directory);
-    // Sync the parent, because this member would forget its vote if the directory vanished in a crash.
+    // Sync the parent directory, because this member would lose its vote if the log directory vanished in a crash.
     await files.syncDirectory(dirname(directory));
     await removeTemporaries(files, directory);
     const recovered = await recoverLog(options);
@@ -123,12 +123,14 @@ export class DiskLog {
     return this.#segments.keyNames;
   }
 
-  /** The last entry index in segments that were not written with the current key, or undefined if there are none. */
+  /**
+   * The last entry index in segments that were written with an older key, or undefined if there are no such segments.
+   */
   get olderKeysUpTo(): number | undefined {
     return this.#segments.otherKeysUpTo(this.#options.keys.currentName);
   }
 
-  /** Queues a save. `done` is called once this and all earlier saves are written, and synced if required. */
+  /** Queues a save. `done` is called once this save and all earlier saves are written, and synced if required. */
   append(save: QueuedSave, start: SaveStart = "now"): void {
     this.#queue.push(save);
     if (start === "now") this.#wake();
@@ -191,7 +193,7 @@ export class DiskLog {
         else if (batch.length > 0) await this.#flush(batch);
         else if (this.#proofDue) await this.#writeProof();
         else break;
-        // The log may have failed in the meantime while preallocating the spare segment.
+        // Preallocating the next segment runs in the background, and may have made the log fail in the meantime.
         if (this.#failed) break;
         for (const rotation of this.#rotations.splice(0, rotations)) rotation.resolve();
         for (const save of batch) save.done();
@@ -204,7 +206,10 @@ export class DiskLog {
     }
   }
 
-  /** Writes one durability proof per idle period. This is only useful if the last save was synced. */
+  /**
+   * Schedules one durability proof (see `LogWriter.addProof`) when the log becomes idle. The proof is only useful if
+   * the last save was synced.
+   */
   #onIdle(): void {
     if (this.#closing.signal.aborted) return;
     this.#proofDue = this.#file !== undefined && this.#syncedTo === this.#position;

@@ -51,7 +51,10 @@ export interface FileContext {
   readonly magic: string;
   readonly salt: Buffer;
   readonly sequence: number;
-  /** The final checksum chain value of the previous file, used to detect a missing or swapped file. */
+  /**
+   * The last value of the previous file's checksum chain, which is a running checksum over all frames. It detects a
+   * missing or swapped file.
+   */
   readonly previousChain: number;
   readonly keyId: Buffer;
   readonly key: KeyObject | undefined;
@@ -123,7 +126,7 @@ export class FrameWriter {
   readonly sealing: FileContext;
   chain: number;
   #count: number;
-  /** Prepared ahead of time for the next frame. */
+  /** The cipher for the next frame, if it was created ahead of time. */
   #cipher: CipherGCM | undefined;
   #buffer = Buffer.allocUnsafe(64 * 1024);
   #length = 0;
@@ -286,8 +289,8 @@ function checkFrame(bytes: Buffer, at: number, salt: Buffer): FrameCheck {
 }
 
 /**
- * The checksum is seeded with the file's salt, so that frames from another file, or a payload that resembles a frame,
- * never pass.
+ * Computes a frame's checksum. It is seeded with the file's salt, so that a frame from another file, or a payload that
+ * resembles a frame, is never accepted as a valid frame.
  */
 function frameChecksum(frame: Buffer, length: number, salt: Buffer): number {
   const head = crc32(frame.subarray(0, 12), crc32(salt));

@@ -9,7 +9,7 @@ export interface LogRecord {
 /** The size of a record's header. */
 export const recordOverheadBytes = 17;
 
-/** Collects records that are written together, with one checksum and one encryption for all of them. */
+/** Collects records that are written together, so that they are checksummed and encrypted only once. */
 export class RecordBuffer {
   #bytes = Buffer.allocUnsafe(64 * 1024);
   #length = 0;

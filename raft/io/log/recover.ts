@@ -26,7 +26,7 @@ export async function recoverLog(options: RecoverOptions): Promise<ReplayedLog> 
       throw new DiskError(`reading ${file}`, error);
     });
     const cut = replay.take({ file, sequence: Number(name.slice(4, 14)), bytes, last });
-    // Entries are views into these bytes, so reuse the buffer only if no entry was kept. Copying each entry would cost
+    // Entries are views into this buffer, so reuse the buffer only if no entry was kept. Copying each entry would cost
     // more than briefly retaining the buffer.
     reuse = replay.keepsBytes ? Buffer.alloc(0) : bytes;
     if (cut !== undefined) await truncateSegment(cut, file, options);

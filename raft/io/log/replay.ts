@@ -35,7 +35,10 @@ export interface Truncation {
   readonly reason: string | undefined;
 }
 
-/** The replayed log. The entries are contiguous, and `mark` is the last snapshot that replaced earlier entries. */
+/**
+ * The replayed log. The entries are contiguous. `mark` is the index and term of the last snapshot that replaced earlier
+ * entries.
+ */
 export interface ReplayedLog {
   readonly hard: HardState;
   readonly entries: readonly Entry[];
@@ -53,7 +56,7 @@ export interface ReplayOptions {
 
 /**
  * Rebuilds the log from its segments, oldest first. A torn write at the end is truncated. Any other corruption is an
- * error, because dropping durable entries could revoke this member's acknowledgements.
+ * error, because the damaged data may hold entries that this member has already acknowledged.
  */
 export class LogReplay {
   readonly #options: ReplayOptions;
@@ -73,8 +76,8 @@ export class LogReplay {
     if (previous !== undefined && sequence !== previous.sequence + 1) {
       throw createDamagedError(file, 0, `the previous segment ${segmentName(previous.sequence + 1)} is missing`);
     }
-    // The newest segment can be removed if even its first frame is incomplete, because that frame only repeats the
-    // previous segment's hard state, or the log is brand new.
+    // The newest segment can be removed if its first frame is incomplete. That loses nothing, because the frame only
+    // repeats the previous segment's hard state, or because the log is brand new.
     const isRemovable = last && (previous !== undefined || sequence === 1);
     if (isRemovable && bytes.length < fileHeaderBytes) return { offset: 0, reason: "the file ends inside its header" };
     const sealing = this.#readHeader(read);

@@ -42,7 +42,10 @@ test.each([
   expect(getCompactionIndex({ ...defaults, ...change })).toBe(index);
 });
 
-/** Large enough that a single message, which may be queued until reconnection, cannot hold all missing entries. */
+/**
+ * A payload so large that a single append cannot hold all missing entries. One append may stay queued until the
+ * follower reconnects.
+ */
 const large = Buffer.alloc(100_000, "x");
 
 /** Partitions member 3 until it is 60 entries behind. Returns the number of snapshots that it restored. */
@@ -86,7 +89,7 @@ test("keeps entries for a slow but reachable follower across several snapshots",
   expect(await catchUp({ keepBytes: 100_000_000 })).toBe(0);
 });
 
-test("sends a snapshot to a follower that is further behind than the limit", async () => {
+test("sends a snapshot to a follower whose missing entries exceed keepBytes", async () => {
   expect(await catchUp({ keepBytes: 1_000_000 })).toBe(1);
 });
 

@@ -4,7 +4,7 @@ import type { Entry } from "../../core/types.ts";
 export interface RetentionInput {
   /** The last index that the newest snapshot covers. */
   readonly snapshotIndex: number;
-  /** This many entries before the snapshot's end are kept, unless they exceed 32 MiB. */
+  /** The number of entries up to the snapshot index that are kept, unless they exceed 32 MiB. */
   readonly keepEntries: number;
   /** At most this many bytes of entries are kept for slow members. */
   readonly keepBytes: number;
@@ -15,9 +15,8 @@ export interface RetentionInput {
 }
 
 /**
- * Returns the index up to which the log can be compacted. Entries that a slow but reachable member needs are kept up to
- * `keepBytes`, beyond which a snapshot is cheaper. Nothing is kept for a member that is further behind, because part of
- * the entries would not help.
+ * Returns the index up to which the log can be compacted. Entries that a slow but reachable member needs are kept, up
+ * to `keepBytes`. If a member is further behind, a snapshot is cheaper, so no entries are kept for that member.
  */
 export function getCompactionIndex(input: RetentionInput): number {
   const { snapshotIndex, keepEntries, keepBytes, matches } = input;
@@ -28,7 +27,10 @@ export function getCompactionIndex(input: RetentionInput): number {
   return Math.min(defaultIndex, ...matches.filter((match) => match >= floor));
 }
 
-/** Kept entries stay in memory, and 500 entries of a megabyte each would exhaust a small host. */
+/**
+ * The size limit for `keepEntries`. Kept entries stay in memory, and 500 entries of a megabyte each would exhaust a
+ * small host.
+ */
 const keptBytesMax = 32 * 1024 * 1024;
 
 /**

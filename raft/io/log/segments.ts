@@ -7,7 +7,10 @@ export interface SegmentFile {
 
 /** The log segments, oldest first. The newest segment is the one being written. */
 export class Segments {
-  /** `maxIndex` is the highest valid entry in the file or in any before it, so it never decreases along the list. */
+  /**
+   * `maxIndex` is the highest valid entry index in this segment or any earlier segment, so it never decreases along the
+   * list.
+   */
   readonly #list: (SegmentFile & { maxIndex: number })[] = [];
 
   get newest(): SegmentFile | undefined {
@@ -56,7 +59,10 @@ export class Segments {
     return this.#list.map(({ keyName }) => keyName);
   }
 
-  /** Returns the last entry index in segments that were written with another key, or undefined if there are none. */
+  /**
+   * Returns the last entry index in segments that were written with a key other than `keyName`, or undefined if there
+   * are no such segments.
+   */
   otherKeysUpTo(keyName: string): number | undefined {
     return this.#list.findLast((segment) => segment.keyName !== keyName)?.maxIndex;
   }

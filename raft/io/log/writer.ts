@@ -42,7 +42,10 @@ export class LogWriter {
   #chain: number;
   #nextSequence: number;
   #hard: HardState;
-  /** Set while a new commit index is unwritten. It is written with the next save that requires a sync. */
+  /**
+   * True while the hard state has a new commit index that is not written yet. It is written with the next save that
+   * requires a sync.
+   */
   #hardPending = false;
   #synced = 0;
   readonly #records = new RecordBuffer();
@@ -115,8 +118,7 @@ export class LogWriter {
       const termOrVoteChanged = save.hard.term !== this.#hard.term || save.hard.vote !== this.#hard.vote;
       this.#hard = save.hard;
       this.#hardPending = true;
-      // Write the hard state first, so that the log never ends with an entry whose term is higher than the hard
-      // state's.
+      // Write the hard state first, so that the log never ends with an entry whose term is higher than the saved term.
       if (termOrVoteChanged) this.#addHard();
     }
     if (save.mark !== undefined) this.#records.add({ kind: frameKind.snapshotMark, ...save.mark, payload: noBytes });

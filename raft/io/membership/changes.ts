@@ -30,8 +30,8 @@ export interface MembershipPort {
 }
 
 /**
- * A learner is promoted once it is at most this many entries behind. It must also have every entry that existed when
- * the wait began, because even a few large entries take minutes on a slow link.
+ * A learner is promoted once it is at most this many entries behind. It must also have every entry that existed when it
+ * started catching up, because even a few large entries take minutes on a slow link.
  */
 const promotionGap = 64;
 const catchUpDefaultMs = 60_000;

@@ -16,7 +16,7 @@ afterEach(async () => {
 const newId = 99;
 const formerIds = [1, 2, 3];
 
-/** Three members with entries in their logs. All but the first are stopped. */
+/** Starts three members with entries in their logs, and then stops all but the first member. */
 async function loseQuorum(snapshotEntries = 10_000): Promise<readonly [TestMember, TestMember, TestMember]> {
   const members = [await cluster.bootstrap({ snapshotEntries }), await cluster.join(), await cluster.join()] as const;
   const leader = await cluster.leader();
@@ -28,7 +28,7 @@ async function loseQuorum(snapshotEntries = 10_000): Promise<readonly [TestMembe
 }
 
 test.each([10_000, 2])(
-  "continues as a single member with all acknowledged entries (snapshots every %i)",
+  "forces a single-member cluster that keeps all acknowledged entries (snapshot every %i entries)",
   async (every) => {
     const [survivor] = await loseQuorum(every);
     await survivor.stop();
@@ -42,13 +42,14 @@ test.each([10_000, 2])(
     await newMember.start();
     await node.addMember({ id: newMember.id, address: newMember.address });
     await eventually(() => newMember.recorder.values.length === 4, "the new member to catch up");
-    // The new member finds the old members in its log and calls them. That must not be reported as its own removal.
+    // The new member finds the old members in its log and connects to them. The responses must not be mistaken for a
+    // notice of its own removal.
     await node.transferLeadership(newMember.id);
     await newMember.running.propose(bytes("e"));
   },
 );
 
-test("keeps newly joined members on the second start", async () => {
+test("keeps members that joined the forced cluster when restarted with the same formerIds", async () => {
   const [survivor] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
@@ -63,7 +64,7 @@ test("keeps newly joined members on the second start", async () => {
   expect(again.status().members.map(({ id }) => id)).toEqual([newMember.id, newId]);
 });
 
-test("notifies returning members of their removal and prevents them from becoming leader", async () => {
+test("notifies old members of their removal when they return, and prevents them from becoming leader", async () => {
   const [survivor, ...lost] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
@@ -98,7 +99,7 @@ test("writes nothing if the ID is already a member or formerIds matches no membe
   expect(planForcedCluster(saved([]), { ...self, formerIds: [] })).toBeUndefined();
 });
 
-test("first completes a joint change that the old cluster left unfinished", () => {
+test("completes an unfinished joint change of the old cluster before forcing the new cluster", () => {
   const last = planForcedCluster(saved([change({ transition: "explicit", changes: [add(2), add(3)] })]), self);
   expect(last?.hard).toEqual({ term: 5, vote: 0, commit: 14 });
   expect(last?.entries.map(({ index, term }) => [index, term])).toEqual([

@@ -44,7 +44,8 @@ test("replaces two of three members in one step and notifies the removed members
     [4, false],
     [5, false],
   ]);
-  // 4 and 5 join as learners one at a time. Then 2 and 3 leave together, so no configuration contains only one of them.
+  // Members 4 and 5 join as learners one at a time. Then members 2 and 3 leave in one step, so no configuration
+  // contains just one of those two.
   expect([...new Set(seen)]).toEqual(["1,2,3,4", "1,2,3,4,5", "1,4,5"]);
   expect([...addresses].sort()).toEqual(cluster.members.map(({ address }) => address).sort());
   await eventually(() => removed.length === 2, "both members to be notified of their removal");
@@ -82,7 +83,7 @@ test("allows the leader to be among the removed members", async () => {
   ]);
 });
 
-test("is idempotent and skips changes that are already applied", async () => {
+test("is idempotent and skips membership changes that are already applied", async () => {
   const [first, second] = [await cluster.bootstrap(), await cluster.join()];
   const third = await startNonMember();
   const changes = [add(third), remove(second), add(first)];
@@ -96,7 +97,7 @@ test("is idempotent and skips changes that are already applied", async () => {
   ]);
 });
 
-test("removes all learners added for the change when one of them never catches up", async () => {
+test("removes all learners that were added for the change when one learner never catches up", async () => {
   const [first, second] = [await cluster.bootstrap(), await cluster.join()];
   const changes = [add(await startNonMember()), add(await cluster.prepare()), remove(second)];
   const outcome = first.running.changeMembers(changes, { catchUpMs: 500 });
@@ -107,7 +108,7 @@ test("removes all learners added for the change when one of them never catches u
   ]);
 });
 
-test("makes no other changes when aborted while learners are catching up", async () => {
+test("neither promotes nor removes members when aborted while learners are catching up", async () => {
   const [first, second] = [await cluster.bootstrap(), await cluster.join()];
   const controller = new AbortController();
   const changes = [add(await cluster.prepare()), remove(second)];

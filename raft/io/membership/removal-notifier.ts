@@ -1,7 +1,8 @@
 import { Listeners } from "../async.ts";
 
 /**
- * Notifies listeners once when this member is removed. A leader that removes itself is notified after it steps down.
+ * Notifies listeners, exactly once, when this member is removed. If the leader removes itself, the listeners are
+ * notified after it steps down.
  */
 export class RemovalNotifier {
   readonly #self: number;
@@ -35,7 +36,8 @@ export class RemovalNotifier {
   }
 
   /**
-   * Late listeners are called too, because a restarted member may learn of its removal before any listener is added.
+   * Adds a listener. It is called even if the removal was already reported, because a restarted member may learn of its
+   * removal before any listener is added.
    */
   listen(listener: () => void): () => void {
     if (this.#isNotified) queueMicrotask(listener);

@@ -15,8 +15,9 @@ export interface SnapshotFile {
 }
 
 /**
- * Writes and syncs a snapshot under a temporary name. It is not used until `publishSnapshot`. Rejects with the error
- * from `chunks`, with the system error on a full disk, or with DiskError, and removes the file on failure.
+ * Writes and syncs a snapshot under a temporary name. The snapshot is not used until `publishSnapshot` is called. On
+ * failure, removes the file and rejects with the error from `chunks`, with the system error if the disk is full, or
+ * with DiskError.
  */
 export async function writeSnapshot(
   store: SnapshotStore,
@@ -41,8 +42,8 @@ export async function writeSnapshot(
 }
 
 /**
- * Renames a snapshot to its final name. Removes all but `keep` older snapshots, and any partial snapshots that are not
- * newer.
+ * Renames a snapshot to its final name. Removes all but `keep` older snapshots, and any partially received snapshots
+ * that are not newer than this snapshot.
  */
 export async function publishSnapshot(store: SnapshotStore, written: SnapshotFile, keep = 0): Promise<SnapshotFile> {
   const { files, directory } = store;
@@ -62,7 +63,8 @@ export async function publishSnapshot(store: SnapshotStore, written: SnapshotFil
 }
 
 /**
- * A rotated key may be compromised, so files that use it must not be kept. Also returns false for an unreadable file.
+ * Returns true if the snapshot uses the current key, and false if it uses an older key or is unreadable. An older key
+ * may be compromised, so files that use it must not be kept.
  */
 async function hasCurrentKey(store: SnapshotStore, path: string): Promise<boolean> {
   const reader = await SnapshotReader.open(store, path).catch(() => undefined);
@@ -100,8 +102,8 @@ export async function* readSnapshot(
 }
 
 /**
- * Returns the path of a partially received snapshot. The name includes the snapshot ID, so that the next attempt can
- * resume.
+ * Returns the path of a partially received snapshot. The name includes the snapshot ID, so that the next transfer of
+ * the same snapshot can resume.
  */
 export function partialPath(
   store: SnapshotStore,

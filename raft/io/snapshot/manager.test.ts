@@ -55,7 +55,7 @@ class PaddedRecorder extends Recorder {
   }
 }
 
-/** A state machine whose snapshots fail or hang, depending on `mode`. */
+/** A state machine that fails or hangs while taking a snapshot, depending on `mode`. */
 class FailingRecorder extends Recorder {
   mode: "hangs" | "throws immediately" | "throws later" | "obeys" = "obeys";
   attempts = 0;
@@ -130,7 +130,7 @@ test("resumes a transfer after a disconnect and a receiver restart while writes 
   expect(proxy?.forwardedBytes).toBeLessThan(16 * mebibyte + 3 * 4 * mebibyte + mebibyte);
 });
 
-test("replaces the old leader's partial snapshot with the new leader's snapshot", async () => {
+test("discards a partially received snapshot from the old leader when a new leader sends its snapshot", async () => {
   const { leader, newcomer: newMember } = await startTransfer();
   const successor = await cluster.prepare();
   successor.makeRecorder = () => new PaddedRecorder();
@@ -204,7 +204,7 @@ test("stops immediately while taking a snapshot, even if the state machine hangs
   expect(member.fatal).toEqual([]);
 });
 
-test("stops while installing a snapshot, and installs it on the next start", async () => {
+test("can stop while installing a snapshot, and installs the snapshot on the next start", async () => {
   const { leader, newcomer: newMember } = await startTransfer();
   await newMember.stop();
   let begun = false;

@@ -50,11 +50,16 @@ const retryMs = 1_000;
 interface OutgoingTransfer {
   readonly abort: AbortController;
   readonly ended: Promise<void>;
-  /** The index of the snapshot that is being sent. The entries after it must stay in the log until it has arrived. */
+  /**
+   * The index of the snapshot that is being sent. The entries after this index must stay in the log until the transfer
+   * is complete.
+   */
   index: number | undefined;
 }
 
-/** Takes, sends, receives and installs snapshots. Taking and installing are serialized. */
+/**
+ * Takes, sends, receives and installs snapshots. Taking a snapshot and installing a snapshot never run concurrently.
+ */
 export class SnapshotManager {
   readonly #port: SnapshotPort;
   readonly #sender: SnapshotSender;
@@ -147,7 +152,7 @@ export class SnapshotManager {
     const { term, file } = received;
     settings.log("info", "received a snapshot", { from, index: file.header.index });
     if (!stopping.aborted) deliver({ kind: "snapshot", from, to: settings.id, term, snapshot: file.header });
-    // This is a no-op if the core has accepted the snapshot.
+    // Remove the received file, unless the core has accepted the snapshot.
     await receiver.discardReceived();
   }
 
@@ -169,7 +174,8 @@ export class SnapshotManager {
   #isDue(index: number): boolean {
     const { snapshots, applier } = this.#port;
     const last = snapshots.current?.header.index ?? 0;
-    // The threshold grows with the state. Otherwise the amortized cost per write would grow with the state size.
+    // The threshold grows with the snapshot size. With a fixed threshold, the amortized snapshot cost per write would
+    // grow with the size of the state.
     const large = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
     return index - last >= this.#limits.snapshotEntries || ((large || this.#isCorrupt) && index > last);
   }
@@ -199,7 +205,7 @@ export class SnapshotManager {
     });
   }
 
-  /** Schedules a retry. The delay is harmless, because the log still has all entries. */
+  /** Schedules a retry after taking a snapshot failed. The delay is harmless, because the log still has all entries. */
   #scheduleRetry(index: number, error: unknown): void {
     const { settings } = this.#port;
     if (isNoSpace(error)) {
@@ -216,7 +222,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Removes log segments that use an older key. A slow member may still need their entries, but those remain in memory.
+   * Removes log segments that use an older encryption key. This is safe even if a slow member still needs their
+   * entries, because the entries remain in memory.
    */
   #removeStale(): void {
     const { disk } = this.#port;
@@ -232,7 +239,8 @@ export class SnapshotManager {
     const { core, settings, isReachable } = this.#port;
     const { keepEntries } = this.#limits;
     const { keepBytes } = settings;
-    // Skip members that are unreachable or receiving a snapshot, because the log cannot catch them up.
+    // Skip members that are unreachable or are receiving a snapshot, because keeping entries would not help them catch
+    // up.
     const reachable = [...core.progress].filter(
       ([id, { state }]) => id !== settings.id && state !== "snapshot" && isReachable(id),
     );

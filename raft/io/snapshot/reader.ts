@@ -91,8 +91,8 @@ export class SnapshotReader {
   }
 
   /**
-   * Returns a frame reader positioned at `at`. In the middle of a file, it adopts the checksum chain of that frame, and
-   * verifies all later frames against it.
+   * Returns a frame reader positioned at `at`. When starting in the middle of the file, the reader trusts the checksum
+   * chain value in the frame at `at`, and verifies all later frames against that value.
    */
   async #readerAt(pieces: number, at: number): Promise<FrameReader> {
     const { sealing, path } = this.#open;

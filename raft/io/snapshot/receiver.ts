@@ -11,8 +11,8 @@ type Part = raft.SnapshotPart.$Shape;
 export interface IncomingTransfer {
   readonly parts: AsyncIterator<Part>;
   /**
-   * Reports the received byte count to the sender. The first report sets the resume offset, and later reports advance
-   * the send window.
+   * Reports the received byte count to the sender. The first report sets the offset at which the transfer resumes, and
+   * later reports allow the sender to send more data.
    */
   readonly progress: (bytes: number) => void;
   /** Aborts when the call closes or the member stops. */
@@ -44,7 +44,7 @@ export class SnapshotReceiver {
   #received: { readonly file: SnapshotFile; readonly id: Buffer } | undefined;
   /** The snapshot that the core has accepted, until it is installed. */
   #claimed: SnapshotFile | undefined;
-  /** The id of the snapshot that the core accepted last. */
+  /** The ID of the snapshot that the core accepted most recently. */
   #claimedId: Buffer | undefined;
   #writer: SnapshotWriter | undefined;
 
@@ -91,7 +91,7 @@ export class SnapshotReceiver {
     this.#claimed = undefined;
   }
 
-  /** Names of the keys of snapshots that are being received or installed. */
+  /** The names of the encryption keys used by snapshots that are being received or installed. */
   get keyNames(): readonly string[] {
     const files = [this.#writer, this.#received?.file, this.#claimed];
     return files.flatMap((file) => file?.keyName ?? []);
@@ -110,8 +110,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Aborts the active transfer unless it is from a leader of a later term. A new call implies that the previous call is
-   * dead, even if this member has not noticed yet.
+   * Aborts the active transfer in favor of a new transfer, unless the active transfer is from a leader of a later term.
+   * A new call implies that the previous call is dead, even if this member has not detected that yet.
    */
   async #preemptActiveTransfer(term: number): Promise<void> {
     for (let active = this.#active; active !== undefined; active = this.#active) {

@@ -6,7 +6,10 @@ import { SnapshotReader } from "./reader.ts";
 import { SnapshotReceiver } from "./receiver.ts";
 import { type SnapshotSource, verifySnapshot } from "./verification.ts";
 
-/** The snapshots of one member: the newest one on disk, at most one being taken, at most one being received. */
+/**
+ * The snapshots of one member: the newest snapshot on disk, at most one snapshot being taken, and at most one snapshot
+ * being received.
+ */
 export class Snapshots {
   readonly store: SnapshotStore;
   readonly receiver: SnapshotReceiver;
@@ -34,7 +37,9 @@ export class Snapshots {
     return this.#activeKeyName !== undefined;
   }
 
-  /** Names of the keys that are needed to read the newest snapshot and those that are being taken or received. */
+  /**
+   * The names of the encryption keys used by the newest snapshot, and by snapshots that are being taken or received.
+   */
   get keyNames(): readonly string[] {
     return [this.current?.keyName, this.#activeKeyName].flatMap((name) => name ?? []).concat(this.receiver.keyNames);
   }
@@ -85,7 +90,7 @@ export class Snapshots {
     // Verify first, because publishing removes the previous snapshot and the log is compacted afterwards.
     await verifySnapshot(this.store, written, { source, signal: this.#stopping });
     const index = this.current?.header.index ?? 0;
-    // A snapshot may replace another at the same index only if their keys differ.
+    // A snapshot may replace another snapshot with the same index only if it uses a different encryption key.
     if (index > header.index || (index === header.index && this.current?.keyName === written.keyName)) {
       await removeFile(this.store, written.path);
       return undefined;
@@ -95,8 +100,8 @@ export class Snapshots {
 }
 
 /**
- * Wraps `source` and requests its first chunk immediately. Waiting for a chunk is abortable even if the state machine
- * hangs.
+ * Wraps `source` and requests its first chunk immediately. The signal aborts the wait for a chunk, even if the state
+ * machine hangs.
  */
 function startEagerly(source: () => AsyncIterable<Uint8Array>, signal: AbortSignal): AsyncIterable<Uint8Array> {
   let first: Promise<IteratorResult<Uint8Array>>;

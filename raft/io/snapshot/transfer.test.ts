@@ -308,7 +308,7 @@ test("limits unacknowledged data and times out when the receiver stalls", async 
   expect(sent).toBeLessThan(4 * mebibyte + 2 * windowBytes + 2 * snapshotChunkBytes);
 });
 
-test("replaces an active transfer when the same sender calls again", async () => {
+test("aborts an active transfer when the same sender starts a new transfer", async () => {
   const content = randomBytes(12 * mebibyte);
   const snapshot = await createSnapshot(content);
   let stuck = false;
@@ -350,7 +350,7 @@ test("sends two snapshots concurrently and queues the rest", async () => {
   expect(opened).toBe(3);
 });
 
-test("does not resend an accepted file when only the response was lost", async () => {
+test("does not resend a snapshot that the receiver has accepted when only the final response was lost", async () => {
   const snapshot = await createSnapshot(randomBytes(2 * mebibyte));
   await attempt(snapshot);
   const before = proxy.forwardedBytes;

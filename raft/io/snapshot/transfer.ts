@@ -12,8 +12,8 @@ import type { SnapshotReader } from "./reader.ts";
  */
 export const windowBytes = 4 * 1024 * 1024;
 /**
- * Timeout for the first and last response. The receiver may need to verify a large partial file at the start, and sync
- * the file at the end.
+ * The timeout for the first and the last response of a transfer. The receiver may need to verify a large partial file
+ * at the start, and sync the file at the end.
  */
 const responseTimeoutMs = 60_000;
 

@@ -82,7 +82,10 @@ export class SnapshotWriter {
     return writer;
   }
 
-  /** Reopens a partial file after its last valid chunk. Returns undefined if the file is unusable. */
+  /**
+   * Reopens a partially received snapshot, to append after its last valid chunk. Returns undefined if the file is
+   * unusable.
+   */
   static async reopen(store: SnapshotStore, { header, path }: Target): Promise<SnapshotWriter | undefined> {
     const open = await openSnapshotFile(store, path, "r+").catch(ignoreUnusableFile);
     if (open === undefined) return undefined;

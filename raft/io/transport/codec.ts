@@ -17,7 +17,10 @@ export interface SnapshotHeader extends SnapshotMark {
   readonly addresses: ReadonlyMap<number, string>;
 }
 
-/** The sender and receiver of a message. They are not encoded, because the stream identifies both. */
+/**
+ * The sender and receiver of a message. These IDs are not encoded in the message, because the gRPC stream already
+ * identifies the two members.
+ */
 export interface Route {
   readonly from: number;
   readonly to: number;
@@ -189,7 +192,9 @@ function changeFromWire(wire: raft.ConfigChange.$Shape): ConfigChange {
   };
 }
 
-/** An unknown enum value comes from a newer version. Misinterpreting it would split the cluster, so this throws. */
+/**
+ * Throws on an unknown enum value, which comes from a newer version. Misinterpreting the value would split the cluster.
+ */
 function decodeEnum<Name>(names: readonly Name[], number: number): Name {
   const name = names[number];
   if (name === undefined) throw new Error(`enum value ${number} is not supported by this version of raft-ts`);

@@ -25,7 +25,7 @@ test("delays an empty append, and sends it if no other append follows", () => {
   expect(onReleased).toHaveBeenCalledTimes(1);
 });
 
-test("replaces a delayed notice with a later notice to the same member", () => {
+test("replaces a delayed commit notice (an empty append) with a later notice to the same member", () => {
   notices.tryDelay(append(2, 7));
   notices.tryDelay(append(3, 7));
   notices.tryDelay(append(2, 8));
@@ -34,7 +34,7 @@ test("replaces a delayed notice with a later notice to the same member", () => {
   expect(onReleased).toHaveBeenCalledTimes(1);
 });
 
-test("sends entries immediately and drops the delayed notice for that member", () => {
+test("sends an append with entries immediately, and drops the delayed commit notice for that member", () => {
   notices.tryDelay(append(2, 7));
   notices.tryDelay(append(3, 7));
   expect(notices.tryDelay(append(2, 8, [{ kind: "normal", index: 9, term: 1, data: new Uint8Array(1) }]))).toBe(false);
@@ -42,7 +42,7 @@ test("sends entries immediately and drops the delayed notice for that member", (
   expect(sent).toEqual([append(3, 7)]);
 });
 
-test("delays a notice for the full period, regardless of earlier notices", () => {
+test("delays a commit notice for the full period, regardless of earlier notices", () => {
   notices.tryDelay(append(2, 7));
   vi.advanceTimersByTime(4);
   notices.tryDelay(append(2, 8, [{ kind: "normal", index: 9, term: 1, data: new Uint8Array(1) }]));
@@ -58,7 +58,7 @@ test("does not delay other message kinds", () => {
   expect(notices.tryDelay(heartbeat)).toBe(false);
 });
 
-test("sends a released notice only once", () => {
+test("sends a delayed commit notice only once when it is released early", () => {
   notices.tryDelay(append(2, 7));
   notices.release();
   expect(sent).toEqual([append(2, 7)]);

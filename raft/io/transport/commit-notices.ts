@@ -1,6 +1,9 @@
 import type { Append, Message } from "../../core/types.ts";
 
-/** How long a notice is delayed. Under load, more entries arrive within this time, and no caller waits for a notice. */
+/**
+ * How long a commit notice is delayed. Under load, an append with new entries replaces the notice within this time. No
+ * caller waits for a notice.
+ */
 const delayMs = 5;
 
 export interface CommitNoticeOptions {
@@ -23,8 +26,8 @@ export class CommitNoticeBuffer {
   }
 
   /**
-   * Returns true if the message is a notice, and stores it in place of any older notice to that member. An append with
-   * entries discards the stored notice.
+   * Returns true if the message is a commit notice, and delays it in place of any older notice to the same member. An
+   * append with entries discards the delayed notice.
    */
   tryDelay(message: Message): boolean {
     if (message.kind !== "append") return false;

@@ -3,13 +3,17 @@ export class DiskFullReports {
   readonly #reports = new Map<number, { readonly directory: string; readonly at: number }>();
   readonly #validMs: number;
 
-  /** Reports expire after `validMs`, because followers exchange no messages while they have a leader. */
+  /**
+   * A report expires after `validMs`. It may never be cleared explicitly, because followers do not send messages to
+   * each other while they have a leader.
+   */
   constructor(validMs: number) {
     this.#validMs = validMs;
   }
 
   /**
-   * Records the report from a message, where "" means that the peer has free space. Returns true if the report changed.
+   * Records the disk-full report in a peer's message. `directory` is "" if the peer has free space. Returns true if the
+   * report changed.
    */
   record(id: number, directory: string): boolean {
     const before = this.getDirectory(id) ?? "";

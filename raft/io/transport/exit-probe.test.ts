@@ -82,7 +82,7 @@ test("replaces the leader immediately when it stops but its gRPC server keeps ru
   await waitForNewLeader(others);
 });
 
-test("does not start an early election on broken connections or a silent leader", async () => {
+test("does not start an early election when connections break or the leader stops responding", async () => {
   const { leader, others } = await threeMembers();
   const { term } = leader.running.status();
   const losses = (): number => logged.filter(({ message }) => message === "lost the connection to a peer").length;

@@ -2,9 +2,9 @@ import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 
 /**
- * The delays before each port probe. A dying process closes its sockets one by one, so the port may still accept
- * connections after the stream has broken. The peer's last messages may also be read after its exit was reported and
- * make it appear alive, so the exit is reported more than once.
+ * The delays before each probe of the peer's port. There are several probes for two reasons. A dying process closes its
+ * sockets one by one, so the port may still accept connections after the stream has broken. And the peer's last
+ * messages may be read after its exit was reported, which makes the peer appear alive again.
  */
 const probeDelaysMs = [0, 20, 100, 300, 1_000] as const;
 /**

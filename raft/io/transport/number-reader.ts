@@ -15,7 +15,7 @@ export class NumberReader extends protobuf.BufferReader {
         throw new RangeError("message is truncated in the middle of a varint");
       this.pos += 1;
       value += (byte & 0x7f) * factor;
-      // The cast is needed for the reason above.
+      // The cast is needed because the return type is `never` (see above).
       if (byte < 0x80) return value as never;
       factor *= 128;
     }

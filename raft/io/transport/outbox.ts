@@ -31,8 +31,8 @@ export class Outbox {
   /** Queues a message. Returns false if messages were dropped because the queue was full. */
   add(message: OutgoingMessage): boolean {
     if (message.kind !== "append") {
-      // This queue only fills up if the peer reads nothing at all. The new message is more useful than the old
-      // messages.
+      // This queue only fills up if the peer reads nothing at all. Drop the old messages, because the new message is
+      // more useful.
       const full = this.#control.length >= outboxLimits.others;
       if (full) this.#control = [];
       this.#control.push(message);
@@ -41,7 +41,7 @@ export class Outbox {
     const bytes = estimateBytes(message);
     const full = this.#appendBytes + bytes > outboxLimits.appendBytes || this.#appends.length >= outboxLimits.appends;
     if (full && this.#appends.length > 0) {
-      // Drop the new append too, because the peer would reject it after the gap.
+      // Drop the new append too, because the peer would reject it without the dropped appends that precede it.
       this.#appends = [];
       this.#appendBytes = 0;
       return false;

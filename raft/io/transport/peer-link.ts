@@ -37,7 +37,10 @@ export class PeerLink {
   readonly #probes = new ProbeFilter();
   readonly #appends: PeerStream;
   readonly #control: PeerStream;
-  /** Cancels the probe for the peer's exit when the peer reconnects or this link is closed. */
+  /**
+   * Cancels the probe that checks whether the peer's process has exited. Aborted when the peer reconnects or this link
+   * is closed.
+   */
   #exitProbe: AbortController | undefined;
   #lastRejection = "";
 
@@ -53,7 +56,8 @@ export class PeerLink {
       onSent: () => this.flush(),
       onFailed: (failure) => {
         this.#outbox.takeControl();
-        // Both connections break when the peer exits, so watching this connection is enough.
+        // The control and append connections both break when the peer exits, so only the control connection starts the
+        // probe.
         if (failure.broken) this.#probeForExit(failure.error);
         this.#report(failure);
       },
@@ -99,7 +103,10 @@ export class PeerLink {
     this.#appends.close();
   }
 
-  /** A broken stream is inconclusive, but a refused connection shows that the peer's process has exited. */
+  /**
+   * Checks whether the peer's process has exited. A broken stream does not prove an exit, but a refused connection
+   * does.
+   */
   #probeForExit(error: Failure["error"]): void {
     const { address, onGone } = this.options;
     if ("details" in error && error.details === notRunningDetails) {
@@ -109,7 +116,8 @@ export class PeerLink {
     this.#exitProbe?.abort();
     const exitProbe = new AbortController();
     this.#exitProbe = exitProbe;
-    // The probe is aborted if the peer reconnects. If it fails, the election timeout serves as the fallback.
+    // The probe is aborted if the peer reconnects. Ignore any error, because the election timeout still detects a
+    // failed leader.
     probeForExit(address, { onRefused: onGone, signal: exitProbe.signal }).catch(() => undefined);
   }
 

@@ -19,8 +19,8 @@ export interface Failure {
   /** True if an open stream broke, so that messages may be lost. False if connecting failed. */
   readonly broken: boolean;
   /**
-   * True if the stream had been open for a while. Its failure is then logged even if the same warning was logged
-   * before.
+   * True if the stream had been open for a while. The failure of such a stream is logged even if the same warning was
+   * logged before.
    */
   readonly wasStable: boolean;
 }
@@ -107,7 +107,8 @@ export class PeerStream {
         if (this.#stream === stream) this.#retryLater(error ?? new Error("the peer closed the stream"));
       },
     );
-    // The callback above gets the same error with more detail. Without a listener, the event would be thrown.
+    // The callback above receives the same error with more detail. This listener only prevents an unhandled "error"
+    // event.
     stream.on("error", () => undefined);
     this.#stream = stream;
     this.#pendingBytes = 0;

@@ -32,8 +32,8 @@ export class Peers {
   /** The addresses from configuration changes. */
   #members: ReadonlyMap<number, string> = new Map();
   /**
-   * The addresses that peers advertised when they connected. They let this member respond before it has the
-   * configuration.
+   * The addresses that peers advertised when they connected. This member needs them to respond to peers before it has
+   * received the configuration.
    */
   readonly #hints = new Map<number, string>();
 

@@ -14,7 +14,7 @@ test("drops a repeated large append until its reply is overdue", () => {
   expect([15_999, 16_000].map((now) => filter.shouldSend(append(5, 100_000), now))).toEqual([false, true]);
 });
 
-test("allows small appends, different indexes, different terms, and retransmissions after a loss", () => {
+test("does not drop an append that is small, has a different index or term, or is resent after a reported loss", () => {
   const filter = new ProbeFilter();
   const messages = [append(5, 10), append(5, 10), append(5, 100_000), append(4, 100_000), append(4, 100_000, 2)];
   expect(messages.filter((message) => !filter.shouldSend(message, 0))).toEqual([]);

@@ -3,7 +3,10 @@ import type { OutgoingMessage } from "./codec.ts";
 
 /** Smaller appends are not filtered, because they cross even a slow link within one heartbeat interval. */
 const largeBytes = 16 * 1024;
-/** An append that has left the stream still has to cross the network, and the peer has to sync it. */
+/**
+ * The minimum time to wait for a reply. An append that has been flushed to the stream still has to cross the network,
+ * and the peer has to sync it to disk.
+ */
 const replyMs = 1_000;
 
 /**
@@ -28,8 +31,8 @@ export class ProbeFilter {
   }
 
   /**
-   * Called when all appends have been flushed. The reply is given as much time as the flush took, because a
-   * retransmission would take that long too.
+   * Called when all appends have been flushed. Before allowing a retransmission, wait at least as long as the flush
+   * took, because a retransmission would take that long too.
    */
   markWritten(now: number): void {
     const last = this.#last;

@@ -41,7 +41,7 @@ export function createRaftHandlers(current: () => Receiver | undefined): RaftHan
     },
     install: (call) => {
       const fail = (error: grpc.ServerErrorResponse): void => {
-        // For a bidirectional stream, grpc-js takes the status from an error event.
+        // For a bidirectional stream, grpc-js sends the status of the error that is emitted on the call.
         call.emit("error", error);
       };
       catchRejection(fail, () => install(call, fail, authorizeCall(call, current())));
@@ -54,7 +54,10 @@ interface AuthorizedCall {
   readonly from: number;
 }
 
-/** Represents undecodable bytes. It is thrown later, where it can be logged, because grpc-js would swallow it. */
+/**
+ * The result of deserializing undecodable bytes. It is returned instead of thrown, because grpc-js would swallow the
+ * error. The handler throws it later, where it can be logged.
+ */
 class MalformedMessageError extends Error {}
 
 class CallRejectedError extends Error {
@@ -75,8 +78,8 @@ function authorizeCall(call: PeerCall, receiver: Receiver | undefined): Authoriz
   if (!Number.isSafeInteger(from) || from < 1)
     throw new CallRejectedError(grpc.status.INVALID_ARGUMENT, "the caller's member ID is missing or invalid");
   const { id, formerIds = [], authorize } = receiver.settings;
-  // Only report a removal to members of the old cluster. A new member also calls the old IDs while it replays the log,
-  // but it never belonged to that cluster.
+  // After a forced new cluster, report a removal only to members of the old cluster. A newly joined member also
+  // connects to the old IDs while it replays the log, but it never belonged to the old cluster.
   const isFromOldCluster = formerIds.includes(to) && formerIds.includes(from);
   if (to !== id && !isFromOldCluster) {
     throw new CallRejectedError(grpc.status.NOT_FOUND, `wrong member: expected ${to}, but reached ${id}`);
@@ -121,7 +124,8 @@ function deliver(call: DeliverCall, reply: Reply, { receiver, from }: Authorized
         isCheckingRemoval = false;
         if (isRemoved) end(createStatusError(grpc.status.FAILED_PRECONDITION, removedDetails));
       },
-      // This member is no longer the leader. The current leader will notify the caller.
+      // The check failed because this member is no longer the leader. The new leader will notify the caller if it was
+      // removed.
       () => {
         isCheckingRemoval = false;
       },

@@ -9,7 +9,7 @@ test.each([
   { by: "appends", overrides: {} },
   { by: "a snapshot", overrides: { snapshotEntries: entries, keepEntries: 0, keepBytes: 0 } },
 ] satisfies { by: string; overrides: Overrides }[])(
-  "catches up a new member by $by at 1 Mbit/s without resending data, and promotes it only afterwards",
+  "lets a new member catch up by $by at 1 Mbit/s without resending data, and promotes the member only afterwards",
   { timeout: 60_000 },
   async ({ overrides }) => {
     const links: SlowLink[] = [];

@@ -123,7 +123,7 @@ test("rejects a member with a certificate from another CA without affecting the 
   const foreign = foreignAuthority.issue(peerName);
   clientCertificates.set(3, foreign);
   await third?.start(createTlsOptions(3));
-  // Member 3 has a trusted server certificate, so it receives messages. Only its outgoing calls are rejected.
+  // Member 3 has a trusted server certificate, so it still receives messages. Only its outgoing calls are rejected.
   await leader?.running.propose(bytes("without it"));
   await eventually(
     () => third?.running.status().leaderId === leader?.id,

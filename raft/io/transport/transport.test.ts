@@ -133,7 +133,7 @@ test("does not queue heartbeats behind entries", async () => {
   expect(appends).toEqual(appends.toSorted((left, right) => left - right));
 });
 
-test("bounds memory for a stalled peer, reports it to the core, and does not delay other peers", async () => {
+test("limits the backlog for a stalled peer and reports the dropped messages, without delaying other peers", async () => {
   const [frozen, fast] = [await listener(2), await listener(3)];
   const [slowLink, fastLink] = [linkTo(2, frozen.address), linkTo(3, fast.address)];
   for (const { link } of [slowLink, fastLink]) {
@@ -184,7 +184,7 @@ test("warns once and keeps retrying when a different member responds at the addr
   ]);
 });
 
-test("reports a removal only to members of the cluster that lost quorum", async () => {
+test("reports a removal only to members of the old cluster after a new cluster was forced", async () => {
   const { address } = await listener(2, [1, 9]);
   linkTo(9, address);
   await eventually(() => findLogs("failed to communicate with a peer").length === 1, "the response to an old member");
@@ -321,7 +321,7 @@ test.each([
   expect(member.fatal).toEqual([]);
 });
 
-test("reaches a member at its new address after it moves at run time", async () => {
+test("reaches a member at its new address when the address changes at run time", async () => {
   const targets = new Map<number, string>();
   const proxies = new Map<number, TcpProxy>();
   const cluster = await TestCluster.create(async (id, address) => {

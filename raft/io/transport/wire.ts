@@ -35,8 +35,8 @@ export const metadataKey = { from: "raft-from", to: "raft-to", address: "raft-ad
 export const removedDetails = "raft: this member was removed from the cluster";
 
 /**
- * The gRPC status details for a live process that is not running a member. Peers match this text, so it must not
- * change.
+ * The gRPC status details that a process returns when it is alive but not running a Raft member. Peers match this text,
+ * so it must not change.
  */
 export const notRunningDetails = "raft: no member runs here";
 

@@ -133,7 +133,7 @@ class Campaign {
     );
   }
 
-  /** Waits for a successful write that started after the repair, and throws on timeout. */
+  /** Waits for a successful write that started after all faults were repaired. Throws on timeout. */
   async #waitForProgress(): Promise<void> {
     const start = this.#history.now();
     const { problems } = this.#cluster;

@@ -53,8 +53,8 @@ export class Client {
   }
 
   /**
-   * Every fourth client is read-only. It sticks with a leader that may have been replaced, while the other clients move
-   * to the successor. This tests that a stale leader does not serve reads.
+   * Every fourth client is read-only. A read-only client keeps using a leader that may have been replaced, while the
+   * writing clients move to the new leader. This tests that a stale leader does not serve reads.
    */
   get #readsOnly(): boolean {
     return this.#options.id % 4 === 0;

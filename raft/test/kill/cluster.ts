@@ -145,7 +145,8 @@ export class ProcessCluster {
   }
 
   /**
-   * The process keeps running until `terminateRemoved`, because an operator might also leave a removed member running.
+   * The removed member's process keeps running until `terminateRemoved`, because an operator might also leave a removed
+   * member running.
    */
   #markRemoved(member: MemberProcess): void {
     this.#members = this.#members.filter((other) => other !== member);

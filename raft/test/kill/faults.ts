@@ -1,11 +1,12 @@
 import type { Random } from "../random.ts";
 
-/** A member's position in the current member list, or the current leader. */
+/** The target of a fault: a position in the current member list, or the current leader. */
 export type Victim = number | "leader";
 
 export type Fault =
   /**
-   * Kills the victims and restarts them after `downMs`. With `againMs`, kills them again that long after the restart.
+   * Kills the victims and restarts them after `downMs`. If `againMs` is set, kills them again that long after the
+   * restart.
    */
   | { readonly kind: "kill"; readonly victims: readonly Victim[]; readonly downMs: number; readonly againMs?: number }
   | { readonly kind: "stop"; readonly victims: readonly Victim[]; readonly forMs: number }

@@ -35,7 +35,7 @@ export class History {
     if (returned !== undefined && kind !== "read") this.#wrote(call, returned);
   }
 
-  /** Includes the time since the last successful write in the longest gap. */
+  /** Updates `longestGapMs` with the time since the last successful write. */
   endGap(): void {
     this.longestGapMs = Math.max(this.longestGapMs, (this.now() - this.#lastWriteReturn) / 1_000);
   }

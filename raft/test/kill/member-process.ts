@@ -109,7 +109,7 @@ export class MemberProcess {
     this.#child?.kill("SIGCONT");
   }
 
-  /** Never rejects. On timeout it resolves with "lost", and passes any later response to `late`. */
+  /** Sends a command, and never rejects. On timeout, resolves with "lost" and passes any later response to `late`. */
   call(command: Command, deadlineMs: number, late: (response: Response) => void = () => undefined): Promise<Response> {
     const child = this.#child;
     if (child?.connected !== true || !this.#ready) return Promise.resolve({ kind: "lost" });

@@ -19,7 +19,7 @@ export class Network {
     this.#hold();
   }
 
-  /** Blocks these directions. Their data is delivered once they are healed. */
+  /** Blocks traffic in these directions. The blocked data is delivered when `heal` is called for them. */
   cut(directions: readonly Direction[]): void {
     for (const direction of directions) this.#cuts.add(toKey(direction));
     this.#hold();

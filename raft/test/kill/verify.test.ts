@@ -17,7 +17,7 @@ function problemsOf(history: History, list: string): string {
   return verifyRun(history, { appliedIndex: 1, members: [1], values: [["list", list]] }).problems.join("\n");
 }
 
-test("accepts acknowledged appends that appear once, and unknown appends either way", () => {
+test("accepts a history in which acknowledged appends appear once, whether or not appends with an unknown outcome appear", () => {
   const history = appends({ a: ok, b: { kind: "unknown" }, c: { kind: "failed" }, d: ok });
   expect(problemsOf(history, "a,d")).toBe("");
   expect(problemsOf(history, "a,b,d")).toBe("");

@@ -27,7 +27,7 @@ test("checks a large history", () => {
   expect(checkHistory(correct(1, 20_000))).toEqual({ kind: "linearizable" });
 });
 
-test("accepts the history of a correct store with the general search", () => {
+test("accepts the history of a correct store when using the exhaustive search", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const random = new Random(seed);
     const settings = { random, clients: 4, operations: 60, unknown: 0.03 };

@@ -38,7 +38,10 @@ export function checkAppendList(operations: readonly Operation[]): string | unde
 
 interface Step {
   readonly operation: Operation;
-  /** A read that saw n items is step 2n. Appends have the odd numbers in between. */
+  /**
+   * The operation's position in the only possible order. A read that saw n items has step 2n, and appends have the odd
+   * numbers in between.
+   */
   readonly step: number;
 }
 
@@ -49,8 +52,8 @@ function checkOrder(steps: readonly Step[]): string | undefined {
     (left, right) => left.step - right.step || getEndTime(right.operation) - getEndTime(left.operation),
   );
   /**
-   * The operation with the latest call time: `latestBefore` among earlier steps, and `latest` including the current
-   * step.
+   * The operations with the latest call time so far. `latestBefore` considers only earlier steps, and `latest` also
+   * considers the current step.
    */
   let latestBefore: Step | undefined;
   let latest: Step | undefined;

@@ -4,7 +4,10 @@ import { isLinearizable } from "./brute-force.ts";
 import { checkHistory } from "./check-history.ts";
 import type { Operation } from "./operation.ts";
 
-/** Parses operations on key k. `write a 1-5` starts at 1 and finishes at 5. `read a,b 3-` has an unknown outcome. */
+/**
+ * Parses a history of operations on the key "k". `write a 1-5` starts at time 1 and finishes at time 5. `read a,b 3-`
+ * has an unknown outcome.
+ */
 function history(...lines: readonly string[]): readonly Operation[] {
   return lines.map((line, at) => {
     const [kind = "", value = "", times = ""] = line.split(" ");
@@ -99,7 +102,10 @@ test("returns undecided when the search limit is reached, unless another key has
   expect(checkHistory([...many, ...wrong], { maxStates: 1_000 })).toMatchObject({ kind: "violation", key: "other" });
 });
 
-/** Generates a history with few values and timestamps. Most such histories are not linearizable, many only narrowly. */
+/**
+ * Generates a history with few distinct values and timestamps. Most such histories are not linearizable, and many of
+ * them only just miss.
+ */
 function smallHistory(random: Random, kinds: readonly ("write" | "append")[], values: number): readonly Operation[] {
   let written = 0;
   const results = ["", "1", "2", "3", "1,2", "2,1", "1,3", "1,2,3", "2,1,3", "1,1"];

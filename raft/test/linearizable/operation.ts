@@ -5,7 +5,10 @@
 export interface Operation {
   readonly client: number;
   readonly key: string;
-  /** Times are integers on a clock shared by all clients. A return at t only precedes calls later than t. */
+  /**
+   * The start time. Times are integers on a clock shared by all clients. An operation that returns at time t precedes
+   * only the operations that start after t.
+   */
   readonly call: number;
   readonly return: number | undefined;
   readonly kind: "write" | "append" | "read";

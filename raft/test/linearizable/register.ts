@@ -30,14 +30,14 @@ export function checkRegister(operations: readonly Operation[]): string | undefi
 
 interface Group {
   readonly value: string;
-  /** Undefined for the initial value. */
+  /** The write of this value. Undefined for the register's initial value. */
   readonly write: Operation | undefined;
   readonly members: Operation[];
 }
 
 /**
- * The interval between a group's earliest return and its latest call. If the return comes first, the register must have
- * held this value throughout.
+ * The time interval of a group (a write and the reads that saw its value), between the group's earliest return and its
+ * latest call. If the return comes first, the register must have held this value throughout the interval.
  */
 interface Zone {
   readonly value: string;
@@ -47,7 +47,10 @@ interface Zone {
   readonly beginning: Operation | undefined;
 }
 
-/** Returns false for an unread write with an unknown outcome, which may never have happened. */
+/**
+ * Returns false for a write that has an unknown outcome and that no read saw, because such a write may never have
+ * happened.
+ */
 function hasEffect(group: Group): boolean {
   return group.write === undefined || group.write.return !== undefined || group.members.length > 1;
 }
@@ -71,7 +74,8 @@ function findConflict(zones: readonly Zone[]): readonly [Zone, Zone] | undefined
     if (before !== undefined && zone.firstEnd < before.lastBegin) return [before, zone];
   }
   for (const zone of zones.filter((item) => !isLong(item))) {
-    // Long zones do not overlap, so only the last long zone that starts before this zone can contain it.
+    // Long zones (those whose earliest return precedes their latest call) do not overlap, so only the last long zone
+    // that starts before this zone can contain it.
     const around = lastStartingBefore(long, zone.lastBegin);
     if (around !== undefined && zone.firstEnd < around.lastBegin) return [around, zone];
   }

@@ -33,7 +33,7 @@ export function searchOrder(operations: readonly Operation[], options: { readonl
 
 interface Configuration {
   readonly state: string;
-  /** The open operations that have taken effect, in ascending order. */
+  /** The indexes of the unfinished operations that have already taken effect, in ascending order. */
   readonly done: readonly number[];
 }
 
@@ -45,8 +45,8 @@ interface SearchContext {
 }
 
 /**
- * Returns all configurations in which the finishing operation has taken effect, with that operation removed from
- * `done`. Returns undefined if the budget is exhausted.
+ * Returns all search configurations in which the operation `ending` has taken effect, with that operation removed from
+ * `done`. Returns undefined if the search limit is reached.
  */
 function completeOperation(ending: number, context: SearchContext): readonly Configuration[] | undefined {
   const results = new Map<string, Configuration>();
@@ -96,7 +96,10 @@ interface Event {
   readonly begins: boolean;
 }
 
-/** At equal times, calls sort before returns, because neither operation precedes the other. */
+/**
+ * Lists the calls and returns in time order. At equal times, calls sort before returns, because such operations count
+ * as concurrent.
+ */
 function listEvents(operations: readonly Operation[]): readonly Event[] {
   const begins = operations.map((item, at): Event => ({ time: item.call, at, begins: true }));
   const ends = operations

@@ -5,7 +5,7 @@ import { runScenario } from "../scenario/runner.ts";
 import { simulate } from "../sim/simulation.ts";
 import { diskChecks } from "./disk-checks.ts";
 
-/** Where a check failed, and the first line of its message. */
+/** The location where a check failed, and the first line of its error message. */
 export interface Finding {
   readonly location: string;
   readonly message: string;

@@ -91,7 +91,8 @@ class ExpectedLog {
 
   compare({ hard, mark, entries }: ReplayedLog): void {
     assert(same(hard, this.hard), `hard state is ${JSON.stringify(hard)}, expected ${JSON.stringify(this.hard)}`);
-    // Compaction may remove the marker along with earlier entries, because the snapshot records its own index.
+    // The snapshot marker may be missing, because compaction may remove it along with earlier entries. The snapshot
+    // file records its own index.
     assert(
       mark === undefined || same(mark, this.mark),
       `snapshot marker is ${mark?.index}, expected ${this.mark?.index}`,
@@ -121,7 +122,7 @@ async function checkTornWrite(): Promise<void> {
   const to = findWrittenEnd(bytes);
   for (let at = from; at <= to; at += 11) {
     const short = Buffer.concat([bytes.subarray(0, at), Buffer.alloc(bytes.length - at)]);
-    // Later sectors of a write may have reached the disk before earlier ones.
+    // Later sectors of a write may have reached the disk before earlier sectors.
     const holed = Buffer.concat([bytes.subarray(0, at), Buffer.alloc(30), bytes.subarray(at + 30)]);
     for (const torn of [short, holed]) {
       const copy = files.copy();

@@ -6,11 +6,14 @@ import { applyMutant } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
 import { type MutantJob, runJobs, selectChecks } from "./run-checks.ts";
 
-/** The scenarios, disk checks and this many seeds detect every mutant. `npm run raft:mutants` tries more seeds. */
+/**
+ * Together with the scenarios and the disk checks, this many simulation seeds detect every mutant. `npm run
+ * raft:mutants` tries more seeds.
+ */
 const seedsMax = 60;
 
 const examined = soakSize({ sample: mutants.filter((_, index) => index % 15 === 0), full: mutants });
-/** The unmodified sources never fail early, so they run every seed. */
+/** The number of seeds for the unmodified sources. They never fail, so all of these seeds are run. */
 const seedsWithoutBug = soakSize({ sample: 3, full: seedsMax });
 
 const byName = mutants.map((mutant) => [mutant.name, mutant] as const);
@@ -23,7 +26,7 @@ test("gives every mutant a unique name", () => {
   expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
 });
 
-test.each(byName)("still applies to the source: %s", (_name, mutant) => {
+test.each(byName)("finds the text to replace in the current source for the mutant: %s", (_name, mutant) => {
   const source = sourceOf(mutant.file);
   expect(applyMutant(mutant, source)).not.toBe(source);
 });
@@ -34,7 +37,7 @@ test("throws when the text to replace is missing or ambiguous", () => {
   expect(() => applyMutant({ ...mutant, find: "this" }, sourceOf(mutant.file))).toThrow(/occurs \d+ times/);
 });
 
-test("detects every mutant and passes the unmodified sources", { timeout: 600_000 }, async () => {
+test("detects every mutant, and finds no bug in the unmodified sources", { timeout: 600_000 }, async () => {
   const jobs = [undefined, ...examined].map((mutant): MutantJob => {
     const limits = { seeds: mutant === undefined ? seedsWithoutBug : seedsMax };
     return { mutant: mutant?.name, checks: selectChecks(mutant), limits, untilFound: true };

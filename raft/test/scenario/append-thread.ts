@@ -12,8 +12,9 @@ export interface AppendWork {
 }
 
 /**
- * Models etcd's asynchronous append thread. It reports saves by etcd's rules, which are more conservative than the core
- * requires: a report from an older term or for a replaced entry is ignored, and a later report covers it.
+ * Models etcd's asynchronous append thread. It reports completed saves by etcd's rules, which are more conservative
+ * than our core requires. A completed save is ignored if it is from an older term or if its last entry was replaced,
+ * and is then covered by the report of a later save.
  */
 export class AppendThread {
   readonly #core: RaftCore;

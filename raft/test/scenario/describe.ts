@@ -107,7 +107,7 @@ export function toView(envelope: Envelope): MessageView {
 export const appendThread = "AppendThread";
 export const applyThread = "ApplyThread";
 
-/** Formats a member ID for a message, which is the only place where IDs are hexadecimal. */
+/** Formats a member ID in hexadecimal, as etcd does in messages. All other output uses decimal IDs. */
 export function formatMemberId(id: number): string {
   return id === 0 ? "None" : id.toString(16);
 }

@@ -77,7 +77,7 @@ function write(name: string, text: string): string {
 
 function play(...parameters: readonly string[]): { status: number | null; output: string } {
   const command = [join(import.meta.dirname, "main.ts"), ...parameters];
-  // Do not pass a REWRITE=1 that is meant for the tests on to the commands that they run.
+  // Do not pass REWRITE=1 to the child process, because that variable is meant for the tests themselves.
   const { status, stdout } = spawnSync(process.execPath, command, {
     encoding: "utf8",
     env: { ...process.env, REWRITE: "" },

@@ -31,7 +31,7 @@ export class Member {
   /** Requests that this member forwards to the leader without involving its core. */
   #forwarded: readonly Envelope[] = [];
   #ticks = 0;
-  /** The election timeout set by the scenario. It applies until the core would pick a new timeout. */
+  /** The election timeout that the scenario has set. It applies until the core would pick a new timeout. */
   #randomizedTimeout: number | undefined;
 
   constructor(options: MemberOptions, storage: Storage, network: Network) {
@@ -42,7 +42,7 @@ export class Member {
     [this.#core, this.#appendThread, this.#applyLimit] = this.#start();
   }
 
-  /** For reads and simple calls. Use `act` for calls that may change the role or term. */
+  /** The core, for reading state and for simple calls. Use `act` for calls that may change the role or term. */
   get core(): RaftCore {
     return this.#core;
   }
@@ -78,7 +78,7 @@ export class Member {
     }
   }
 
-  /** Returns this member's time in ticks, plus `late` ticks that it has not processed. */
+  /** Returns this member's time in ticks, plus `late` additional ticks that the member has not processed yet. */
   now(late: number): number {
     return this.#ticks + late;
   }

@@ -16,7 +16,7 @@ export interface Command {
   readonly arguments: readonly Argument[];
   readonly input: string;
   readonly expected: readonly string[];
-  /** The 0-based, half-open range of lines after the first `----`, which a rewrite replaces. */
+  /** The lines after the first `----`, as a 0-based, half-open range. Rewriting the scenario replaces these lines. */
   readonly output: { readonly from: number; readonly to: number };
 }
 
@@ -75,8 +75,8 @@ function isComment(line: string): boolean {
 }
 
 /**
- * Parses the expected output after the `----` at `dashes`. It ends at a blank line, or at a doubled `----` if it starts
- * with a second `----`.
+ * Parses the expected output after the `----` on line `dashes`. The output normally ends at a blank line. If it starts
+ * with a second `----` line, it ends at two consecutive `----` lines instead.
  */
 function expectedAfter(lines: readonly string[], dashes: number): { expected: readonly string[]; end: number } {
   const first = dashes + 1;

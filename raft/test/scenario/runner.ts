@@ -2,7 +2,10 @@ import { ScenarioCluster, unknownCommand } from "./cluster.ts";
 import { type Command, parseScenario } from "./parse.ts";
 import { ScenarioError } from "./scenario-error.ts";
 
-/** A command whose output differs from the file. Only lines that are compared are kept. */
+/**
+ * A command whose output differs from the expected output in the file. `expected` and `actual` omit the lines that are
+ * not compared.
+ */
 interface Difference {
   readonly line: number;
   readonly command: string;
@@ -46,8 +49,8 @@ function runAt(cluster: ScenarioCluster, command: Command): readonly string[] {
 }
 
 /**
- * Returns the message of any error, including a violated core invariant, which often follows from an earlier
- * difference.
+ * Returns the message of any error. That includes a violated invariant in the core, which is often caused by an earlier
+ * output difference.
  */
 function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

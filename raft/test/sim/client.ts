@@ -80,8 +80,8 @@ export class Client {
   }
 
   /**
-   * Usually returns the client's last known leader. Clients that still use an old leader are the ones that would see
-   * stale reads.
+   * Picks the member to call, which is usually the client's last known leader. This matters because only clients that
+   * still use an old leader could see stale reads.
    */
   #target(): Member | undefined {
     const { random } = this.#context;

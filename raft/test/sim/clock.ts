@@ -1,4 +1,6 @@
-/** A member's monotonic clock, which drifts slightly. True time and clock time are both in milliseconds. */
+/**
+ * A member's monotonic clock, which drifts slightly from the simulation's true time. Both times are in milliseconds.
+ */
 export class Clock {
   #rate = 1;
   #since = 0;

@@ -44,7 +44,7 @@ export class Convergence {
     return queue.now - start;
   }
 
-  /** Makes the leader leave a joint configuration, or otherwise write a value and read it back. */
+  /** If the configuration is joint, makes the leader exit it. Otherwise writes a value and reads it back. */
   #round(): void {
     const process = this.#leader();
     if (process === undefined) return;

@@ -42,7 +42,7 @@ export interface Counts {
   suspicions: number;
   traps: number;
   simulatedMs: number;
-  /** The time from healing to convergence. A total over several runs keeps the maximum. */
+  /** The time from the repair of all faults to convergence. When runs are added up, this field keeps the maximum. */
   recoveryMs: number;
 }
 

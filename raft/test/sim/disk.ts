@@ -33,14 +33,14 @@ const sectorBytes = 512;
 /** A member's simulated disk. Killing the process loses no writes, but a power failure may lose any unsynced data. */
 export class Disk {
   files: LogFile[] = [];
-  /** Removed files that a power failure may restore. Removals become durable in order. */
+  /** Files that were removed, but may reappear after a power failure. Removals become durable in order. */
   removed: LogFile[] = [];
   /** The newest snapshot. Its file is durable before it is set here. */
   snapshot: StoredSnapshot | undefined;
   full = false;
   /** The part of the log that would survive a power failure. */
   durable = new DurableLog();
-  /** The number of power failures. An operation that was in progress during a power failure never completes. */
+  /** The number of power failures so far. An operation that was in progress during a power failure never completes. */
   failures = 0;
   #syncMs = { low: 1, high: 5 };
 
@@ -87,7 +87,7 @@ export class Disk {
   failPower(random: Random): boolean {
     this.failures += 1;
     const restoredCount = random.below(this.removed.length + 1);
-    // Removals become durable oldest first, so the newest removals are undone.
+    // Removals become durable oldest first, so a power failure undoes the newest removals.
     this.files = [...this.removed.slice(this.removed.length - restoredCount), ...this.files];
     this.removed = [];
     // Directory entries also become durable in order, so losing a file loses all files created after it.
@@ -105,7 +105,10 @@ export class Disk {
   }
 }
 
-/** Keeps all, none, a prefix or random sectors of the unsynced bytes. Returns true if the write was torn. */
+/**
+ * Simulates a power failure for one file. Of the unsynced bytes, it keeps everything, nothing, a prefix, or random
+ * sectors. Returns true if the write was torn.
+ */
 function tear(file: LogFile, random: Random): boolean {
   const { synced, written } = file;
   file.synced = written;

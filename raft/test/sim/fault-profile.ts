@@ -19,7 +19,10 @@ export interface FaultIntervals {
   readonly trap: number;
 }
 
-/** The fault profile of a seed. Some bugs need many faults, and others need long quiet periods. */
+/**
+ * The kinds and rates of faults for one simulation seed. Profiles vary, because some bugs need many faults and other
+ * bugs need long quiet periods.
+ */
 export interface FaultProfile {
   readonly name: string;
   readonly members: number;
@@ -29,7 +32,9 @@ export interface FaultProfile {
   readonly faultPhaseMs: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
-  /** 0 disables leases. Any other value is short enough for this profile's clock drift. */
+  /**
+   * The lease duration, or 0 to disable leases. It is always short enough to be safe with this profile's clock drift.
+   */
   readonly leaseTicks: number;
   /** The members that have leases enabled. */
   readonly leaseMembers: readonly number[];
@@ -221,8 +226,8 @@ function createMixedProfile(random: Random): FaultProfile {
 }
 
 /**
- * Returns the longest safe lease: the election timeout minus two ticks, because a follower's ticks may fire in pairs,
- * and minus clock drift.
+ * Returns the longest safe lease in ticks. It is the election timeout, minus two ticks because a follower's ticks may
+ * fire in pairs, and minus the clock drift.
  */
 function getMaxLeaseTicks(drift: number): number {
   return Math.floor(((electionTicks - 2) * (1 - drift)) / (1 + drift));
@@ -260,7 +265,10 @@ function createRivalsProfile(base: FaultProfile, random: Random): FaultProfile {
   };
 }
 
-/** A profile in which minority leaders append unreplicated entries, and then rejoin a majority with a different log. */
+/**
+ * A profile in which a leader in a minority partition appends entries that never commit, and then rejoins a majority
+ * that has a different log.
+ */
 function createSplitsProfile(base: FaultProfile, random: Random): FaultProfile {
   const members = random.pick([3, 4, 5, 5, 5, 6, 7]) ?? 5;
   const intervals = {

@@ -156,8 +156,8 @@ export class FaultInjector {
   }
 
   /**
-   * The leader keeps running for a while, and replicates entries to a minority that the other members will never
-   * receive.
+   * Partitions the leader into a minority. The leader keeps running for a while, and replicates entries that the
+   * majority never receives.
    */
   #leaveLeaderInMinority(): void {
     const { random, counts } = this.#context;
@@ -249,7 +249,7 @@ export class FaultInjector {
   #drift(member: Member): void {
     const { random, profile, counts, queue } = this.#context;
     counts.drifts += 1;
-    // Favor the maximum allowed drift, which is where bugs appear.
+    // Favor the maximum allowed drift, because it is the most likely to expose bugs.
     const share = random.chance(0.4) ? (random.chance(0.5) ? -1 : 1) : random.next() * 2 - 1;
     member.clock.setRate(1 + profile.drift * share, queue.now);
   }

@@ -10,8 +10,8 @@ interface TrapOptions {
 }
 
 /**
- * Sets up scenarios that random faults produce too rarely: a leader keeps running while another is elected, at the
- * moment when a stale lease would do the most harm.
+ * Sets up worst-case scenarios for leases, which random faults produce too rarely. In each scenario, the old leader
+ * keeps running while a new leader is elected, at the moment when a stale lease would do the most harm.
  */
 export class LeaseTraps {
   readonly #context: SimContext;
@@ -50,7 +50,10 @@ export class LeaseTraps {
     this.#later(random.below(15), () => this.#blockIncoming(leader));
   }
 
-  /** One voter has had no leader contact for a long time. The other voters restart and forget their recent contact. */
+  /**
+   * Cuts off one voter from the leader until its election timeout has passed. Then isolates the leader and restarts the
+   * remaining voters, so that they lose track of their recent leader contact.
+   */
   #restartVoters(leader: Member, successor: Member, otherMembers: readonly Member[]): void {
     const { random } = this.#context;
     this.#network.cut(leader.id, successor.id);

@@ -144,7 +144,10 @@ export class SimLog {
     file.written += bytes.length;
   }
 
-  /** The kernel completes a started sync unless the power fails. A paused process sees the result when it resumes. */
+  /**
+   * Syncs the current file. The kernel completes a started sync unless the power fails. A paused process sees the
+   * result when it resumes.
+   */
   #sync(then: () => void): void {
     const { disk, after, runInProcess, random, id, onSync } = this.#port;
     const file = this.#file;

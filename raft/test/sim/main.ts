@@ -8,7 +8,10 @@ const usage = `npm run sim -- --seed S [--trace]           replays one seed exac
 npm run sim -- --seeds N [--from K] [--minutes M] [--workers W] [--failures F]
                                             runs N seeds from K on, for M minutes at most, and ends after F failures`;
 
-/** With fewer seeds, one thread finishes before a second thread has loaded its code. */
+/**
+ * The minimum number of seeds per thread. With fewer seeds, the first thread would finish them all before a second
+ * thread has loaded its code.
+ */
 const seedsPerWorkerMin = 50;
 
 interface RunOptions {
@@ -84,7 +87,8 @@ async function runMany({ from, seeds, minutes, workers, failures }: RunOptions):
     from,
     seeds,
     workers,
-    // This also stops the run early once the failure limit is reached.
+    // The deadline for starting seeds. It moves into the past once the failure limit is reached, which stops the run
+    // early.
     get until() {
       return failed.length >= failures ? start : start + minutes * 60_000;
     },

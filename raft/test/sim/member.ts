@@ -23,7 +23,9 @@ export class Member {
   #failsAtNextSync = false;
   #paused = false;
   #pauses = 0;
-  /** Callbacks deferred until the process resumes. The ticker's callback is randomly placed first or last. */
+  /**
+   * Callbacks that are deferred until the paused process resumes. The tick callback is randomly placed first or last.
+   */
   #waiting: (() => void)[] = [];
   readonly #context: SimContext;
   /** Called to trigger a power failure during a sync. Set by the fault injector. */
@@ -82,7 +84,7 @@ export class Member {
     if (!this.#paused) return;
     this.#paused = false;
     this.#context.note("resumes", this.id);
-    // A client read may be the first thing that the process handles, before it processes the missed ticks.
+    // Check leases now, because the resumed process may handle a client read before it processes the missed ticks.
     this.#context.checkLeases();
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -57,7 +57,7 @@ export class Operator {
     const id = 1 + random.below(this.#members.length);
     const kinds = ["add-voter", "add-voter", "add-learner", "remove"] as const;
     const kind = random.pick(kinds) ?? "add-voter";
-    // Keep enough voters, or the cluster would spend the run without a quorum.
+    // Usually keep at least two voters, or the cluster would spend much of the run without a quorum.
     const hasFewVoters = core.config.voters.length <= 2 && core.config.voters.includes(id);
     return { kind: hasFewVoters && random.chance(0.8) ? "add-voter" : kind, id, address: "" };
   }

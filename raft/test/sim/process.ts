@@ -29,11 +29,17 @@ interface PendingSave {
   readonly ready: Ready;
   /** The received snapshot, if the core has accepted it. */
   readonly received: StoredSnapshot | undefined;
-  /** The term of the last entry in each acknowledgement, captured now because the log may change before it is sent. */
+  /**
+   * For each acknowledgement in `messagesAfterSave`, the term of the last acknowledged entry. It is recorded early,
+   * because the log may change before the acknowledgement is sent.
+   */
   readonly lastTerms: readonly (number | undefined)[];
 }
 
-/** One incarnation of a member: the real core, driven by the same steps in the same order as the real Driver. */
+/**
+ * One run of a member's process, from start to crash. It drives the real RaftCore with the same steps, in the same
+ * order, as the real Driver.
+ */
 export class Process {
   readonly core: RaftCore;
   readonly state: StateMachine;
@@ -53,7 +59,10 @@ export class Process {
   #appliedTo: number;
   #woken = false;
   #received: StoredSnapshot | undefined;
-  /** Readys that are held back until an earlier snapshot is installed, each with its own snapshot, if any. */
+  /**
+   * Readys that wait until an earlier snapshot is installed. Each Ready is stored with the snapshot that it accepted,
+   * if any.
+   */
   #held: PendingSave[] | undefined;
   readonly #sending = new Map<number, number>();
   #taking = false;
@@ -374,9 +383,9 @@ export class Process {
 }
 
 /**
- * Without pre-vote and check-quorum, a member ignores a stale leader and announces its higher term only by campaigning.
- * If its campaign reaches only non-members, it may ignore its leader forever. That is safe but prevents convergence, so
- * both options are enabled after healing.
+ * Returns the core options for a member. Without pre-vote and check-quorum, a member ignores a stale leader and
+ * announces its higher term only by campaigning. If its vote requests reach only non-members, it may ignore the leader
+ * forever. That is safe but prevents convergence, so both options are enabled once all faults are repaired.
  */
 function coreOptions(id: number, { profile, faultsEnabled }: SimContext): CoreOptions {
   const forceElectionGuards = !faultsEnabled && lacksElectionGuards(profile);

@@ -38,7 +38,7 @@ export interface SimOptions {
   readonly onEvent?: (line: string) => void;
 }
 
-/** A hundred times the event count of a busy seed. */
+/** The event limit per seed, which detects livelocks. It is a hundred times the event count of a busy seed. */
 const eventsMax = 3_000_000;
 
 /** The parts of the simulation that a script may use. */
@@ -154,7 +154,10 @@ class Simulation implements SimContext {
     ].join("\n");
   }
 
-  /** Creates the members. Initial members share a snapshot, and the others stay empty until a leader contacts them. */
+  /**
+   * Creates the members. The initial members start from the same snapshot, and the remaining members stay empty until a
+   * leader contacts them.
+   */
   #createMembers(): void {
     const { members, initialVoters, initialLearners } = this.profile;
     const config = { ...emptyConfigState, voters: initialVoters, learners: initialLearners };

@@ -8,7 +8,10 @@ export class Summary {
   readonly sizes = new Map<number, number>();
   seeds = 0;
   events = 0;
-  /** Depends only on the seeds' events, not on their order or on the threads that ran them. */
+  /**
+   * A hash of all runs. It depends only on the events of each seed, not on the order of the seeds or on the threads
+   * that ran them.
+   */
   fingerprint = 0;
 
   add(report: SimReport): void {

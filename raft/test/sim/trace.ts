@@ -36,7 +36,7 @@ export class Trace {
     this.#sink?.(formatEvent(event));
   }
 
-  /** Equal for two runs with the same events. */
+  /** A hash of all events. Two runs with the same events have the same hash. */
   get hash(): number {
     return this.#hash >>> 0;
   }

@@ -32,7 +32,10 @@ interface NodeRow {
 }
 
 const clientsMax = 32;
-/** The maximum number of workers per process. Real workers each have their own event loop, but these share one. */
+/**
+ * The maximum number of simulated workers per process. It is limited because they share one event loop, whereas each
+ * real worker has its own.
+ */
 const workersPerProcessMax = 450;
 
 /** Three manager processes with Raft logs on disk, plus several processes that host the workers. */
@@ -43,7 +46,7 @@ export class Cluster {
   readonly #managers: BenchManager[] = [];
   /** The processes that host the workers. The first process is killed in the recovery phase. */
   readonly #workerGroups: { readonly size: number; readonly process: Worker<WorkersCalls> }[] = [];
-  /** The node IDs in the first worker process, which are a tenth of all workers. */
+  /** The node IDs of the workers in the first worker process, which hosts a tenth of all workers. */
   #victims: ReadonlySet<string> = new Set();
 
   constructor(workshop: RunScope) {
@@ -77,10 +80,7 @@ export class Cluster {
     await Promise.all(this.#workerGroups.map(({ process }) => process.call("ready", undefined)));
   }
 
-  /**
-   * Joins all workers, `parallel` at a time; a tenth of them run in a process that can be killed. Returns the seconds
-   * until all are ready.
-   */
+  /** Joins all workers to the cluster, `parallel` at a time. Returns the seconds until all workers are ready. */
   async join(count: number, parallel: number): Promise<number> {
     const { Worker: token } = await this.#tokens();
     const remote = (await this.leader()).address;
@@ -172,7 +172,7 @@ export class Cluster {
   }
 
   async #tokens(): Promise<{ readonly Manager: string; readonly Worker: string }> {
-    // These casts follow the API's response types.
+    // These casts match the API's response types.
     const { JoinTokens } = (await this.#read("/swarm")) as { JoinTokens: { Manager: string; Worker: string } };
     return JoinTokens;
   }
@@ -181,7 +181,7 @@ export class Cluster {
     return (await this.#read("/nodes")) as NodeRow[];
   }
 
-  /** Retries during leader changes, which happen on a busy host. */
+  /** Sends a GET request, and retries it during leader changes, which happen on a busy host. */
   async #read(path: string): Promise<unknown> {
     return await until({ what: `a response to GET ${path}`, timeoutMs: 60_000 }, async () => {
       const response = await this.#managers[0]?.rest.request("GET", path);

@@ -14,9 +14,9 @@ import type { SharedAssignments } from "./shared-assignments.ts";
 type Task = Omit<TaskContext, "path" | "container"> & { container?: ContainerStatus; timer?: NodeJS.Timeout };
 
 /**
- * A worker that looks real to the managers: it has a real certificate, session and `step` function. Containers are only
- * fields in memory, and the worker stores only its own tasks. `SharedAssignments` stores the remaining items once for
- * many workers.
+ * A lightweight worker that appears real to the managers: it has a real certificate and session, and runs the real task
+ * state machine. Its containers exist only in memory. It stores only its own tasks, and `SharedAssignments` stores all
+ * other assignment items once for many workers.
  */
 export class LightWorker {
   readonly #shared: SharedAssignments;

@@ -49,7 +49,7 @@ export async function tasksRunning(
     // A request may fail during a leader change. The next poll retries.
     const { status, body } = await rest.request("GET", `/services?status=true&filters=${filter}`);
     if (status !== 200) return false;
-    // The cast follows the API's response type.
+    // The cast matches the API's response type.
     const [service] = body as { ServiceStatus: { RunningTasks: number } }[];
     return service?.ServiceStatus.RunningTasks === tasks;
   });
@@ -61,7 +61,7 @@ export async function removeServices({ rest }: BenchManager, ids: readonly strin
   await inBatches(ids, (id) => rest.requestOk("DELETE", `/services/${id}`));
   await until({ what: "the tasks to be gone", timeoutMs: 120_000, everyMs: 500 }, async () => {
     const { status, body } = await rest.request("GET", "/tasks");
-    return status === 200 && (body as unknown[]).length === 0; // The cast follows the API's response type.
+    return status === 200 && (body as unknown[]).length === 0; // The cast matches the API's response type.
   });
 }
 
@@ -106,7 +106,7 @@ export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
   const firstWriteSeconds = since();
   const replaced = async (): Promise<number> => {
     await until({ what: "all replacements to run", timeoutMs: 120_000, everyMs: 100 }, async () => {
-      // A forwarding manager may fail during another leader change. The next poll retries.
+      // A manager that forwards the request may fail during another leader change. The next poll retries.
       const nodes = await Promise.any(managers.map(({ rest }) => getRunningNodes(rest, id))).catch(() => []);
       return nodes.filter((node) => !lost.has(node)).length === tasks;
     });
@@ -118,7 +118,7 @@ export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
 /** Returns the nodes of a service's running tasks. */
 async function getRunningNodes(rest: RestClient, serviceId: string): Promise<readonly string[]> {
   const filters = { service: { [serviceId]: true }, "desired-state": { running: true } };
-  // The cast follows the API's response type.
+  // The cast matches the API's response type.
   const tasks = (await rest.requestOk("GET", `/tasks?filters=${encodeURIComponent(JSON.stringify(filters))}`)) as {
     NodeID: string;
     Status: { State: string };
@@ -131,5 +131,5 @@ async function inBatches(ids: readonly string[], act: (id: string) => Promise<un
 }
 
 function getId(response: unknown): string {
-  return (response as { ID: string }).ID; // The cast follows the API's response type.
+  return (response as { ID: string }).ID; // The cast matches the API's response type.
 }

@@ -10,7 +10,10 @@ export interface PhasesOptions {
   readonly label: string;
   /** The directory for per-phase CPU profiles of all processes. Undefined disables profiling. */
   readonly profiles: string | undefined;
-  /** No phase starts later than this after the first phase, and none may run more than a minute past it. */
+  /**
+   * The time limit, counted from the start of the first phase. No phase starts after the limit, and a running phase may
+   * exceed it by at most a minute.
+   */
   readonly secondsMax: number;
 }
 

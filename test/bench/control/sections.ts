@@ -15,7 +15,7 @@ export type SectionName = keyof typeof sections;
 export const sections = { idle: measureIdle, create: measureCreates, tasks: measureTasks, recovery: measureRecovery };
 
 const joiningAtOnce = 64;
-/** The number of task addresses in a node's mesh subnet. */
+/** The maximum number of tasks per worker, which is the number of task addresses in a node's routing mesh subnet. */
 const tasksPerWorkerMax = 253;
 
 /** Returns false if the workers did not all join in time. */

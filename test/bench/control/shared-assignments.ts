@@ -3,8 +3,9 @@ import type { AssignmentBucket } from "../../../model/task/assignment-bucket.ts"
 import { digestSharedBuckets } from "../../../worker/io/session/bucket-digests.ts";
 
 /**
- * The shared assignments of all workers in one process, stored once instead of once per simulated host. All workers
- * receive the same items within seconds, so a lagging worker reports the same digests as the rest.
+ * The assignment items that are the same for all workers. They are stored once per process instead of once per
+ * simulated host. All workers receive these items within seconds, so it is acceptable that a lagging worker reports the
+ * same digests as the other workers.
  */
 export class SharedAssignments {
   readonly #items = new Map<string, AssignmentItem>();

@@ -10,13 +10,13 @@ import { SharedAssignments } from "./shared-assignments.ts";
 /* Runs many workers of the control plane benchmark in one process. */
 
 export interface WorkersSetup {
-  /** An in-memory directory, because the workers' disk I/O is not being measured. */
+  /** A directory on an in-memory file system, because the workers' disk I/O is not being measured. */
   readonly directory: string;
   readonly kind: "full" | "light";
 }
 
 export interface JoinOrder {
-  /** The cluster-wide number of the first worker. Names and addresses are derived from these numbers. */
+  /** The cluster-wide number of the first worker to join. Worker names and addresses are derived from their numbers. */
   readonly first: number;
   readonly count: number;
   /** The number of concurrent joins. */
@@ -51,7 +51,7 @@ const calls = {
   },
 };
 
-setPriority(10); // The workers simulate other hosts, so they must not compete with the managers for CPU.
+setPriority(10); // Lower the priority, because the workers simulate other hosts and must not compete with the managers for CPU.
 serve(calls);
 
 /** Retries like a provisioning script would, because a call may fail during a leader change on a busy host. */

@@ -57,7 +57,8 @@ function deliver(cluster: ScenarioCluster, selection: Selection, mode = { revers
   for (const envelope of mode.reverse ? taken.toReversed() : taken) {
     const [head = "", ...rest] = describeEnvelope(envelope);
     cluster.output.print(`${selection.drop === true ? "dropped: " : ""}${head}`, ...rest);
-    // The member lookup throws if the receiver does not exist yet, so such messages can be dropped but not delivered.
+    // Looking up the receiver throws if that member does not exist yet, so messages to it can be dropped but not
+    // delivered.
     const response = selection.drop === true ? undefined : cluster.member(selection.to).receive(envelope);
     if (response !== undefined) cluster.output.print(response);
   }

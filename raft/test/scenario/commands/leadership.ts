@@ -5,7 +5,10 @@ import type { Envelope } from "../envelope.ts";
 import { CommandError, ScenarioError } from "../scenario-error.ts";
 import { showLog } from "./show.ts";
 
-/** Commands for leadership, for application reports to the leader, and for actions that bypass the core. */
+/**
+ * Commands that change leadership, report transport events to the leader, or act as the application would without going
+ * through the core.
+ */
 export const leadCommands: Readonly<Record<string, Handler>> = {
   campaign: (cluster, args) => cluster.member(args.number(0)).act((core) => core.campaign()),
   "transfer-leadership": (cluster, args) => {
@@ -14,7 +17,8 @@ export const leadCommands: Readonly<Record<string, Handler>> = {
   },
   "forget-leader": (cluster, args) => {
     const member = cluster.member(args.number(0));
-    // Lease reads depend on members not switching to another leader early.
+    // Ignored for lease-based members, because lease reads are only safe if members do not switch to another leader
+    // early.
     if (!member.options.leaseBased) member.act((core) => core.forgetLeader());
   },
   "suspect-leader": (cluster, args) => {

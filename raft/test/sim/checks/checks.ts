@@ -18,7 +18,7 @@ export interface SimulationView {
   readonly hasOnDisk: (id: number, index: number, term: number) => boolean;
   readonly termOnDisk: (id: number) => number;
   onLeader(process: Process): void;
-  /** Called when a leader commits an entry while other members also consider themselves leader. */
+  /** Called when a leader commits an entry while another member also considers itself the leader. */
   onRivals(): void;
 }
 
@@ -124,7 +124,8 @@ export class Checks {
     if (first === undefined) return;
     const { core, id } = process;
     this.logs.checkAppend(id, entries, core.termAt(first.index - 1));
-    // The new entries may already be committed, but they must not overwrite other committed entries.
+    // The new entries may already be committed, but they must not replace a different entry that is committed at the
+    // same index.
     for (const { index, term } of entries) {
       const committed = index <= core.hard.commit ? this.commits.termAt(index) : undefined;
       checkInvariant(

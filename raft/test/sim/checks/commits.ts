@@ -22,7 +22,10 @@ export interface Committer {
  * entries.
  */
 export class CommitCheck {
-  /** Indexed by log index. Index 1 may be in a shared snapshot, so leading holes are normal. */
+  /**
+   * The committed entries, by log index. The first elements may be empty, because index 1 may be covered by the initial
+   * snapshot.
+   */
   readonly #committed: (CommittedEntry | undefined)[] = [];
 
   termAt(index: number): number | undefined {

@@ -1,6 +1,9 @@
 import { checkInvariant } from "../invariant.ts";
 
-/** Checks election safety: a term has at most one leader, and a restarted member never leads the same term again. */
+/**
+ * Checks election safety: a term has at most one leader, and a restarted member never becomes leader of the same term
+ * again.
+ */
 export class ElectionCheck {
   readonly #leaders = new Map<number, { readonly id: number; readonly run: number }>();
 

@@ -7,8 +7,8 @@ interface KnownEntry {
 }
 
 /**
- * Checks log matching: an index and term identify an entry and its predecessor. If that holds for each appended entry,
- * it holds for whole prefixes by induction.
+ * Checks the Log Matching property: entries with the same index and term have the same content and the same
+ * predecessor. If that holds for each appended entry, it holds for whole log prefixes by induction.
  */
 export class LogCheck {
   readonly #known = new Map<number, KnownEntry>();

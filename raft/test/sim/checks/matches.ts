@@ -29,7 +29,8 @@ export class MatchCheck {
     for (const [id, { match }] of core.progress) {
       if (match === 0 || match === seen.matches.get(id)) continue;
       seen.matches.set(id, match);
-      // Skip the leader itself: its log is saved, or queued ahead of anything that depends on it.
+      // Skip the leader itself, because its entries are either saved or queued to be saved before anything that depends
+      // on them.
       if (id === process.id) continue;
       const entryTerm = core.termAt(match);
       if (entryTerm === undefined) continue;
