@@ -24,15 +24,15 @@ export const endpointOption = {
   prefix: "skein.interface",
 } as const;
 /**
- * The first network's interface must be eth0, because applications advertise its address. The engine numbers interfaces
- * with the same prefix in an unpredictable order, so the other networks use a different prefix.
+ * The first network's interface must be eth0, because applications advertise the address of eth0. The engine numbers
+ * interfaces that share a prefix in an unpredictable order, so all other networks use a different prefix.
  */
 const interfacePrefix = { first: "eth", other: "eth1" } as const;
 
 /**
  * Resolver options that make a container retry a DNS query after one second instead of five, in case the query was lost
- * while skeind restarted. musl (Alpine) uses the first `timeout` and divides it by the attempts; other C libraries use
- * the last `timeout`.
+ * while skeind restarted. `timeout` appears twice: musl (Alpine) uses the first value and divides it by the number of
+ * attempts, while other C libraries use the last value.
  */
 const dnsOptions = ["timeout:5", "timeout:1", "attempts:5"] as const;
 /** Network names reserved by Docker Engine or Skein. */
@@ -96,7 +96,8 @@ function getOverlayNetworking(
   if (attached.length === 0 && task.ports.length === 0 && task.spec.Runtime !== "attachment")
     return { attachments: [defaultBridge], dns: [], gateway };
   const nonInternal = attached.filter(({ network }) => !network.internal);
-  // A dual-stack network is preferred, because the engine takes the gateways of both families from one network.
+  // Prefer a dual-stack network for the default route, because the engine takes the IPv4 and the IPv6 gateway from the
+  // same network.
   const egress = nonInternal.find(({ network }) => network.ipv6 !== undefined) ?? nonInternal[0];
   const overlays = attached.map((entry, index): EngineAttachment => {
     const prefix = index === 0 ? interfacePrefix.first : interfacePrefix.other;
@@ -120,8 +121,8 @@ function getOverlayNetworking(
 }
 
 /**
- * Returns the engine network that contains a local container's address, or undefined if that network is not assigned to
- * this node.
+ * Returns the Docker network whose subnet contains the address of a local container, or undefined if no such network is
+ * assigned to this node.
  */
 export function findEngineNetwork(address: string, assignments: Assignments): EngineNetwork | undefined {
   const networks = [...assignments.values()].flatMap((item) => {
@@ -194,8 +195,8 @@ function toLocalAttachment(
   const common = { address: bareAddress(attachment.address), ...(driverOptions !== undefined && { driverOptions }) };
   const { id, name, local, options, subnet, gateway, internal } = network;
   if (local === undefined) return { ...common, network: toPredefinedNetwork(name) };
-  // The engine's DNS server responds before Skein's resolver, so it must not have aliases for names that resolve to a
-  // virtual IP.
+  // The engine's DNS server responds before Skein's resolver does. Names that should resolve to a virtual IP must
+  // therefore not be registered as aliases with the engine.
   const vipNames = overlays.flatMap((entry) => [task.serviceName, ...entry.attachment.aliases]);
   const labels = { ...network.labels, [networkOption.network]: id };
   return {

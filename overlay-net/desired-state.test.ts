@@ -126,7 +126,7 @@ const assignments = toAssignments(items);
 const desired = buildDesired(assignments);
 
 describe("desired state", () => {
-  test("returns undefined until the node's self item is assigned", () => {
+  test("returns undefined until the node has received its own settings", () => {
     expect(computeDesiredState(toAssignments(items.slice(1)), 1_500)).toBeUndefined();
     const nowhere = items.map(
       (item): AssignmentItem => (item.kind === "self" ? { ...item, dataPathAddress: "" } : item),
@@ -139,11 +139,11 @@ describe("desired state", () => {
     expect(desired.networks.get(app)?.remotes).toEqual([{ address: "10.0.1.11", dataPathAddress: "192.0.2.2" }]);
   });
 
-  test("uses the network's MTU option, or else the largest MTU that fits the tunnel", () => {
+  test("uses the network's MTU option if set, and otherwise the largest MTU that fits in the tunnel", () => {
     expect([app, back].map((id) => buildDesired(assignments, 9_000).networks.get(id)?.mtu)).toEqual([8_950, 1_300]);
   });
 
-  test("omits items without an address instead of writing them into rules", () => {
+  test("omits assignments without an address so that they do not end up in nftables rules", () => {
     const blank = items.map((item): AssignmentItem => {
       if (item.kind === "peer") return { ...item, dataPathAddress: "" };
       if (item.kind === "task") return { ...item, gatewayAddress: "" };
@@ -157,7 +157,7 @@ describe("desired state", () => {
     });
   });
 
-  test("confines a task only if all of its networks are internal", () => {
+  test("blocks a task's outbound traffic only if all of its networks are internal", () => {
     expect(desired.tasks.map((task) => task.confined)).toEqual([false, true]);
   });
 });
@@ -186,11 +186,11 @@ describe("host rules", () => {
     expect(rules).not.toContain("port-udp-53");
   });
 
-  test("maps each peer's MAC address to its reply mark", () => {
+  test("maps each peer's MAC address to the packet mark that routes replies back to that peer", () => {
     expect(rules).toContain("elements = { 02:ee:00:00:00:02 : 0x5c020000, 02:ee:00:00:00:fe : 0x5cfe0000 };");
   });
 
-  test("extends marks, MAC addresses and mesh blocks beyond 256 nodes", () => {
+  test("generates packet marks, MAC addresses and mesh address blocks for more than 256 nodes", () => {
     const peers = [
       ...desired.peers,
       { kind: "peer", nodeId: asId<"node">("n4"), slice: 1_027, dataPathAddress: "192.0.2.4" } as const,
@@ -202,14 +202,14 @@ describe("host rules", () => {
     expect(rules).toContain("ip daddr 10.200.0.0/16 iifname");
   });
 
-  test("builds the hairpin, confined and shared-network sets for local tasks", () => {
+  test("fills the nftables sets for hairpin NAT, internal-only tasks and tasks that share a network", () => {
     expect(rules).toContain("elements = { 10.200.1.10 . 10.200.1.10, 10.200.1.11 . 10.200.1.11 };");
     expect(rules).toContain("set confined { type ipv4_addr; elements = { 10.200.1.11 }; }");
     expect(rules).toContain("set on-4098 { type ipv4_addr; elements = { 10.200.1.10, 10.200.1.11 }; }");
     expect(rules).not.toContain("on-4097");
   });
 
-  test("generates balanced braces for any assignments", () => {
+  test("generates a ruleset with balanced braces for arbitrary assignments", () => {
     for (const some of [items, items.slice(0, 1), items.slice(0, 4)]) {
       const text = buildHostRules(buildDesired(toAssignments(some)));
       expect(text.split("{").length).toBe(text.split("}").length);
@@ -289,12 +289,12 @@ describe("mesh", () => {
     expect(planMeshSetup(desired, 1_450, built)).toEqual([]);
   });
 
-  test("restores what a network manager removed, starting with the link state", () => {
+  test("restores the configuration that a network manager removed, bringing the interface up first", () => {
     const left = { ...built, link: { ...built.link, isUp: false }, routes: [], rules: [], replyRoutes: [] };
     expect(planMeshSetup(desired, 1_450, left)).toEqual([up, ...peerRoutes, ...replyRouting]);
   });
 
-  test("removes the route of a departed node and leftovers from a previous node index", () => {
+  test("removes the route to a node that left, and configuration left over from this node's previous index", () => {
     const observed = {
       ...built,
       routes: [...built.routes, { ...route, to: "10.200.9.0/24", via: "10.200.9.1" }],
@@ -306,7 +306,7 @@ describe("mesh", () => {
     ]);
   });
 
-  test("removes a departed node's reply rule and table without touching other programs' rules", () => {
+  test("removes the reply routing rule and table of a node that left, without touching other programs' rules", () => {
     const left = { ...route, to: "default", via: "10.200.9.1", table: 50_770_009 };
     const rules = [...built.rules, { ...peerRule, table: left.table }, { ...peerRule, table: 100 }];
     expect(planMeshSetup(desired, 1_450, { ...built, rules, replyRoutes: [...built.replyRoutes, left] })).toEqual([
@@ -372,7 +372,7 @@ test("forwards external queries only for tasks with a non-internal network and n
 });
 
 describe("container network configuration", () => {
-  test("lists overlay attachments in task order, then the gateway attachment, with one resolver", () => {
+  test("lists overlay attachments in the task's order followed by the gateway attachment, and sets a single DNS server", () => {
     const { attachments, dns } = getContainerNetworking(web1, assignments);
     expect(attachments.map(({ network, address }) => [network.name, address, network.internal])).toEqual([
       ["back", "10.0.2.10", true],

@@ -27,7 +27,7 @@ export interface DesiredDataPlane {
   readonly networks: ReadonlyMap<NetworkId, DesiredNetwork>;
   readonly ports: readonly PortItem[];
   readonly tasks: readonly LocalTask[];
-  /** The port on which the resolver listens on the host. The data plane adds it once the socket is bound. */
+  /** The host port on which the DNS resolver listens. The data plane sets this field once the socket is bound. */
   readonly resolverPort?: number;
 }
 

@@ -292,7 +292,7 @@ test("adds swarmkit's prefix to validation errors but not to parse errors", () =
   expect(getRejection(service({ Name: 5 }))?.text).toBe("invalid JSON: Name must be a string");
 });
 
-test("keeps ForceUpdate incrementable when a client sends a nanosecond timestamp", () => {
+test("still allows ForceUpdate to be incremented after a client sets it to a nanosecond timestamp", () => {
   const read = (ForceUpdate: number) => parseServiceSpec(task({ ForceUpdate })).TaskTemplate.ForceUpdate;
   const first = read(1.8e18);
   expect(read(first)).toBe(first);
@@ -391,7 +391,7 @@ test("ignores the order of keys and labels", () => {
   expect(JSON.stringify(other)).toBe(JSON.stringify(original));
 });
 
-test("rejects an empty mode that bypassed the parser", () => {
+test("rejects an empty mode in a spec that was not created by the parser", () => {
   const spec = { ...parseServiceSpec(service({})), Mode: {} };
   expect(() => validateServiceSpec(spec)).toThrow("Unrecognized service mode");
 });

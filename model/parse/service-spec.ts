@@ -87,7 +87,7 @@ const resources: Field<Resources> = objectSchema<Resources>(
   { defaults: {} },
 );
 
-/** Docker always returns a condition when a restart policy is set, so the default is filled in. */
+/** Docker always returns a `Condition` when a restart policy is set, so this parser fills in the default condition. */
 const restartPolicy: Field<RestartPolicy> = withDefaults(
   objectSchema<RestartPolicy>(
     {

@@ -26,7 +26,10 @@ export function validateSwarmSpec(spec: SwarmSpec, before: SwarmSpec | undefined
   }
 }
 
-/** Bounds the heartbeat period, because a period that workers cannot meet would mark every node down at once. */
+/**
+ * The heartbeat period must be within limits. If workers could not keep up with it, every node would be marked down at
+ * once.
+ */
 function validateHeartbeat(period: number): void {
   if (period < 0) throw invalid("heartbeat time period cannot be a negative duration");
   const ms = period / nanosPerMs;

@@ -34,7 +34,7 @@ const amount: Field<number> = {
 
 const instant: Field<number> = {
   ...amount,
-  // Above this value, adding 1 to a step number may have no effect.
+  // Capped at the maximum safe integer. Above that value, adding 1 to a time step number may have no effect.
   read: (value, path) => Math.min(amount.read(value, path) ?? 0, Number.MAX_SAFE_INTEGER),
 };
 

@@ -16,13 +16,13 @@ export function hasSameTasks(before: ServiceSpec, after: ServiceSpec): boolean {
   return toCanonicalJson(normalizeTaskFields(before, before)) === toCanonicalJson(normalizeTaskFields(after, before));
 }
 
-/** Whether `image` is `pinned` without its digest. */
+/** Returns whether `image` is the same reference as `pinned`, but without the digest. */
 export function isTagOf(image: string, pinned: string): boolean {
   const [tag, pinnedName] = [normalizeImageName(image), normalizeImageName(pinned)];
   return tag !== pinnedName && tag === pinnedName.split("@", 1)[0];
 }
 
-/** The parts of a spec that do not affect its tasks. */
+/** Returns the normalized spec fields that do not affect the service's tasks. */
 function normalizeServiceFields({ Name, Labels, Mode, UpdateConfig, RollbackConfig }: ServiceSpec): unknown {
   return {
     Name,
@@ -46,7 +46,8 @@ function normalizeTaskFields(spec: ServiceSpec, stored: ServiceSpec): unknown {
 
 function normalizeTaskSpec(spec: TaskSpec, stored: TaskSpec): object {
   const { Image } = stored.ContainerSpec;
-  // A client that cannot reach the registry sends the image name without a digest. This must not unpin the image.
+  // A client that cannot reach the registry sends the image name without a digest. Treat that name as unchanged, so
+  // that the image stays pinned to its digest.
   const isUnpinned = isTagOf(spec.ContainerSpec.Image, Image);
   const Platforms = sortList(isUnpinned ? stored.Placement?.Platforms : spec.Placement?.Platforms);
   const { Reservations } = spec.Resources ?? {};
@@ -73,7 +74,8 @@ function normalizeRestartPolicy({ TaskTemplate, Mode }: ServiceSpec): RestartPol
 }
 
 /**
- * Sorts the lists whose order is irrelevant. Arguments, addresses and hosts are order-sensitive and are left unsorted.
+ * Sorts the lists whose order is irrelevant. Command arguments, DNS servers and hosts entries are left unsorted because
+ * their order matters.
  */
 function normalizeContainerSpec(spec: ContainerSpec): object {
   const { Env = [], Mounts, Secrets, Configs, CapabilityAdd, CapabilityDrop, Groups, Ulimits } = spec;

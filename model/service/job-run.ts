@@ -4,16 +4,17 @@ import { limits } from "../../base/limit.ts";
 /** The state of a scheduled job. Stored with the service so that a new leader can resume the schedule. */
 export interface JobRuns {
   /**
-   * The earliest due time that has not been handled, if any. Stored so that a run is neither missed nor started twice.
+   * The earliest scheduled run time that has not been handled yet, if any. It is stored so that a run is neither missed
+   * nor started twice.
    */
   readonly due?: Instant;
-  /** The due time of the run that is queued behind the current run. */
+  /** The scheduled time of the run that is waiting for the current run to finish. */
   readonly queued?: Instant;
   /** Recent runs, oldest first. */
   readonly history: readonly JobRun[];
 }
 
-/** A job run, or a record of why a due run did not start. */
+/** A job run, or a record of why a scheduled run did not start. */
 export interface JobRun {
   readonly due: Instant;
   /** The job iteration of the run's tasks. Absent if the run did not start. */
@@ -32,7 +33,7 @@ export interface RunResult {
   readonly error?: string;
 }
 
-/** The run in progress. A job has at most one. */
+/** Returns the run that is in progress. A job has at most one such run. */
 export function findActiveRun(runs: JobRuns): JobRun | undefined {
   return runs.history.findLast((run) => run.outcome === "running");
 }

@@ -11,7 +11,9 @@ export interface Move {
   readonly to: NodeId;
 }
 
-/** The status of a service's current or most recent rebalance. Pending moves are not stored. */
+/**
+ * The status of a service's current or most recent rebalance. The list of tasks that still have to move is not stored.
+ */
 export interface RebalanceStatus {
   readonly state: "running" | "completed" | "stopped";
   readonly startedAt: Instant;
@@ -26,14 +28,15 @@ export function getRebalanceBlocker(service: Service): string | undefined {
   if (getMode(service.spec.Mode).kind !== "replicated") return "is not replicated";
   const settings = getServiceSettings(service.spec);
   if (settings.isStopped) return "is stopped";
-  if (settings.onLost.kind === "fence") return "never runs two tasks of a slot (skein.on-lost=fence)";
+  if (settings.onLost.kind === "fence")
+    return "never runs two tasks of a replica at the same time (skein.on-lost=fence)";
   if (settings.keepsVolumes) return "has local volume data on its nodes (skein.volume-affinity)";
   const { affinity } = settings;
   if ((affinity?.prefers.length ?? 0) > 0 || affinity?.byReserved === true) {
-    return "is not spread by number of tasks (skein.prefer, skein.rank)";
+    return "uses custom node ranking (skein.prefer, skein.rank)";
   }
   const state = service.updateStatus?.state;
-  // A moved task would get the new spec.
+  // Rebalancing would continue the paused update, because a moved task is recreated with the new spec.
   if (state === "paused" || state === "rollback_paused") return "has a paused update";
   return state === "updating" || state === "rollback_started" ? "is being updated" : undefined;
 }

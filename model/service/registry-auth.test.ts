@@ -17,7 +17,7 @@ test.each([
 
 const encoded = (text: string) => Buffer.from(text).toString("base64url");
 
-test("uses credentials stored by an older version until the image changes, then only for their original registry", () => {
+test("sends credentials stored by an older version only to their original registry once the image has changed", () => {
   const stored = encoded('{"password":"p","serveraddress":"another.name"}\n');
   expect(getAuthForImage(stored, "registry.corp/web")).toBe(stored);
   const { registryAuth = "" } = withBoundAuth({ spec: spec("registry.corp/web"), registryAuth: stored } as Service);
@@ -25,7 +25,7 @@ test("uses credentials stored by an older version until the image changes, then 
   expect(getAuthForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
 });
 
-test("encodes bound credentials as padded base64url and preserves escapes in the password", () => {
+test("encodes registry-bound credentials as padded base64url without changing escape sequences in the password", () => {
   const bound = bindAuth(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
   expect(bound).toMatch(/^[\w-]+={0,2}$/);
   expect(bound.length % 4).toBe(0);
@@ -33,7 +33,7 @@ test("encodes bound credentials as padded base64url and preserves escapes in the
 });
 
 test.each(["", "no base64!", encoded("{ }"), encoded("null"), encoded('["a"]')])(
-  "leaves %j unchanged because it is not valid credentials",
+  "leaves %j unchanged because it does not contain valid credentials",
   (auth) => {
     expect(bindAuth(auth, spec("web"))).toBe(auth);
   },

@@ -2,9 +2,9 @@ import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
 
 /**
- * Returns the service with the registry credentials to use after a rollback to `to`. The newest credentials are
- * preferred because the registry still accepts them. If the image of `to` is in a different registry, the credentials
- * sent with that image are used.
+ * Returns the service with the registry credentials to use after a rollback to the spec `to`. The newest credentials
+ * are preferred because they are the most likely to still be valid. If the image of `to` is in a different registry,
+ * the credentials that were sent with that image are used.
  */
 export function withRollbackAuth(service: Service, to: ServiceSpec): Service {
   const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withBoundAuth(service);
@@ -25,14 +25,14 @@ export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
 }
 
 /*
- * A service keeps its credentials when its image changes, and the engine sends them to the new image's registry. Anyone
- * who can change the image could steal them that way. To prevent this, credentials are bound to their original registry
- * through this field, which the engine ignores. `serveraddress` is not usable, because clients leave it empty or use a
- * registry alias.
+ * The field in the credentials that binds them to their original registry. The Docker Engine ignores this field.
+ * Without the binding, anyone who can change a service's image could steal its credentials, because the engine would
+ * send them to the new image's registry. `serveraddress` cannot be used instead, because clients leave it empty or set
+ * it to a registry alias.
  */
 const registryField = "skeinregistry";
 
-/** Binds the credentials to the registry of the spec's image. */
+/** Records the registry of the spec's image in the credentials, so that they are never sent to another registry. */
 export function bindAuth(auth: string, spec: ServiceSpec): string {
   const credentials = decodeCredentials(auth);
   if (credentials === undefined) return auth;
@@ -43,7 +43,10 @@ export function bindAuth(auth: string, spec: ServiceSpec): string {
     .replaceAll("/", "_");
 }
 
-/** Binds credentials stored by an older version to their registry. Must be called before the service's spec changes. */
+/**
+ * Older versions stored credentials without recording their registry. This function adds the registry, and must be
+ * called before the service's spec changes.
+ */
 export function withBoundAuth(service: Service): Service {
   const { registryAuth, previousRegistryAuth, spec, previousSpec = spec } = service;
   const bound = (auth: string, to: ServiceSpec): string =>
@@ -55,7 +58,7 @@ export function withBoundAuth(service: Service): Service {
   };
 }
 
-/** Returns the credentials, unless they are bound to a registry other than the image's. */
+/** Returns the credentials to use for the image, or undefined if they belong to a different registry. */
 export function getAuthForImage(auth: string, image: string): string | undefined {
   const registry = decodeCredentials(auth)?.registry;
   return registry === undefined || registry === getRegistryBinding(image) ? auth : undefined;
@@ -88,7 +91,7 @@ export function getRegistry(image: string): string {
   return isHost ? first.replace("index.docker.io", "docker.io") : "docker.io";
 }
 
-/** The image's name as the engine lists it: without tag, digest and Docker Hub's prefixes. */
+/** Returns the image name as the engine lists it, without the tag, the digest and the Docker Hub prefixes. */
 export function getRepository(image: string): string {
   const name = (image.split("@", 1)[0] ?? "").replace(/:[^/]*$/, "");
   return name.replace(/^(index\.)?docker\.io\//, "").replace(/^library\//, "");

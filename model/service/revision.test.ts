@@ -27,7 +27,7 @@ function updated(service: Service, text: string): Service {
 
 const numbers = (service: Service) => listRevisions(service).map(({ number }) => number);
 
-test("reports revision 1, dated at creation, for a service that was never updated", () => {
+test("reports revision 1 with the service's creation time when the service was never updated", () => {
   expect(getCurrentRevision(first)).toEqual({ number: 1, at: 1_000, spec, specVersion: 1 });
 });
 
@@ -44,7 +44,7 @@ test("keeps only as many large revisions as fit in the size limit", () => {
   expect(JSON.stringify(service.revisions).length).toBeLessThanOrEqual(limits.revisionBytesMax);
 });
 
-test("restores the revision number on rollback and keeps the replaced revision", () => {
+test("restores the old revision number on rollback and keeps the replaced revision in the history", () => {
   const third = updated(updated(first, "two"), "three");
   const back = { ...third, ...reviseForRollback(third, { spec, specVersion: 1 }, { now: 3_000 }) };
   expect(getCurrentRevision(back).number).toBe(1);

@@ -39,7 +39,8 @@ export function listRevisions(service: Service): readonly Revision[] {
 }
 
 /**
- * Returns the rollback target: the previous spec or, if the only changes since were restarts, the previous revision.
+ * Returns the spec to roll back to. This is normally the previous spec. If the last change was only a restart, it is
+ * the previous revision instead.
  */
 export function getRollbackTarget(service: Service): Target | undefined {
   const { previousSpec: spec, previousSpecVersion: specVersion = service.specVersion } = service;
@@ -103,7 +104,8 @@ function isSameRevision(left: ServiceSpec, right: ServiceSpec): boolean {
 }
 
 /**
- * Strips the fields that do not create a new revision: restarts, stops and the replica count of an autoscaled service.
+ * Removes the parts of a spec that can change without creating a new revision: the restart counter, the stopped label,
+ * and the replica count of an autoscaled service.
  */
 function withoutUnversionedFields(spec: ServiceSpec): ServiceSpec {
   const normalized = parseAutoscale(spec) === undefined ? spec : withReplicas(spec, 0);

@@ -13,7 +13,7 @@ test.each([
   expect(getMode(mode)).toEqual(expected);
 });
 
-test("names a global service's task after its node", () => {
+test("uses the node id in the name of a global service's task", () => {
   expect(formatTaskName("web", 3, "node1", "task1")).toBe("web.3.task1");
   expect(formatTaskName("agent", 0, "node1", "task1")).toBe("agent.node1.task1");
 });

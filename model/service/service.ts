@@ -19,25 +19,25 @@ export interface Service {
   readonly previousSpec?: ServiceSpec;
   readonly previousSpecVersion?: number;
   /**
-   * The current revision. Absent if the spec has never changed. `revisions` holds the most recent other revisions,
-   * sorted by number.
+   * The current revision. Absent if the spec has never changed. `revisions` holds the revision history without the
+   * current revision, sorted by number.
    */
   readonly revision?: Pick<Revision, "number" | "at" | "by">;
   readonly revisions?: readonly Revision[];
   readonly endpoint: ServiceEndpoint;
   readonly updateStatus?: UpdateStatus;
-  /** Incremented for each job run. A run is started by an update or, for a scheduled job, at each due time. */
+  /** Incremented for each job run. A run is started by a service update or by the job's schedule. */
   readonly jobIteration?: number;
   readonly jobLastExecution?: Instant;
   /** The run state of a scheduled job. */
   readonly runs?: JobRuns;
-  /** For each slot without a task, the node that has the slot's volume data. */
+  /** Maps each replica slot that currently has no task to the node that stores the slot's volume data. */
   readonly homes?: Readonly<Record<string, NodeId>>;
   /** Registry credentials as the client sent them (X-Registry-Auth, base64url); never shown to clients. */
   readonly registryAuth?: string;
   /** The credentials of previousSpec, for `registryAuthFrom=previous-spec`. */
   readonly previousRegistryAuth?: string;
-  /** When the service was last started after a stop. Older tasks are ignored. */
+  /** When the service was last started after being stopped. Tasks from before this time are ignored. */
   readonly startedAt?: Instant;
   readonly rebalance?: RebalanceStatus;
   /** The autoscaling state, if the service is autoscaled. */
@@ -54,14 +54,14 @@ export interface Service {
 }
 
 interface ServiceEndpoint {
-  /** The ports of the spec with published ports filled in. */
+  /** The ports from the spec, including automatically allocated published ports. */
   readonly ports: readonly PortConfig[];
   readonly virtualIps: readonly VirtualIp[];
 }
 
 export interface VirtualIp {
   readonly networkId: NetworkId;
-  /** With prefix length: "10.0.1.2/24". */
+  /** Includes the prefix length, such as "10.0.1.2/24". */
   readonly address: string;
   /** Set on dual-stack networks. Includes the prefix length. */
   readonly ipv6Address?: string;

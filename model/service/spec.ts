@@ -47,7 +47,10 @@ export interface PortConfig {
   /** If absent or 0, a port is allocated automatically. */
   readonly PublishedPort?: number;
   readonly PublishMode: "ingress" | "host";
-  /** For a standalone container: the node's addresses on which the port is published. Absent for all addresses. */
+  /**
+   * For a standalone container: the node addresses on which the port is published. If absent, the port is published on
+   * all addresses.
+   */
   readonly HostIps?: readonly string[];
 }
 
@@ -103,7 +106,7 @@ export interface Placement {
   readonly Platforms?: readonly { readonly Architecture?: string; readonly OS?: string }[];
 }
 
-/** `Target` is a network id once the spec is stored. */
+/** A client may send a network name as `Target`. In a stored spec, `Target` is always a network id. */
 export interface NetworkAttachmentConfig {
   readonly Target: string;
   readonly Aliases?: readonly string[];

@@ -50,8 +50,8 @@ export interface DisabledController {
 }
 
 /**
- * Returns the cgroup controllers that are disabled on the node. Swappiness is excluded, because running cgroup v2 is
- * not a fault.
+ * Returns the cgroup controllers that are disabled on the node. Swappiness is not reported, because it is normal for it
+ * to be unavailable with cgroup v2.
  */
 export function getDisabledControllers({ description }: Pick<Node, "description">): readonly DisabledController[] {
   return describeDisabledControllers(description?.unsupportedLimits ?? []);
@@ -74,7 +74,7 @@ export function findIgnoredFields({ Resources }: TaskSpec, unsupported: readonly
 
 const hostnamesMax = 5;
 
-/** One warning for each setting of the spec that some of the nodes cannot enforce. */
+/** Returns one warning for each resource setting in the spec that some nodes cannot enforce. */
 export function getLimitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<Node>): readonly string[] {
   return limitNames.flatMap((name) => {
     const { field, cause, fix, isRequested } = limits[name];
@@ -87,7 +87,7 @@ export function getLimitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<
   });
 }
 
-/** The memory limit that applies to a task on that node; 0 if there is none. */
+/** Returns the memory limit that the node enforces for the task, or 0 if there is none. */
 export function getEnforcedMemoryLimit({ Resources }: TaskSpec, node: Pick<Node, "description"> | undefined): number {
   return node !== undefined && lacksLimit(node, "memory") ? 0 : (Resources?.Limits?.MemoryBytes ?? 0);
 }

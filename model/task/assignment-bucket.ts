@@ -15,12 +15,15 @@ export interface AssignmentBucket {
 /** Returns the name of the item's shared bucket, or undefined if the item is specific to one node. */
 export function getSharedBucket(item: AssignmentItem): string | undefined {
   const group = getBucketGroup(item);
-  // Items are sharded by the last character of their key. Ids are random, so one change affects 1/36 of a large group,
-  // and a small group has few buckets.
+  // Items are sharded by the last character of their key. Because ids are random, a change to one item invalidates only
+  // 1/36 of a large group, and a small group needs only a few buckets.
   return group && `${group}/${getItemKey(item).at(-1)}`;
 }
 
-/** The name under which a worker reports the item when it reconnects; undefined for an item that the leader always sends. */
+/**
+ * Returns the bucket name under which a reconnecting worker reports the item, or undefined if the leader always resends
+ * the item.
+ */
 export function getBucket(item: AssignmentItem): string | undefined {
   return hasDedicatedBucket(item) ? getItemKey(item) : getSharedBucket(item);
 }

@@ -6,9 +6,9 @@ import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
 import type { DesiredState, NetworkAttachment, TaskState } from "./task.ts";
 
 /*
- * A worker's assignments are a set of small keyed items. Every change is sent as a delta: items to put and keys to
- * drop. The leader computes the items from committed state (manager/assign/assigner.ts). The worker stores the latest
- * set on disk and reconciles against it.
+ * A worker's assignments are a set of small items, each with a key. Every change is sent as a delta that lists the
+ * items to add or replace and the keys to delete. The leader computes the items from committed state
+ * (manager/assign/assigner.ts). The worker stores the latest set on disk and reconciles the node against it.
  */
 
 export type AssignmentItem =
@@ -70,7 +70,10 @@ export interface TaskItem {
   readonly volumeStoreId?: string;
   /** The service's registry credentials (X-Registry-Auth), for pulls. */
   readonly registryAuth?: string;
-  /** The task has to stop, but load balancers on other nodes may still use it. Older versions ignore this field. */
+  /**
+   * Set if the task has to stop but load balancers on other nodes may still send traffic to it. Older versions ignore
+   * this field.
+   */
   readonly isDraining?: true;
 }
 
@@ -80,7 +83,7 @@ export interface TaskItem {
  */
 export interface PeerItem {
   readonly kind: "peer";
-  /** See NodeDescription. */
+  /** See `NodeDescription.pathMtu`. */
   readonly pathMtu?: number;
   readonly nodeId: NodeId;
   readonly slice: number;
@@ -138,14 +141,17 @@ export interface ServiceItem {
   readonly isSticky?: true;
   /** Ready tasks only, sorted by address. */
   readonly backends: readonly NamedTask[];
-  /** Tasks that have started but not opened their ports. They have DNS records only. Older versions ignore this field. */
+  /**
+   * Tasks that have started but have not opened their ports yet. They get DNS records but no load-balanced traffic.
+   * Older versions ignore this field.
+   */
   readonly starting?: readonly NamedTask[];
 }
 
 export interface NamedTask {
   readonly taskId: TaskId;
   readonly address: string;
-  /** Reverse lookups return the first name. */
+  /** The task's DNS names. Reverse lookups return the first name. */
   readonly names: readonly string[];
 }
 
@@ -160,14 +166,14 @@ export interface PortItem {
   readonly serviceId: ServiceId;
   /** Restricts the port to these node addresses and subnets. If absent, the port is published on all nodes. */
   readonly on?: readonly string[];
-  /** As in ServiceItem. */
+  /** If set, connections from one client address always reach the same backend. */
   readonly isSticky?: true;
   /**
-   * How IPv6 clients reach the tasks: directly through the kernel, or through skeind's relay. Absent if the service
-   * uses neither.
+   * How IPv6 clients reach the tasks: directly through the kernel, or through skeind's IPv6-to-IPv4 relay. Absent if
+   * the service uses neither method.
    */
   readonly ipv6?: "direct" | "relay";
-  /** Ready tasks only, sorted, each with its address on the gateway network and its target port. */
+  /** The ready tasks, sorted. Each entry has the task's mesh address and target port. */
   readonly backends: readonly {
     readonly taskId: TaskId;
     readonly address: string;
@@ -218,13 +224,16 @@ export interface TaskReport {
   readonly timestamp: number;
   readonly message: string;
   readonly error?: string;
-  /** See TaskStatus. Must be repeated in every report, because a report without it clears the warning. */
+  /**
+   * See `TaskStatus.imageWarning`. The worker must repeat the warning in every report, because a report without it
+   * clears the warning.
+   */
   readonly imageWarning?: string;
   readonly containerId?: string;
   readonly pid?: number;
   readonly exitCode?: number;
   readonly hostPorts?: readonly PortConfig[];
-  /** As in TaskStatus. These three fields may change while the state stays the same. */
+  /** See `TaskStatus` for this field and the next two. They may change while `state` stays the same. */
   readonly isStarted?: boolean;
   readonly hostname?: string;
   readonly containerName?: string;

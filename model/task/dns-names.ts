@@ -1,7 +1,7 @@
 import { formatTaskName } from "../service/service.ts";
 import { isDesiredAlive, type Task } from "./task.ts";
 
-/** Docker's default hostname of a container. */
+/** Returns the short container id, which Docker uses as the container's default hostname. */
 export function shortContainerId(id: string): string {
   return id.slice(0, 12);
 }

@@ -1,6 +1,9 @@
 import type { TaskId } from "../../base/id.ts";
 
-/** The topic of a DrainRequest. The node replies once its load balancers no longer use any of the tasks. */
+/**
+ * The topic of a DrainRequest. The node replies once its load balancers have stopped sending traffic to all of the
+ * listed tasks.
+ */
 export const drainTopic = "drain";
 
 export interface DrainRequest {
@@ -9,5 +12,5 @@ export interface DrainRequest {
 
 /** How long the leader waits for all nodes to confirm that their load balancers no longer use a stopping task. */
 export const drainTimeoutMs = 5_000;
-/** The fixed delay used for older nodes, which do not send a confirmation. */
+/** The fixed time that the leader waits for nodes that run an older version, which do not confirm a drain. */
 export const drainOlderNodeMs = 2_000;

@@ -8,16 +8,19 @@ export interface PortBinding {
   readonly TargetPort: number;
   /** If 0, the managers allocate a port at each start. */
   readonly PublishedPort: number;
-  /** For `-p 8000-8010:80`, which publishes the first free port of the range. */
+  /** The end of a port range such as `-p 8000-8010:80`, which publishes the first free port in the range. */
   readonly LastPublishedPort?: number;
-  /** Absent for all addresses of the node. */
+  /** The node addresses on which the port is published. If absent, the port is published on all addresses. */
   readonly HostIps?: readonly string[];
 }
 
-/** The container details stored in a standalone container's hidden service. */
+/** The details of a standalone container. They are stored in the hidden service that represents the container. */
 export interface StandaloneState {
   readonly bindings: readonly PortBinding[];
-  /** Set from `docker start` until the node's next report, to reserve the container's addresses and ports. */
+  /**
+   * Set from `docker start` until the node's next status report, so that the container's addresses and ports stay
+   * reserved while it starts.
+   */
   readonly isStarting?: true;
 }
 

@@ -32,30 +32,33 @@ export interface Task {
   readonly ports: readonly PortConfig[];
   /** The earliest time at which a task with the desired state `ready` is promoted to `running`. */
   readonly startAfter?: Instant;
-  /** Delays the promotion to `running` until this task has stopped, or its node is gone or cannot stop it. */
+  /**
+   * This task is not promoted to `running` until the given task has stopped, or until the given task's node is gone or
+   * fails to stop it.
+   */
   readonly startAfterTask?: TaskId;
   /** When the managers requested that the task stop. */
   readonly stoppingSince?: Instant;
   /**
-   * The node that has the slot's volume data. The task is pinned to this node from creation, and waits for it if
-   * necessary.
+   * The node that stores the volume data of the task's replica slot. The task can run only on this node, and stays
+   * pending while the node is unavailable.
    */
   readonly homeId?: NodeId;
   /**
-   * The volume store of the task's node at placement. A worker with a different store rejects the task, because it
-   * would start with empty volumes.
+   * Identifies the Docker data directory that the node used when the task was placed. If the directory has changed
+   * since, the worker rejects the task, because the task would start with empty volumes.
    */
   readonly volumeStoreId?: string;
   /** The restart attempt number and the last error, after repeated failures. */
   readonly restart?: TaskRestart;
   /**
-   * When the task's node went down, leaving the task's state unknown. Cleared by the task's next report, unless that
-   * report is terminal.
+   * When the task's node went down, which left the task's state unknown. Cleared by the next status report for the
+   * task, unless that report has a terminal state.
    */
   readonly away?: Instant;
   /**
-   * Set if the node is overcommitted and older tasks have priority. The task keeps running until its replacement is
-   * running.
+   * Set if the task must move because its node is overcommitted and older tasks have priority. The task keeps running
+   * until its replacement is running.
    */
   readonly crowded?: boolean;
   /**
@@ -67,11 +70,11 @@ export interface Task {
    * Set if the task was created by an update instead of a restart. Such tasks count towards the update's failure ratio.
    */
   readonly byUpdate?: boolean;
-  /** The task on another node that is stopped once this task is running. */
+  /** The task on another node that this task replaces. The replaced task is stopped once this task is running. */
   readonly replaces?: TaskId;
   /**
-   * Set if the replaced task's node is no longer eligible. If that node becomes eligible again before this task is
-   * running, this task is withdrawn.
+   * Set if this task replaces a task whose node is no longer eligible. If that node becomes eligible again before this
+   * task is running, the replacement is cancelled.
    */
   readonly evacuates?: boolean;
 }
@@ -84,7 +87,7 @@ export interface TaskRestart {
 
 export interface NetworkAttachment {
   readonly networkId: NetworkId;
-  /** With prefix length: "10.0.1.3/24". */
+  /** Includes the prefix length, such as "10.0.1.3/24". */
   readonly address: string;
   /** Set on dual-stack networks. Includes the prefix length. */
   readonly ipv6Address?: string;
@@ -110,13 +113,16 @@ export interface TaskStatus {
   readonly exitCode?: number;
   /** The host-mode ports that were actually bound. */
   readonly hostPorts?: readonly PortConfig[];
-  /** In the state `starting`: the container runs, and the worker waits for the container to open its ports. */
+  /** Set in the `starting` state when the container is running and the worker is waiting for it to open its ports. */
   readonly isStarted?: boolean;
   /** The container's hostname with templates expanded, for DNS. Absent if the hostname is the container's short id. */
   readonly hostname?: string;
   /** The name of a standalone container, for DNS. */
   readonly containerName?: string;
-  /** Whether a standalone container is created or stopped. Its task stays `running` for as long as the container exists. */
+  /**
+   * Whether a standalone container is currently not running (created or stopped). The task's state stays `running` for
+   * as long as the container exists.
+   */
   readonly isStopped?: boolean;
   /** When the task was first seen running. Update monitoring and restart windows start at this time. */
   readonly runningAt?: Instant;
@@ -200,8 +206,8 @@ export function exitedOnItsOwn({ status }: Pick<Task, "status">): boolean {
 }
 
 /**
- * Returns whether the task's desired state is before shutdown. Such a task occupies its slot and counts towards its
- * node's load and reservations.
+ * Returns whether the task's desired state is `ready`, `running` or `complete`. Such a task occupies its replica slot
+ * and counts towards its node's load and reservations.
  */
 export function isDesiredAlive(task: Task): boolean {
   return taskStates[task.desiredState] <= taskStates.complete;

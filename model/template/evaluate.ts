@@ -21,7 +21,7 @@ export function createBudget(): Budget {
 
 export interface EvaluationContext {
   readonly root: Value;
-  /** Functions in addition to the built-in ones. */
+  /** Additional functions that the template can call besides the built-in functions. */
   readonly functions: Functions;
   readonly budget: Budget;
 }
@@ -75,7 +75,7 @@ function getEntries(value: Value): readonly (readonly [Value, Value])[] {
 
 function getField(subject: Value, name: string): Value {
   if (subject instanceof Map) {
-    // As in SwarmKit, a missing key is an error here, while `index` returns "".
+    // As in SwarmKit, accessing a missing key as a field is an error, whereas the `index` function returns "".
     const value = (subject as ReadonlyMap<string, Value>).get(name);
     if (value === undefined) throw new TemplateError(`map has no entry for key "${name}"`);
     return value;
@@ -83,10 +83,13 @@ function getField(subject: Value, name: string): Value {
   if (typeof subject !== "object" || !Object.hasOwn(subject, name)) {
     throw new TemplateError(`can't evaluate field ${name}: no such field is available to tasks`);
   }
-  return (subject as Readonly<Record<string, Value>>)[name]; // Any other object is a struct.
+  return (subject as Readonly<Record<string, Value>>)[name]; // The cast is safe because every object that is not a map is a struct.
 }
 
-/** Returns the extra steps charged for passing a long string to or from a function. */
+/**
+ * Returns the number of extra evaluation steps that count against the budget when a long string is passed to or
+ * returned from a function.
+ */
 function getStringCost(value: Value): number {
   return typeof value === "string" ? value.length / 128 : 0;
 }

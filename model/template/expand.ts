@@ -43,7 +43,7 @@ export function expandText(
     return evaluateTemplate(text, { root: context, functions, budget });
   } catch (error) {
     if (error instanceof TemplateError) throw invalid(`expanding ${field} failed: template: ${error.message}`);
-    if (error instanceof RangeError) throw invalid(`expanding ${field} failed: template: it is nested too deeply`);
+    if (error instanceof RangeError) throw invalid(`expanding ${field} failed: the template is nested too deeply`);
     throw error;
   }
 }

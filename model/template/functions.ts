@@ -18,7 +18,7 @@ export const builtins: Functions = {
     return joinStrings(requireString("join", separator), strings);
   },
   not: (operand) => !isTrue(operand),
-  // If no operand is false, the index is -1, which selects the last operand.
+  // Returns the first false operand. If no operand is false, `findIndex` returns -1, which selects the last operand.
   and: (...operands) => operands.at(operands.findIndex((operand) => !isTrue(operand))),
   or: (...operands) => operands.find(isTrue) ?? operands.at(-1),
   eq: (first, ...others) => others.some((other) => compare(first, other) === 0),
@@ -41,7 +41,7 @@ export function isTrue(value: Value): boolean {
   return value instanceof Map ? value.size > 0 : Boolean(value);
 }
 
-/** Checks an operand of a function that accepts only strings. */
+/** Returns the operand if it is a string, and throws TemplateError otherwise. */
 export function requireString(name: string, value: Value): string {
   if (typeof value !== "string") throw new TemplateError(`wrong type of value for ${name}: a string is expected`);
   return value;

@@ -11,7 +11,7 @@ export const spans = {
 } as const satisfies Record<Span, object>;
 const spanNames = ["hour", "day"] as const;
 
-/** The maximum number of tasks in a node's history. The tasks that exited earliest are evicted first. */
+/** The maximum number of tasks in a node's usage history. The tasks that exited earliest are evicted first. */
 export const seriesMax = 3_000;
 
 type Subject = Pick<PackedSeries, "task" | "service">;
@@ -85,7 +85,9 @@ export function getStepAt(span: Span, at: Instant): number {
   return Math.floor(at / spans[span].stepMs);
 }
 
-/** Returns the range of steps in the span, including the step in progress. */
+/**
+ * Returns the range of time steps that the span (hour or day) covers at `now`, including the current incomplete step.
+ */
 function getWindowAt(span: Span, now: Instant): [from: number, to: number] {
   const step = getStepAt(span, now);
   return [step - spans[span].steps, step + 1];

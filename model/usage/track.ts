@@ -1,6 +1,9 @@
 import type { PackedTrack, Usage } from "./usage.ts";
 
-/** The order of the values in a sample. They are followed by the number of minutes that the sample averages. */
+/**
+ * The order in which a sample's values are stored. The values are followed by the number of minutes that the sample
+ * covers.
+ */
 const measures = ["cpu", "memory", "disk", "read", "written", "received", "sent"] as const;
 const sampleBytes = (measures.length + 1) * 2;
 /** Values are stored as 16-bit logarithms, which cover up to an exabyte with about 0.03% precision. */
@@ -36,7 +39,7 @@ export class UsageTrack {
     return this.#bytes.length === 0;
   }
 
-  /** The step after the last sample. */
+  /** The number of the time step that follows the last sample. */
   get end(): number {
     return this.#first + this.#bytes.length / sampleBytes;
   }
@@ -75,8 +78,8 @@ export class UsageTrack {
   }
 
   /**
-   * Merges the samples in the range [from, to). Existing samples are kept if they cover more minutes, because the node
-   * may have lost data.
+   * Merges the samples in the step range [from, to). An existing sample is kept if it covers more minutes than the
+   * incoming sample, because the node may have lost data.
    */
   merge({ first, samples }: PackedTrack, from: number, to: number): void {
     const bytes = Buffer.from(samples, "base64");

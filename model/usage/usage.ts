@@ -39,7 +39,7 @@ export interface CurrentUsage {
 
 /** A node's reply on the `usage-history` topic. The request carries the `now` of the previous reply, or 0. */
 export interface HistoricalUsage {
-  /** Uses the node's clock, as do the steps of the series. */
+  /** The current time on the node's clock. The time steps in `series` use the same clock. */
   readonly now: Instant;
   /** The host's usage in the last minute. */
   readonly machine: MachineUsage;
@@ -55,7 +55,7 @@ export interface PackedSeries extends Readonly<Record<Span, PackedTrack>> {
 }
 
 export interface PackedTrack {
-  /** The step of the first sample, counted from the Unix epoch. */
+  /** The time step of the first sample, counted in steps since the Unix epoch. */
   readonly first: number;
   /** Base64-encoded. */
   readonly samples: string;
@@ -66,7 +66,7 @@ export interface UsageChart {
   /** When the first step began. */
   readonly from: Instant;
   readonly stepMs: number;
-  /** The mean of each step; null where nothing was measured. */
+  /** The average usage in each time step, or null if nothing was measured in that step. */
   readonly steps: readonly (Usage | null)[];
 }
 

@@ -11,7 +11,7 @@ const many = Array.from({ length: 10_000 }, (_, index) => `10.1.${index >> 8}.${
 const addresses = new Map([
   ["web", ["10.0.1.100"]],
   ["tasks.web", ["10.0.1.10", "10.0.1.11"]],
-  ["some", many.slice(0, 31)], // One more address than fits in a UDP response for this name.
+  ["some", many.slice(0, 31)], // The name "many" has one more address than fits in a UDP response.
   ["many", many],
 ]);
 const pointers = new Map([["10.0.1.100", "web.app"]]);
@@ -32,19 +32,19 @@ const zone: Zone = {
 };
 
 describe("DNS responses", () => {
-  test("rotate the address order", () => {
+  test("rotates the order of the addresses", () => {
     const first = (rotation: number) => respond("tasks.web", "A", { protocol: "udp", rotation }).answers?.[0];
     expect([first(0), first(1)]).toMatchObject([{ data: "10.0.1.10" }, { data: "10.0.1.11", ttl: 5 }]);
   });
 
-  test("account for the larger IPv6 records and support IPv6 reverse lookups", () => {
+  test("accounts for the larger size of IPv6 records and supports IPv6 reverse lookups", () => {
     expect(respond("some", "AAAA")).toMatchObject({ flag_tc: true, answers: { length: 17 } });
     const { answers = [] } = respond("some.app", "AAAA", { protocol: "tcp", rotation: 0 });
     expect([answers.length, answers[0]]).toMatchObject([18, { type: "AAAA", data: "fd00::1" }]);
     expect(respond(`A.1.${"0.".repeat(28)}d.f.ip6.arpa`, "PTR").answers).toMatchObject([{ data: "web.app" }]);
   });
 
-  test("echo the question and are empty for other record types", () => {
+  test("echoes the question and returns no records for other record types", () => {
     expect(respond("100.1.0.10.in-addr.arpa", "PTR").answers).toMatchObject([{ type: "PTR", data: "web.app", ttl: 5 }]);
     const empty = respond("Web", "AAAA");
     expect(empty).toMatchObject({ id: 7, type: "response", answers: [], questions: [{ name: "Web", type: "AAAA" }] });
@@ -55,7 +55,7 @@ describe("DNS responses", () => {
     [undefined, 30],
     [1_232, 75],
     [65_535, 254],
-  ])("have the TC flag and the records that fit when the EDNS size is %s", (udpPayloadSize, length) => {
+  ])("sets the TC flag and includes only the records that fit when the EDNS size is %s", (udpPayloadSize, length) => {
     const edns = { type: "OPT", name: ".", udpPayloadSize } as OptAnswer;
     const additionals = udpPayloadSize === undefined ? [] : [edns];
     const query = assertPresent(
@@ -68,16 +68,19 @@ describe("DNS responses", () => {
     expect(decode(Buffer.from(message))).toMatchObject({ flag_tc: true, answers: { length } });
   });
 
-  test.each([1, 2])("return different subsets to a client that sends one in every %d queries", (stride) => {
-    const answers = Array.from({ length: 50 }, (_, at) =>
-      respond("many", "A", { protocol: "udp", rotation: at * stride }),
-    );
-    expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((record) => JSON.stringify(record)))).size).toBe(
-      1_500,
-    );
-  });
+  test.each([1, 2])(
+    "returns varying subsets of the addresses to a client that sends one in every %d queries",
+    (stride) => {
+      const answers = Array.from({ length: 50 }, (_, at) =>
+        respond("many", "A", { protocol: "udp", rotation: at * stride }),
+      );
+      expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((record) => JSON.stringify(record)))).size).toBe(
+        1_500,
+      );
+    },
+  );
 
-  test("contain as many records as fit in a TCP message", () => {
+  test("includes as many records as fit in a TCP message", () => {
     const sizes = (["some", "many"] as const).map(
       (name) => respond(name, "A", { protocol: "tcp", rotation: 0 }).answers?.length,
     );

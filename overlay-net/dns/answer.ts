@@ -27,7 +27,9 @@ const messageBytesMax = 65_535;
 /** The size of a record header: name pointer, type, class, TTL and data length. */
 const recordHeaderBytes = 12;
 
-/** Resolves a query against the cluster names visible to `client`. Returns undefined for an unknown name. */
+/**
+ * Resolves a query against the cluster's DNS names that are visible to `client`. Returns undefined for an unknown name.
+ */
 export function resolveClusterName(
   zone: Zone,
   client: string,
@@ -56,10 +58,11 @@ export function getForwardingDenial(
 ): DnsAnswer | undefined {
   if (client === zone.self) return undefined;
   const task = zone.tasks.get(client);
-  // If the service sets DNS servers, REFUSED makes the engine query them from inside the container.
+  // If the service has custom DNS servers, respond with REFUSED. The engine then queries those servers from inside the
+  // container.
   if (task === undefined || task.hasNameservers) return { code: "refused" };
-  // DNS queries could leak data from an internal network. NXDOMAIN is used because musl (Alpine) ignores REFUSED and
-  // waits five seconds.
+  // Do not forward queries from an internal network, because they could leak data. Respond with NXDOMAIN, because musl
+  // (Alpine) ignores REFUSED and waits five seconds.
   return task.confined && !hasOtherEgress(client) ? { code: "unknownName" } : undefined;
 }
 
@@ -103,7 +106,8 @@ export function encodeResponse(
 }
 
 /**
- * Maps consecutive counter values to distant positions (Fibonacci hashing), so that successive subsets overlap little.
+ * Maps consecutive counter values to positions that are far apart (Fibonacci hashing), so that consecutive truncated
+ * responses contain mostly different addresses.
  */
 function scatter(rotation: number, length: number): number {
   return Math.floor(((Math.imul(rotation, 0x9e3779b1) >>> 0) / 2 ** 32) * length);

@@ -12,7 +12,7 @@ test("enforces the per-client slot limit", () => {
   expect(acquire(limiter, "a")).toBeDefined();
 });
 
-test("evicts the busiest client's oldest slot when full, but only if that makes the shares more equal", () => {
+test("evicts the oldest slot of the busiest client when the limiter is full, but only if that evens out the slots per client", () => {
   const limiter = new FairLimiter({ perClientMax: 10, totalMax: 4 });
   const greedy = ["a", "a", "a", "b"].map((client) => acquire(limiter, client));
   const lost = (): (boolean | undefined)[] => greedy.map((slot) => slot?.isLost);
@@ -23,7 +23,7 @@ test("evicts the busiest client's oldest slot when full, but only if that makes 
   expect(limiter.count).toBe(4);
 });
 
-test("never exceeds a limit and always admits a client that has no slot", () => {
+test("stays within its limits, and always admits a client's first request by evicting another request if necessary", () => {
   const move = fc.record({ client: fc.constantFrom("a", "b", "c", "d"), leaves: fc.boolean() });
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), (moves) => {

@@ -6,8 +6,8 @@ export interface FairLimiterOptions {
 }
 
 /**
- * Limits concurrent work across clients. When all slots are taken, the busiest client loses its oldest slot to a client
- * with fewer, so that no client can starve the others.
+ * Limits concurrent work across clients. Each unit of work occupies a slot. When all slots are taken, the busiest
+ * client loses its oldest slot to a client with fewer slots, so that no client can starve the other clients.
  */
 export class FairLimiter {
   readonly #options: FairLimiterOptions;
@@ -33,7 +33,7 @@ export class FairLimiter {
     if (this.#count >= this.#options.totalMax && !this.#evictFor(held)) return undefined;
     const slots = this.#slots.get(client) ?? new Set();
     this.#slots.set(client, slots);
-    const revoke = (): void => onRevoke(); // Wrapped so that each slot has a distinct function, even if the callback is shared.
+    const revoke = (): void => onRevoke(); // The callback is wrapped so that each slot is a distinct entry in the set, even if callers pass the same callback.
     slots.add(revoke);
     this.#count += 1;
     return () => this.#release(client, revoke);
@@ -45,8 +45,8 @@ export class FairLimiter {
   }
 
   /**
-   * Evicts a slot for the requesting client. A client with no slots always succeeds; otherwise the eviction must make
-   * the shares more equal.
+   * Tries to free a slot for the requesting client. This always succeeds if the client has no slots. Otherwise a slot
+   * is evicted only if that distributes the slots more evenly.
    */
   #evictFor(held: number): boolean {
     let [largest, busiest] = [held === 0 ? 0 : held + 1, ""];

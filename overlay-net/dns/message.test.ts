@@ -40,7 +40,7 @@ test("parses queries encoded by dns-packet", () => {
   expect(parseQuery(encodeQuery({ name: ".", type: "A" }))).toMatchObject({ name: "" });
 });
 
-test("handles arbitrary input with a matching response, a FORMERR with the same id, or no response", () => {
+test("responds to arbitrary input with a matching response, with a FORMERR that has the same id, or not at all", () => {
   fc.assert(
     fc.property(arbitraryBytes, fc.nat(200), (message, count) => {
       const question = parseQuery(message);
@@ -54,7 +54,7 @@ test("handles arbitrary input with a matching response, a FORMERR with the same 
         if (answer === undefined) continue;
         expect([...answer.subarray(0, 2)]).toEqual([...message.subarray(0, 2)]);
         expect(question === undefined || isResponseTo(question, answer)).toBe(true);
-        expect(parseQuery(answer)).toBeUndefined(); // Otherwise two resolvers could respond to each other forever.
+        expect(parseQuery(answer)).toBeUndefined(); // A DNS response must never trigger another response, or two resolvers could respond to each other forever.
         expect(() => decode(Buffer.from(answer))).not.toThrow();
       }
     }),
@@ -66,7 +66,7 @@ test.each([
   ["a dot within a label", [7, ..."web.app".split("").map(toCharCode), 0]],
   ["invalid UTF-8", [3, 0xff, 0xc3, 0x28, 0]],
   ["a NUL byte within a label", [3, 0x77, 0, 0x62, 0]],
-])("treats a name with %s as unknown and echoes it exactly", (_, labels) => {
+])("treats a name with %s as unknown and echoes the name unchanged", (_, labels) => {
   const question = parseOrThrow(Uint8Array.from([...header, ...labels, 0, 1, 0, 1]));
   expect(["web.app", "web", "w"]).not.toContain(question.name);
   const answer = encodeResponse(question, { code: "unknownName" }, { protocol: "udp", rotation: 0 });
@@ -91,7 +91,7 @@ test.each([
   });
 });
 
-test("parses long compression pointer chains with thousands of records quickly", () => {
+test("quickly parses a message with thousands of records and long chains of compression pointers", () => {
   const message = Buffer.alloc(16_000, 0);
   Buffer.from([...header, 0, 0, 1, 0, 1]).copy(message);
   message.writeUInt16BE(1_000, 10);
@@ -119,7 +119,7 @@ describe("upstream response matching", () => {
     expect(isResponseTo(question, answer(change as Partial<Packet>))).toBe(matches);
   });
 
-  test("ignores case only in names, so record types 65 and 97 differ", () => {
+  test('compares only names case-insensitively, so record types 65 ("A") and 97 ("a") do not match', () => {
     const [sent, other] = [encodeQuery({ name: "web.example", type: "TXT" }), answer({})];
     sent.writeUInt16BE(65, sent.length - 4);
     expect(isResponseTo(parseOrThrow(sent), other)).toBe(false);

@@ -19,8 +19,8 @@ const typeAndClass = 4;
 /** The size of the type, class, TTL and data length fields that follow a record's name. */
 const recordFixedBytes = 10;
 /**
- * Query size is limited because each query is kept in memory until its response arrives. The largest real queries carry
- * a key of a few kilobytes.
+ * The query size is limited because each query is kept in memory until its response arrives. The largest legitimate
+ * queries contain a cryptographic key of a few kilobytes.
  */
 const queryBytesMax = 16_384;
 const nameBytesMax = 255;
@@ -35,8 +35,8 @@ const datagramBytes = { least: 512, most: 4_096 } as const;
 
 /**
  * Parses a query. Returns undefined for a response, or for a malformed, oversized or multi-question message.
- * Compression pointers can form long chains and are not followed: a question's name has none, and no other name is
- * needed.
+ * Compression pointers are not followed, because they can form long chains. The only name that is needed is in the
+ * question, and that name is never compressed.
  */
 export function parseQuery(message: Uint8Array): DnsQuery | undefined {
   const view = toDataView(message);
@@ -78,8 +78,8 @@ export function isResponseTo({ head }: Pick<DnsQuery, "head">, message: Uint8Arr
 }
 
 /**
- * Returns the offset after the labels at `start`, which points to the root label, a compression pointer or an invalid
- * byte.
+ * Skips the labels that begin at `start`. The returned offset points to the root label, a compression pointer or an
+ * invalid byte.
  */
 function skipLabels(message: Uint8Array, start: number): number {
   let at = start;
@@ -89,7 +89,8 @@ function skipLabels(message: Uint8Array, start: number): number {
 }
 
 function decodeName(labels: Uint8Array): string {
-  // The byte 0xff never occurs in UTF-8, so a name that contains it cannot match a cluster name.
+  // Replaces a literal dot inside a label with the byte 0xff. That byte never occurs in UTF-8, so the resulting name
+  // cannot match any DNS name in the cluster.
   const text = Uint8Array.from(labels, (byte) => (byte === dot ? 0xff : byte));
   for (let at = 0; at < labels.length; at += (labels[at] ?? 0) + 1) text[at] = dot;
   return utf8.decode(text.subarray(1));

@@ -16,11 +16,14 @@ export interface QueryStep {
 
 /** How long to wait for one nameserver before also querying the next. Recursive resolution rarely takes longer. */
 const hedgeDelayMs = 1_000;
-/** After NXDOMAIN, how long to wait for nameservers listed later in resolv.conf to return an answer. */
+/**
+ * After one nameserver responds with NXDOMAIN, how long to wait for an answer from the nameservers that follow it in
+ * resolv.conf.
+ */
 const nxdomainGraceMs = 1_000;
 /**
- * A nameserver is slow after `overtakenMax` consecutive queries that other servers answered first, and silent after one
- * query without a response for `silentMs`.
+ * A nameserver counts as slow after other servers answered first on `overtakenMax` consecutive queries. It counts as
+ * silent after it leaves one query unanswered for `silentMs`.
  */
 const thresholds = { lateMs: 500, overtakenMax: 3, silentMs: 2_500 } as const;
 /** How long a nameserver stays penalized. It is then treated normally again, because it may have recovered. */
@@ -52,7 +55,7 @@ export class NameserverHealth {
     this.#penalties.delete(server);
   }
 
-  /** Records that another nameserver responded while this one had been pending for `waitedMs`. */
+  /** Records that `server` had not responded for `waitedMs` when another nameserver's response completed the query. */
   overtaken(server: string, waitedMs: number, now: number): void {
     const before = this.#getPenalty(server, now);
     this.#penalties.set(server, {
@@ -80,8 +83,9 @@ interface Attempt {
 }
 
 /**
- * Schedules one query across the nameservers. The next server is queried when the previous servers fail, or in parallel
- * when they are slow. The first answer wins. NXDOMAIN is final once no remaining server could override it.
+ * Schedules one query across the nameservers. The next server is queried when the previous servers have failed, or in
+ * parallel when they are slow. The first answer is used. An NXDOMAIN response is accepted only when no other server is
+ * still expected to resolve the name.
  */
 export class QueryScheduler {
   /** In resolv.conf order. */
@@ -121,14 +125,18 @@ export class QueryScheduler {
 
   /** Call this once when the query finishes, regardless of the outcome. */
   end(now: number): void {
-    // If no server responded, this host's connection is more likely at fault than every nameserver.
+    // If no server responded, do not penalize any of them, because this host's network connection is the more likely
+    // cause.
     if (!this.#attempts.some(({ outcome }) => outcome === "answer" || outcome === "denial")) return;
     for (const { server, sentAt = now, outcome } of this.#attempts) {
       if (outcome === undefined && now - sentAt >= thresholds.lateMs) this.#health.overtaken(server, now - sentAt, now);
     }
   }
 
-  /** Returns the next nameserver to query, if one is due. Fast servers come first, then resolv.conf order applies. */
+  /**
+   * Returns the next nameserver to query, or undefined if no query should be sent yet. Slow servers are tried last;
+   * otherwise the order in resolv.conf applies.
+   */
   #findDue(now: number): Attempt | undefined {
     const remaining = this.#attempts.filter((candidate) => candidate.sentAt === undefined);
     if (this.#denial !== undefined) return remaining.find((candidate) => this.#mayOverrideDenial(candidate, now));
@@ -137,8 +145,9 @@ export class QueryScheduler {
   }
 
   /**
-   * Returns whether to wait for this server despite an NXDOMAIN. Servers listed earlier may be the only ones that
-   * resolve internal names, so they get the full timeout.
+   * Returns whether to keep waiting for this server after another server responded with NXDOMAIN. A server that is
+   * listed earlier in resolv.conf gets the full timeout, because it may be the only server that resolves internal
+   * names.
    */
   #mayOverrideDenial({ server }: Attempt, now: number): boolean {
     if (this.#denial === undefined) return true;

@@ -45,7 +45,7 @@ describe("upstream nameservers", () => {
       fallback,
     });
 
-  test("exclude Skein's own resolvers and are limited to three", () => {
+  test("excludes Skein's own resolvers and selects at most three nameservers", () => {
     const text = ["10.200.1.1", "192.0.2.1", "192.0.2.1", "fd00::1", "192.0.2.2", "192.0.2.3"].map(
       (address) => `nameserver ${address}\n`,
     );
@@ -53,11 +53,11 @@ describe("upstream nameservers", () => {
     expect(choose("nameserver 10.200.1.1")).toEqual([]);
   });
 
-  test("use the fallback list when the file has none", () => {
+  test("uses the fallback list when resolv.conf has no nameservers", () => {
     expect(choose("search lan")).toEqual(fallback);
   });
 
-  test("list systemd-resolved's upstream servers before its stub", () => {
+  test("lists the upstream servers of systemd-resolved before its stub resolver", () => {
     const stub = "nameserver 127.0.0.53\noptions edns0 trust-ad";
     expect(isSystemdStub(parseResolvConf(stub))).toBe(true);
     expect(isSystemdStub(parseResolvConf(`${stub}\nnameserver 192.0.2.1`))).toBe(false);

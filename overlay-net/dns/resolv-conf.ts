@@ -13,7 +13,10 @@ export interface ResolvConf {
 
 /** The C library and Docker use at most three nameservers. */
 const serversMax = 3;
-/** The C library retries after five seconds, but the engine has already timed out by then. */
+/**
+ * The default timeout is shorter than the C library's five seconds, because the Docker Engine would time out before
+ * such a late retry.
+ */
 const defaults = { attempts: 2, timeoutMs: 1_500 } as const;
 const bounds = { attempts: 5, timeoutS: 30 } as const;
 const systemdStub = "127.0.0.53";
@@ -54,9 +57,12 @@ export function isSystemdStub({ nameservers }: ResolvConf): boolean {
 
 export interface NameserverChoice {
   readonly host: ResolvConf;
-  /** systemd-resolved's upstream file, if `host` lists only the stub. */
+  /** The parsed file with systemd-resolved's upstream servers. Set if `host` lists only the stub resolver. */
   readonly systemd?: ResolvConf | undefined;
-  /** Whether an IPv4 address belongs to Skein's own resolvers, which would forward the query back. */
+  /**
+   * Returns whether an IPv4 address belongs to one of Skein's own resolvers. Querying such an address would create a
+   * loop.
+   */
   readonly isSkeinResolver: (address: string) => boolean;
   /** Used if the host's file lists no nameservers. */
   readonly fallback: readonly string[];
@@ -67,15 +73,15 @@ export function selectNameservers({ host, systemd, isSkeinResolver, fallback }: 
   const usable = ({ nameservers }: ResolvConf): readonly string[] =>
     [...new Set(nameservers)].filter((address) => !(isIpv4(address) && isSkeinResolver(address))).slice(0, serversMax);
   if (host.nameservers.length === 0) return fallback;
-  // As in Docker, the stub's upstream servers come first, because the stub refuses single-label names and serves the
-  // host's /etc/hosts, where the hostname maps to a loopback address. The stub is kept as the last resort because only
-  // it can route VPN names.
+  // As in Docker, the upstream servers of systemd-resolved are queried before its stub resolver. The stub refuses
+  // single-label names, and it serves the host's /etc/hosts, where the hostname maps to a loopback address. The stub
+  // remains as a last resort, because only the stub can resolve names through a VPN.
   return systemd === undefined ? usable(host) : [...new Set([...usable(systemd), ...usable(host)])];
 }
 
 /**
- * Normalizes an address for use with sockets. Returns undefined for anything else, which a socket would try to resolve
- * as a hostname.
+ * Normalizes an IP address for use with sockets. Returns undefined if the string is not an IP address, because a socket
+ * would try to resolve it as a hostname.
  */
 function normalizeAddress(text: string): string | undefined {
   const [, address = "", zone = ""] = /^([^%]*)(%[^%/]{1,15})?$/.exec(text) ?? [];

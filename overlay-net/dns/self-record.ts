@@ -25,7 +25,9 @@ export function getSelfRecord({ serviceId, spec, desiredState, attachments }: Ta
   return { serviceId, addresses: Object.fromEntries(addresses) };
 }
 
-/** The task's address on the network, if `name` resolves to the tasks of its service there. */
+/**
+ * Returns the task's own address on the network if `name` resolves to the tasks of the task's service on that network.
+ */
 export function findOwnAddress(
   { serviceId, addresses }: SelfRecord,
   network: DesiredNetwork,

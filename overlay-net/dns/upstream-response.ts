@@ -5,8 +5,8 @@ const flag = { authoritative: 0x0400, truncated: 0x0200, recursionAvailable: 0x0
 const nxdomain = 3;
 
 /**
- * Classifies an upstream nameserver's response. The rules match the C library and Docker, except that older engines
- * also try the next server after NXDOMAIN.
+ * Classifies an upstream nameserver's response by the same rules as the C library and Docker. NXDOMAIN is a separate
+ * outcome, because older Docker Engines try the next server after it.
  */
 export function classifyResponse(reply: Uint8Array, protocol: "udp" | "tcp"): DnsOutcome {
   const view = toDataView(reply);

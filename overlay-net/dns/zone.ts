@@ -18,9 +18,9 @@ export interface Zone {
 
 interface NetworkNames {
   readonly name: string;
-  /** Lower-case name → addresses. */
+  /** Maps each lower-case name to its addresses. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;
-  /** Address → full name. */
+  /** Maps each address to its fully qualified name, for reverse lookups. */
   readonly pointers: ReadonlyMap<string, string>;
   /** The same names with their IPv6 addresses, on a dual-stack network. */
   readonly ipv6?: NetworkNames;
@@ -59,8 +59,9 @@ export function lookUpAddresses(
     ...visible.map((network) => ({ network, key: name })),
     ...qualified.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
   ].filter(({ network, key }) => network.addresses.has(key));
-  // Both address families are resolved from the same network, because the name may refer to a different service on
-  // another network. As in Docker, a service without running tasks does not shadow that other service.
+  // IPv4 and IPv6 addresses are taken from the same network, because the name may refer to a different service on
+  // another network. As in Docker, a service without running tasks does not hide a service with the same name on
+  // another network.
   const chosen = candidates.find(({ network, key }) => addressesOn(network, key, 4).length > 0) ?? candidates[0];
   return chosen && addressesOn(chosen.network, chosen.key, family);
 }

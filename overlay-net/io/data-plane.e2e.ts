@@ -6,9 +6,9 @@ import { hosts, LabCluster, type Plan, type PlannedTask } from "./test/lab-clust
 import { startUdpClient, startUdpEcho } from "./test/udp.ts";
 
 /*
- * Tests with real packets on three hosts (w3 has no task) whose engines use Skein's driver. Each test builds on the
- * previous tests, and the last test leaves the swarm. w2 has nftables 0.9.8, so it uses no kernel feature newer than
- * Linux 5.10.
+ * Tests with real packets on three hosts whose engines use Skein's network driver. Host w3 runs no task. Host w2 has
+ * nftables 0.9.8, so it uses no kernel feature newer than Linux 5.10. Each test builds on the previous tests, and in
+ * the last test a node leaves the swarm.
  */
 
 const client = "10.99.0.250";
@@ -24,7 +24,10 @@ const serve = [
   `mkdir -p /w/cgi-bin; printf '%b' '${page}\\n' >/w/cgi-bin/who; chmod 755 /w/cgi-bin/who`,
   "exec httpd -f -p 80 -h /w",
 ].join("; ");
-/** Prints "server client" for each of `times` requests. Uses nc, because busybox's wget needs libraries that its image lacks. */
+/**
+ * Returns a command that sends `times` requests and prints the server name and client address for each. It uses nc,
+ * because the busybox image lacks libraries that its wget needs.
+ */
 const requestCommand = (host: string, port: number, times: number): string =>
   repeat(times, `printf 'GET /cgi-bin/who HTTP/1.0\\r\\n\\r\\n' | nc -w 3 ${host} ${port} | tail -1`);
 
@@ -150,7 +153,7 @@ test("resolves service, tasks.*, round-robin, task and reverse DNS names", async
   expect(await lookup("tasks.idle")).toEqual([]);
   expect(await cluster.inTask("rr1", "nslookup 10.0.1.100")).toContain("name = web.app");
   expect(await cluster.inTask("rr1", "nslookup -type=aaaa web 2>&1 || :")).not.toMatch(/NXDOMAIN|SERVFAIL/);
-  // The order matters: see dnsOptions.
+  // The order of the resolver options matters. See `dnsOptions` in container-networking.ts.
   expect(await cluster.inTask("rr1", "cat /etc/resolv.conf")).toContain("timeout:5 timeout:1 attempts:5");
 });
 
@@ -231,7 +234,7 @@ test("updates every load balancer when a task becomes ready or unready", async (
   });
 });
 
-test("sends each client of a sticky service to the same task through any node, and spreads different clients", async () => {
+test("sends all requests from a client of a sticky service to the same task through any node, and spreads different clients across tasks", async () => {
   const services = base.services.map((service) => ({ ...service, isSticky: true as const }));
   await cluster.apply({ ...base, services });
   const servers = await Promise.all(
@@ -244,7 +247,7 @@ test("sends each client of a sticky service to the same task through any node, a
   await cluster.apply(base);
 });
 
-test("moves continuously sending UDP clients to another task when theirs exits, or to a task that starts later", async () => {
+test("redirects a continuously sending UDP client when its task exits, even if the new task starts only later", async () => {
   const outside = startUdpClient(cluster, { address: hostAddresses.w3, port: udp });
   const clients = await Promise.all([
     outside,
@@ -262,9 +265,9 @@ test("moves continuously sending UDP clients to another task when theirs exits, 
   await cluster.apply(base);
 });
 
-test("fails no requests when the agents restart under load, even if one loses its records", async () => {
+test("drops no requests when the node agents restart under load, even if one agent loses its endpoint records", async () => {
   const load = startLoad();
-  // Also requests by name. A DNS query that is lost while the resolver is down is retried.
+  // Also sends requests by service name. A DNS query that is lost while the resolver is down is retried.
   const loop = `until [ -e /stop ]; do x=$(${requestCommand("web", 80, 1)}); echo "got $x" >>/answers; done`;
   const named = cluster.inTask("rr1", `rm -f /stop; : >/answers; ${loop}`);
   const answered = (count: number): Promise<string[]> =>
@@ -286,7 +289,7 @@ test("fails no requests when the agents restart under load, even if one loses it
   const responses = await answered(31);
   await cluster.inTask("rr1", "touch /stop");
   await named;
-  expect(tally(responses)).toEqual(["got web1 10.0.1.12", "got web2 10.0.1.12"]); // A bare "got" would indicate a failed request.
+  expect(tally(responses)).toEqual(["got web1 10.0.1.12", "got web2 10.0.1.12"]); // An output line with only "got" would indicate a failed request.
   // Containers started before the restart still receive updates.
   const tasks = base.tasks.map((task): PlannedTask => (task.name === "web2" ? { ...task, ready: false } : task));
   await cluster.apply({ ...base, tasks });
@@ -344,7 +347,7 @@ test("rebuilds the data plane from the assignments after a power loss", async ()
   ]);
 });
 
-test("resolves external names when one host nameserver refuses and the other takes three seconds", async () => {
+test("resolves external names when one of the host's nameservers refuses the query and the other takes three seconds", async () => {
   // The nameservers listen on the host's loopback interface, which tasks cannot reach.
   const servers = `
     const listen = (address, code, delayMs) => {
@@ -371,7 +374,7 @@ test("resolves external names when one host nameserver refuses and the other tak
 });
 
 test("fails external DNS queries from internal networks immediately without forwarding them", async () => {
-  await cluster.onHost("w1", `echo nameserver ${client} >/etc/resolv.conf`); // This nameserver has an address for every name.
+  await cluster.onHost("w1", `echo nameserver ${client} >/etc/resolv.conf`); // The upstream nameserver resolves every name, so a forwarded query would succeed.
   const lookup = (task: string, name: string) => cluster.inTask(task, `nslookup -type=a ${name} 2>&1 || :`);
   expect(parseAddresses(await lookup("rr1", "x.example"))).toEqual([hostAddresses.w1]);
   expect(parseAddresses(await lookup("alone", "web"))).toEqual(["10.0.2.100"]);

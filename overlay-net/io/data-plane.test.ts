@@ -123,7 +123,7 @@ test("logs an invalid item once instead of on every change", async () => {
   }
   await dataPlane.stop();
   const fault = 'ignoring peer n2 in the data plane: "here" is not a valid host address';
-  expect(logged).toEqual([fault, fault]); // The fault was corrected in between, so it is logged again.
+  expect(logged).toEqual([fault, fault]); // The item was valid in between, so the error is logged a second time.
 });
 
 test("delays a DNS response until the starting container's rules are written", async () => {
@@ -146,8 +146,8 @@ test("delays a DNS response until the starting container's rules are written", a
 test.each([
   [300, "10.201.44.7", 32],
   [3, "10.200.3.7", 32],
-  [3, "10.201.44.7", 24], // No node uses this block, so it may belong to a network.
-])("on node %d, gives %s the prefix length %d", async (slice, address, prefix) => {
+  [3, "10.201.44.7", 24], // No node uses this block of the mesh pool, so the address may belong to an overlay network.
+])("on node %d, assigns address %s a prefix length of %d", async (slice, address, prefix) => {
   const stateDir = join(directory, `ipam-${slice}-${prefix}`);
   await new AttachmentStore(stateDir).setSelf({ ...self, slice, meshPool: "10.200.0.0/16" });
   const dataPlane = createDataPlane({ stateDir, pluginDir: stateDir, log: () => {} });

@@ -71,8 +71,8 @@ export interface DataPlane {
   /** Starts the `skein` network and IPAM drivers. Must be called before the engine starts any container. */
   start(): Promise<void>;
   /**
-   * Reconciles the kernel and the resolver with the assignments, and resolves when they match. The latest call wins.
-   * Failures are retried automatically.
+   * Reconciles the kernel and the DNS resolver with the assignments, and resolves when they match. If calls overlap,
+   * the latest assignments are applied. Failures are retried automatically.
    */
   apply(assignments: Assignments): Promise<void>;
   /** Calls the listener after each successful reconcile, including automatic retries. */
@@ -83,8 +83,8 @@ export interface DataPlane {
   diagnose(step: DoctorStep): Promise<readonly ProbeResult[]>;
   /**
    * Calls the listener with the reason when the data plane has been broken for a while and cannot be repaired, and with
-   * undefined when it recovers. This covers only assignments that were applied successfully before; apply() reports
-   * failures of new assignments.
+   * undefined when it recovers. The listener is called only for assignments that were applied successfully before.
+   * apply() reports failures of new assignments.
    */
   onCutOff(listener: (reason: string | undefined) => void): void;
   /** Stops managing the data plane. Kernel state stays in place, so traffic keeps flowing. */
@@ -126,7 +126,7 @@ class KernelDataPlane implements DataPlane {
   readonly #shutdown = new AbortController();
   readonly #drift: DriftMonitor;
   #monitoring: Promise<void> = Promise.resolve();
-  /** Open while the drift monitor runs. */
+  /** Watches the host for network changes while the drift monitor runs. */
   #watch: ChangeWatch | undefined;
   #doctor: Doctor | undefined;
   #plugin: Server | undefined;
@@ -263,7 +263,7 @@ class KernelDataPlane implements DataPlane {
 
   async stop(): Promise<void> {
     this.#shutdown.abort();
-    await this.#closePlugin(); // Closed first, because in-flight plugin calls need the other components.
+    await this.#closePlugin(); // The plugin server is closed first, because in-flight plugin calls need the other components.
     await this.#monitoring;
     await this.#reconciler.idle();
     await this.underlay.idle();
@@ -284,7 +284,8 @@ class KernelDataPlane implements DataPlane {
     this.#shutdown.abort();
     await this.#monitoring;
     await this.#reconciler.idle();
-    // The engine calls its driver for each network that it removes, so the driver must still be running.
+    // The Docker Engine calls the network driver for each network that it removes, so remove the networks before
+    // stopping the driver.
     if (engineSocket !== undefined) await removeEngineNetworks(engineSocket);
     await this.stop();
     await removeEndpointLinks(this.#host);
@@ -307,7 +308,8 @@ class KernelDataPlane implements DataPlane {
   async #resumeResolver(): Promise<void> {
     const self = this.#store.self;
     if (self === undefined) return;
-    // After a reboot the address does not exist yet. apply() then creates it and starts the resolver.
+    // After a reboot, listening fails because the address does not exist yet. apply() later creates the address and
+    // starts the resolver.
     await this.#resolver.listen(getNodeGateway(self.meshPool, self.slice)).catch(() => {});
   }
 
@@ -329,7 +331,7 @@ class KernelDataPlane implements DataPlane {
     const isBehindNat = await this.#source.isBehindNat(self.dataPathAddress);
     const desired = { ...reachable, self: { ...self, isBehindNat } };
     this.#desired = desired;
-    await this.#removeUnusedOverlays(); // Done first, because the VXLAN identifier may have been reassigned to another network.
+    await this.#removeUnusedOverlays(); // Unused overlays are removed first, because their VXLAN identifiers may have been reassigned to other networks.
     await this.#mesh.guard(desired);
     const mesh = async (): Promise<void> => {
       const listen = (): Promise<number> => this.#resolver.listen(getNodeGateway(self.meshPool, self.slice));
@@ -416,7 +418,7 @@ class KernelDataPlane implements DataPlane {
       this.#options.log(`restored sysctls that another process changed: ${changed.slice(0, 10).join(", ")}`);
   }
 
-  /** Runs once per process, because records can be lost only while skeind is not running. */
+  /** Runs only once per process, because endpoint records can be lost only while skeind is not running. */
   async #recoverEndpoints(): Promise<void> {
     const { engineSocket } = this.#options;
     if (this.#hasRecoveredEndpoints || engineSocket === undefined) return;
@@ -445,8 +447,8 @@ class KernelDataPlane implements DataPlane {
   }
 
   /**
-   * `client` is a mesh address. A container resolves a name before it connects, so its subnet routes are added here
-   * too.
+   * Waits until the nftables rules of the container with the mesh address `client` are in place. Also adds the
+   * container's subnet routes, because a DNS query usually precedes a connection.
    */
   async #waitForRules(client: string): Promise<void> {
     const sandbox = this.#store.findSandbox(client);

@@ -102,7 +102,7 @@ test("reconciles and repeats the full check after a full check fails", async () 
   expect(target.runFullCheck).toHaveBeenCalledTimes(3);
 });
 
-test("reports a cut-off after 20 seconds of failed repairs, and clears it on recovery", async () => {
+test("reports loss of connectivity after 20 seconds of failed repairs, and clears the report on recovery", async () => {
   const { monitor, target, onCutOff } = startMonitor();
   target.reconcile.mockRejectedValue(new Error("nft failed"));
   monitor.markApplying();
@@ -113,7 +113,7 @@ test("reports a cut-off after 20 seconds of failed repairs, and clears it on rec
   expect(onCutOff.mock.calls).toEqual([["nft failed"], [undefined]]);
 });
 
-test("reports no cut-off when only new assignments fail", async () => {
+test("does not report loss of connectivity when only new assignments fail to apply", async () => {
   const { monitor, target, onCutOff } = startMonitor();
   target.assignments.mockReturnValue(new Map());
   target.reconcile.mockRejectedValue(new Error("nft failed"));

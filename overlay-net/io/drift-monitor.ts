@@ -4,13 +4,13 @@ import { wait } from "../../base/io/wait.ts";
 import type { Assignments } from "../../model/task/assignment.ts";
 import type { HostChanges } from "./kernel/change-watch.ts";
 
-/** The interval for polling changes made by other processes, and the retry delay after a failure. */
+/** How often to poll for changes made by other processes. Also the retry delay after a failure. */
 const pollMs = 1_000;
 /** A longer poll interval for idle nodes, because wakeups account for most of their CPU time. */
 const idle = { afterMs: 30_000, pollMs: 2_000 } as const;
 /** The interval of full checks when no changes are detected. */
 const fullCheckMs = 60_000;
-/** How long repairs may keep failing before the node reports that it is cut off. */
+/** How long repairs may keep failing before the node reports loss of connectivity. */
 const cutOffMs = 20_000;
 
 /** The data plane operations that the monitor schedules. */
@@ -19,7 +19,10 @@ export interface DriftTarget {
   assignments(): Assignments;
   /** Applies the latest assignments. */
   reconcile(): Promise<void>;
-  /** Runs the cheap checks and returns the host's changes since the last poll. Undefined before the first assignments. */
+  /**
+   * Runs the cheap checks and returns the changes on the host since the last poll. Returns undefined until the first
+   * assignments arrive.
+   */
   poll(): Promise<HostChanges | undefined>;
   repairSysctls(): void;
   /** Verifies the rules, routes and links in the kernel, and reconciles if any are missing. */
@@ -39,7 +42,7 @@ export class DriftMonitor {
   #lastReconcileAt = 0;
   /** When the last full check succeeded. Undefined if a full check is needed. */
   #lastFullCheckAt: number | undefined;
-  /** When assignments that had been applied successfully first failed. */
+  /** The time of the first failure to reapply assignments that had previously been applied successfully. */
   #failingSince: number | undefined;
   #onApplied: () => void = () => {};
   #onCutOff: (reason: string | undefined) => void = () => {};
@@ -105,7 +108,8 @@ export class DriftMonitor {
   #recordFailure(error: unknown): void {
     this.#needsReconcile = true;
     this.#log("failed to reconcile the data plane; retrying", error);
-    // New assignments that cannot be applied are reported to the caller of apply() instead.
+    // If the failure concerns new assignments, it is reported to the caller of apply() and does not count as loss of
+    // connectivity.
     if (this.#target.assignments() !== this.#lastApplied) return;
     this.#failingSince ??= performance.now();
     if (performance.now() - this.#failingSince >= cutOffMs) this.#onCutOff(getErrorMessage(error));

@@ -164,7 +164,7 @@ describe.each(["iptables", "nftables"] as const)("with only the documented ports
 });
 
 test.each(["nft", "legacy"])(
-  "lets the engine set the FORWARD policy even if Skein started first: iptables-%s",
+  "lets the engine set the FORWARD policy with iptables-%s even if Skein started first",
   async (kind) => {
     await cluster.onHost("w3", "kill $(pidof dockerd); while pidof dockerd; do sleep 0.1; done");
     await cluster.agent("w3").kill();

@@ -15,7 +15,7 @@ async function on(host: string, script: string): Promise<string> {
   return (await run(lab.wrapCommand(host, ["sh", "-ec", script]))).stdout.trim();
 }
 
-/** Overlays the files onto the host's /usr and gives the host a private system bus. */
+/** Mounts the firewalld files over the host's /usr and starts a private D-Bus system bus for the host. */
 const install = (files: string) => `
   mkdir -p /run/usr/upper /run/usr/work /run/dbus
   [ ! -d ${files}/lib ] || cp -a ${files}/lib /run/usr/upper/
@@ -102,7 +102,7 @@ test("keeps traffic flowing when firewalld starts before the engine and skeind, 
   expect(await on("w1", "firewall-cmd --get-zone-of-interface=mesh0")).toMatch(/^(docker|trusted)$/);
 });
 
-test("removes its interfaces from the zone when the node leaves", async () => {
+test("removes Skein's interfaces from the firewalld zone when the node leaves the swarm", async () => {
   await on("w1", "docker swarm leave");
   await expect.poll(() => on("w1", "firewall-cmd --get-active-zones"), soon).not.toMatch(/mesh0|sk/);
 });

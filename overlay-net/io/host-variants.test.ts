@@ -97,7 +97,7 @@ describe.runIf(isRoot).each([
     expect(await cluster.resolve("gatewayTask", "udp")).toBe(virtualIp);
   });
 
-  test("removes the reply path of older versions when it starts", async () => {
+  test("removes the reply routing configuration of older versions on startup", async () => {
     await cluster.killNode(2);
     await cluster.at.node2.sh(`
       nft add table netdev skein
@@ -113,7 +113,7 @@ describe.runIf(isRoot).each([
     expect(await cluster.request("client", "10.99.1.2", 8_082)).toBe(clientAddress[4]);
   });
 
-  test("restores the reply rules after a network manager has removed them", async () => {
+  test("restores the routing rules for mesh replies after a network manager has removed them", async () => {
     await cluster.at.node2.sh(
       "for family in -4 -6; do ip $family rule del pref 5080; ip $family rule del pref 5081; done",
     );

@@ -87,7 +87,7 @@ describe.runIf(isRoot)("name resolution", () => {
     expect(forwarded.sort()).toEqual(["web", "x0.example", "x1.example"]);
   });
 
-  test("holds a query until the first assignments arrive", async () => {
+  test("delays its response to a query until the first assignments arrive", async () => {
     const forwarded = queryResponseCode(await udp(task), "web");
     const malformedClient = await udp(neighbour);
     malformedClient.send(Buffer.alloc(12), 53, resolverAddress);
@@ -98,7 +98,7 @@ describe.runIf(isRoot)("name resolution", () => {
 });
 
 describe.runIf(isRoot)("with an unresponsive nameserver", () => {
-  test("refuses a task's queries over the per-task limit and still forwards another task's queries", async () => {
+  test("refuses queries from a task that exceeds its limit, while still forwarding queries from other tasks", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
     const forwarded: string[] = [];
@@ -170,7 +170,7 @@ describe.runIf(isRoot)("over TCP", () => {
     );
   });
 
-  test("closes a task's connections over the per-task limit and still accepts another task's connections", async () => {
+  test("closes connections from a task that exceeds its limit, while still accepting connections from other tasks", async () => {
     assigned.resolve(zone);
     for (let count = 0; count < limits.dnsConnectionsPerTaskMax; count += 1) await tcp(task);
     const next = await tcp(task);

@@ -57,13 +57,13 @@ export class Resolver {
     this.#options = options;
     options.zone().then(
       () => this.#assigned.abort(),
-      () => {}, // No assignments will arrive.
+      () => {}, // If the promise rejects, no assignments will ever arrive.
     );
   }
 
   /**
-   * Listens on the first free port of the host address, replacing any listener on another address. Resolves to the
-   * port, or rejects if all ports are in use.
+   * Listens on the first free port in `ports` at the given host address, and closes any listener on a previous address.
+   * Resolves to the port, or rejects if all ports are in use.
    */
   async listen(address: string, ports: readonly number[] = resolverPorts): Promise<number> {
     if (this.#host?.address === address) return this.#host.port;
@@ -175,7 +175,7 @@ export class Resolver {
     return denial ?? (await queryUpstream(request, this.#options, signal)) ?? { code: "serverFailure" };
   }
 
-  /** Undefined if the first assignments do not arrive in time. */
+  /** Resolves to the DNS zone, or to undefined if the first assignments do not arrive in time. */
   async #waitForZone(signal: AbortSignal): Promise<Zone | undefined> {
     const assigned = this.#assigned.signal;
     if (!assigned.aborted) await withTimeout(zoneTimeoutMs, signal, (deadline) => waitForAnyAbort(assigned, deadline));

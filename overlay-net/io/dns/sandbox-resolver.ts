@@ -15,17 +15,18 @@ import { createProcessTable } from "../nft/process-table.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
 import { serveStream } from "./tcp-stream.ts";
 
-/** The in-container addresses of the engine's resolver and of this resolver. */
+/** The addresses of Docker's embedded DNS server and of this resolver inside the container. */
 const [engineAddress, resolverAddress] = ["127.0.0.11", "127.0.0.12"];
-/** The engine allows four seconds for each of up to three nameservers. */
+/** Long enough for the Docker Engine to try up to three nameservers for four seconds each. */
 const queryTimeoutMs = 13_000;
 
-/** Resolves to undefined for a name that is not a cluster name. */
+/** Looks up a name in the cluster's DNS records. Resolves to undefined for an external name. */
 type Lookup = (query: DnsQuery) => Promise<DnsAnswer | undefined>;
 
 /**
- * Resolves cluster names inside a single container. A container's DNS servers are fixed at creation, so this resolver
- * intercepts queries to the engine's resolver and forwards all non-cluster queries to it.
+ * Resolves the cluster's DNS names inside a single container. A container's DNS servers cannot be changed after
+ * creation, so this resolver intercepts queries to Docker's embedded DNS server and forwards the queries for all other
+ * names to that server.
  */
 export class SandboxResolver {
   readonly #sandbox: string;
@@ -55,8 +56,8 @@ export class SandboxResolver {
   }
 
   /**
-   * If the container `hasLeft` its last overlay, its virtual IP rules are removed too, because those addresses may be
-   * reused.
+   * Stops the resolver. `hasLeft` means that the container has left its last overlay network. In that case, its virtual
+   * IP rules are also removed, because the virtual IPs may be reused.
    */
   async close({ hasLeft }: { readonly hasLeft: boolean }): Promise<void> {
     try {
@@ -75,7 +76,8 @@ export class SandboxResolver {
   }
 
   /**
-   * Otherwise a client that reuses its socket, such as nginx, would stay pinned to the previous resolver by conntrack.
+   * Deletes the conntrack entries for DNS. Otherwise a client that reuses its socket, such as nginx, would keep
+   * reaching the previous resolver.
    */
   #deleteDnsFlows(): Promise<void> {
     return deleteFlows(this.#stack, ({ address }) => address === engineAddress);
@@ -144,7 +146,7 @@ export class SandboxResolver {
   }
 
   async #forwardOverTcp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
-    // Node.js would otherwise start reading before the socket is connected.
+    // Without `pauseOnCreate`, Node.js would start reading before the socket is connected.
     const options = { fd: this.#socket("stream"), signal, pauseOnCreate: true };
     const socket = new Socket(options).connect(53, engineAddress);
     socket.write(frameMessage(message));
@@ -160,7 +162,10 @@ export class SandboxResolver {
 
 const table = script`ip skein-names`;
 
-/** The table is removed when this process exits, so that queries go to the engine's resolver again. */
+/**
+ * Redirects DNS queries to this resolver. The kernel removes the nftables table when this process exits, so queries
+ * then go to Docker's embedded DNS server again.
+ */
 function buildRedirectChain(ports: Readonly<Record<"udp" | "tcp", number>>): Script {
   const match = script`ip saddr != ${token.address(resolverAddress)} ip daddr ${token.address(engineAddress)}`;
   const rules = (["udp", "tcp"] as const).map(

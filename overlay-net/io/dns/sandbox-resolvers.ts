@@ -29,15 +29,17 @@ export class SandboxResolvers {
   }
 
   /**
-   * Starts the resolver once the namespace is `ready`. Waits only if the namespace exists, because the engine creates a
-   * starting container's namespace later.
+   * Starts the container's resolver after `ready` resolves. Waits for the start only if the network namespace already
+   * exists, because the engine creates the namespace of a starting container later.
    */
   async expect(sandbox: string, ready: Promise<void>): Promise<void> {
     const applied = ready.then(() => this.apply());
     if (isNamespace(sandbox)) await applied;
   }
 
-  /** Never rejects, because one container must not fail the node's data plane. The next call retries. */
+  /**
+   * Never rejects, because a problem in one container must not fail the whole node's data plane. The next call retries.
+   */
   apply(): Promise<void> {
     return this.#job.request();
   }

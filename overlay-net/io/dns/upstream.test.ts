@@ -78,11 +78,11 @@ describe.runIf(isRoot)("with multiple nameservers", () => {
       await nameserver("127.0.0.77", () => response),
     ];
     expect(await sendQuery(["127.0.0.76", "127.0.0.77"], "udp")).toEqual(response);
-    expect(await sendQuery(["127.0.0.76"], "udp")).toEqual(errorResponse(code)); // The client receives this response if there is no better one.
+    expect(await sendQuery(["127.0.0.76"], "udp")).toEqual(errorResponse(code)); // The client receives this error response if no nameserver returns a better response.
     for (const socket of [first, second]) socket.close();
   });
 
-  test("moves a nameserver to the end once it is known to be unresponsive", async () => {
+  test("tries a nameserver last once it is known to be unresponsive", async () => {
     const queried: string[] = [];
     const noted = (address: string, reply?: Buffer) =>
       nameserver(address, () => {

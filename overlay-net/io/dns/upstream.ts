@@ -10,8 +10,8 @@ import { isSystemdStub, parseResolvConf, type ResolvConf, selectNameservers } fr
 import { classifyResponse, truncateResponse } from "../../dns/upstream-response.ts";
 
 /**
- * The total timeout across all nameservers. The engine, which forwards the tasks' queries, times out after four
- * seconds.
+ * The total timeout across all nameservers. It is just below the four-second timeout of the Docker Engine, which
+ * forwards the tasks' queries.
  */
 const totalTimeoutMs = 3_800;
 
@@ -19,7 +19,10 @@ export interface UpstreamOptions {
   readonly resolvConf: string;
   /** systemd-resolved's upstream nameserver file, used if `resolvConf` lists only the stub resolver. */
   readonly systemdResolvConf?: string;
-  /** Whether an IPv4 address belongs to Skein's own resolvers, which would forward the query back. */
+  /**
+   * Returns whether an IPv4 address belongs to one of Skein's own resolvers. Querying such an address would create a
+   * loop.
+   */
   readonly isSkeinResolver: (address: string) => boolean;
   /** The nameservers to use if the host has none. Without a fallback, such a host resolves no names. */
   readonly fallback?: readonly string[];
@@ -139,7 +142,8 @@ async function queryOverUdp(
     if (attemptsLeft === 0) clearInterval(repeat);
   };
   let repeat: NodeJS.Timeout | undefined;
-  // On a connected socket the kernel drops packets from other senders. Without a route to the server, connect fails, and send would throw.
+  // The socket is connected so that the kernel drops packets from other senders. If there is no route to the server,
+  // connect() fails, and calling send() afterwards would throw.
   socket.connect(53, server, (error?: Error) => {
     if (error !== undefined) return reject(error);
     if (signal.aborted) return;
@@ -155,7 +159,8 @@ async function queryOverUdp(
 }
 
 /**
- * Falls back to UDP, because some nameservers do not support TCP but can still send a complete long response over UDP.
+ * Queries over TCP and falls back to UDP on failure. Some nameservers do not support TCP but can send a complete long
+ * response over UDP.
  */
 async function queryOverTcp(
   request: DnsRequest,

@@ -10,9 +10,10 @@ import { createProcessTable } from "../nft/process-table.ts";
 import { getTestEndpoint } from "./test-endpoint.ts";
 
 /*
- * A client's request to a published port is DNATed by one node and reaches the task's node with a source address
- * outside the mesh. Only such requests depend on reverse-path filtering and the reply routes. To test them, this node's
- * test endpoint acts as the client, using the node's data path address. Peers need no setup, so they may run an older
+ * Probes the path that external requests take through the routing mesh. Such a request is DNATed by the node that
+ * receives it, and reaches the task's node with a source address outside the mesh. Only these requests depend on
+ * reverse-path filtering and on the routes that send replies back through the first node. This node's test endpoint
+ * acts as the client, using the node's data path address as its source. Peers need no setup, so they may run an older
  * version.
  */
 
@@ -21,7 +22,10 @@ export function getPublishedEndpoint(meshPool: string, slice: number): Destinati
   return { ...getTestEndpoint(meshPool, slice), host: getProbeAddress(meshPool, slice) };
 }
 
-/** Publishes the peers' test endpoints to this node's test endpoint, until `cleanup` is disposed. */
+/**
+ * Adds DNAT rules through which this node's test endpoint reaches the peers' test endpoints, as if they were published
+ * ports. The rules are removed when `cleanup` is disposed.
+ */
 export async function publishTestEndpoints(
   { meshPool, slice, dataPathAddress }: SelfItem,
   peers: readonly PeerItem[],
@@ -37,13 +41,14 @@ export async function publishTestEndpoints(
     peers.map((peer) => endpointToken(peer.slice)),
     ", ",
   );
-  // When nodes have IPv6 addresses, IPv4 requests come from the relay, which uses the mesh address.
+  // If the node's data path address is IPv6, real IPv4 requests come from the relay, so the probe uses the relay's
+  // source address (the mesh address).
   const source = token.address(isIpv4(dataPathAddress) ? dataPathAddress : getNodeGateway(meshPool, slice));
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const table = await createProcessTable(stack, script`ip skein-doctor-client`, [
     script`chain publish { type nat hook prerouting priority -110; ip saddr ${client} dnat to ip daddr map { ${joinScripts(targets, ", ")} }; }`,
     script`chain disguise { type nat hook postrouting priority 90; ip saddr ${client} oifname ${mesh} ct status dnat snat to ${source}; }`,
-    // A reply that bypasses the mesh would not reach a real client.
+    // Drops replies that bypass the mesh, because such replies would not reach a real client.
     script`chain mesh_replies { type filter hook prerouting priority -300; ip saddr { ${endpoints} } iifname != ${mesh} drop; }`,
   ]);
   cleanup.defer(() => table.release());

@@ -33,7 +33,9 @@ export interface DoctorOptions extends Pick<UpstreamOptions, "isSkeinResolver"> 
   readonly log: (message: string, error?: unknown) => void;
 }
 
-/** If a run does not finish within this time, the node assumes that the leader failed and cleans up. */
+/**
+ * If a doctor run does not finish within this time, the node assumes that the leader failed and removes its test setup.
+ */
 const runTimeoutMs = 90_000;
 
 interface Run {
@@ -134,7 +136,7 @@ export class Doctor {
   }
 }
 
-/** Tests DNS and virtual IPs as far as possible without a running task. */
+/** Tests DNS and virtual IPs from the test endpoint, so that these checks also work on a node without running tasks. */
 function probeEndpoint(
   { self: { meshPool, slice } }: DesiredDataPlane,
   { namespace, stack }: TestEndpoint,
@@ -155,7 +157,7 @@ export function findOversizedNetworks({ self, networks }: DesiredDataPlane, mesh
   return [...networks.values()].flatMap((network) => {
     const { name, mtu, isEncrypted } = network;
     const maxMtu = getOverlayMtu(unencryptedMtu, isEncrypted);
-    // A dual-stack network always has at least the IPv6 minimum MTU, regardless of the option.
+    // A dual-stack network always has at least the IPv6 minimum MTU, regardless of its MTU option.
     return mtu > raiseMtuForIpv6(network, maxMtu)
       ? [
           {

@@ -10,8 +10,8 @@ import { connectTo, countAddresses, runProbe } from "./probes.ts";
 const lookupTimeoutMs = 10_000;
 
 /**
- * Probes the node's nameservers, and tests egress from `namespace` to the user's target or else to a working
- * nameserver. No other host is contacted. `family` is the node's address family.
+ * Probes the node's nameservers, then tests outbound connectivity from `namespace`. The destination is the user's
+ * target if given, and otherwise a working nameserver. No other host is contacted. `family` is the node's IP family.
  */
 export async function probeEgress(
   nameservers: readonly string[],
@@ -43,7 +43,7 @@ async function probeTarget(target: Destination, namespace: string, family: IpFam
         host = await resolveAddress(name, 4);
         await connectTo({ host, port });
       });
-  // An IPv6 node may have no IPv4 connectivity. Both families are tried in parallel to stay within the leader's
+  // An IPv6 node may have no IPv4 connectivity. IPv4 and IPv6 are tried in parallel to stay within the leader's
   // timeout.
   const overIpv6 =
     isIpv6(name) || (family === 6 && !isIpv4(name))

@@ -2,13 +2,16 @@ import type { ProbeResult } from "../../../model/network/doctor.ts";
 import { run } from "../command.ts";
 
 /**
- * The minimum acceptable gc_thresh3. It is enough for a full node whose tasks each talk to 30 other tasks without
- * subnet routes.
+ * The minimum acceptable gc_thresh3. It is enough for a node with the maximum number of tasks, each of which needs
+ * neighbour entries for 30 other tasks.
  */
 const limitMin = 8_192;
 const familyNames: Readonly<Record<string, string>> = { inet: "ipv4", inet6: "ipv6" };
 
-/** A row of `ip -json -statistics ntable show`. Only the table-wide row has these numbers. */
+/**
+ * An entry in the output of `ip -json -statistics ntable show`. Only the entry for the whole table has `thresh3` and
+ * `table_fulls`.
+ */
 interface NeighbourTable {
   readonly family: string;
   readonly thresh3?: number;
@@ -27,7 +30,7 @@ export async function probeNeighbourTables(): Promise<readonly ProbeResult[]> {
 }
 
 export function checkNeighbourTables(json: string): readonly ProbeResult[] {
-  const tables = JSON.parse(json) as readonly NeighbourTable[]; // The output of iproute2.
+  const tables = JSON.parse(json) as readonly NeighbourTable[]; // The cast reflects the JSON output format of iproute2.
   return tables.flatMap(({ family, thresh3, table_fulls: overflows = 0 }): readonly ProbeResult[] => {
     if (thresh3 === undefined || familyNames[family] === undefined) return [];
     const result = { kind: "neighbourTable", subject: `net.${familyNames[family]}.neigh.default.gc_thresh3` } as const;

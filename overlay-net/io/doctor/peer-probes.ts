@@ -53,7 +53,8 @@ export async function probeWireguard(
 }
 
 /**
- * Connects to the peer's test endpoint from the host and from the client `namespace`, then sends it a full-size packet.
+ * Connects to the peer's test endpoint twice, directly from the host and as a client from `namespace`. Then sends a
+ * full-size packet to the endpoint.
  */
 export async function probeMesh(
   { meshPool }: SelfItem,
@@ -88,6 +89,7 @@ async function requireSize(endpoint: Destination, mtu: number): Promise<void> {
     if (await passes(bytes, 700)) passed = bytes;
     else lost = bytes;
   }
-  // The first packet may have taught the kernel the path MTU, as a task's packet would.
+  // The full size can succeed on a retry, because the kernel may have learned the path MTU from the first packet. A
+  // task's traffic would behave the same way.
   if (passed < mtu) throw new Error(`only packets of up to ${passed} bytes arrive`);
 }

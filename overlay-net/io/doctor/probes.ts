@@ -39,7 +39,8 @@ export async function connectTo({ host, port }: Destination, namespace?: string)
       : { fd: runInNamespace(namespace, () => openBoundSocket("stream", 0)), readable: false },
   );
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  // After an event loop stall, timers fire before pending I/O, so give the response a chance to be read.
+  // After an event loop stall, timers fire before pending I/O. `setImmediate` lets a response that has already arrived
+  // be read before the probe times out.
   const timer = setTimeout(() => setImmediate(reject, new Error(probeFailures.silent)), probeTimeoutMs);
   try {
     socket.on("error", reject).connect({ host, port }, resolve);
@@ -96,7 +97,10 @@ export async function exchange(
   }
 }
 
-/** Queries a nameserver for a name and returns the number of addresses. "" is the root zone, which has none. */
+/**
+ * Queries a nameserver for a name and returns the number of addresses in the response. An empty name queries the root
+ * zone, which has no addresses.
+ */
 export async function countAddresses(name: string, server: string, namespace?: string): Promise<number> {
   const header = Buffer.concat([randomBytes(2), Buffer.of(1, 0, 0, 1)], headerBytes); // Sets "recursion desired" and a question count of 1.
   const labels = (name.match(/[^.]+/g) ?? []).flatMap((label) => [Buffer.of(label.length), Buffer.from(label)]);

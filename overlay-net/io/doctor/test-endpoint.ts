@@ -12,8 +12,8 @@ import { NetworkStack } from "../kernel/network-stack.ts";
 import { openUdpSocket } from "./probes.ts";
 
 /**
- * A network namespace that is connected like a task's container. It accepts TCP connections and acknowledges UDP
- * datagrams.
+ * A network namespace that is attached to the routing mesh in the same way as a task's container. It accepts TCP
+ * connections and acknowledges UDP datagrams.
  */
 export interface TestEndpoint {
   readonly namespace: string;

@@ -8,9 +8,9 @@ import { NetworkStack } from "../kernel/network-stack.ts";
 import { createProcessTable } from "../nft/process-table.ts";
 
 /*
- * VXLAN and WireGuard do not respond to probes. Instead, nftables rules on the receiver record the senders of marked
- * datagrams, both before and after the host's firewalls. This shows which direction is blocked, and whether the host's
- * own firewall is the cause.
+ * VXLAN and WireGuard ports do not respond to probes. Instead, nftables rules on the receiving node record the senders
+ * of probe datagrams, both before and after the host's firewalls. The records show which direction is blocked, and
+ * whether the host's own firewall is the cause.
  */
 
 /** The first four bytes of a probe datagram. Both VXLAN and WireGuard discard datagrams that start with them. */
@@ -35,7 +35,7 @@ export async function sendMarked(from: string, { host, port }: Destination): Pro
   }
 }
 
-/** Rejects unless a marked datagram from one of these addresses has reached the port. */
+/** Resolves if a probe datagram from one of the source addresses has reached the port, and rejects otherwise. */
 export type RequireArrival = (sources: readonly string[], port: number) => Promise<void>;
 
 export async function watchArrivals(localAddress: string, cleanup: AsyncDisposableStack): Promise<RequireArrival> {

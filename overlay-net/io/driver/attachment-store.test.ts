@@ -25,18 +25,18 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-test("may lose endpoints on power loss, but never the networks that the engine announces only once", async () => {
+test("keeps network records after a power loss even if endpoint records are lost", async () => {
   const store = new AttachmentStore(directory);
   await store.setSelf(self);
   await store.setNetwork("engine-app", app);
   store.setEndpoint("e1", endpoint);
   expect(new AttachmentStore(directory).getEndpointWithNetwork("e1")).toEqual({ endpoint: endpoint, network: app });
-  truncateSync(join(directory, "attachments.json")); // After a power loss, a file that was renamed but not synced can look like this.
+  truncateSync(join(directory, "attachments.json")); // Simulates a power loss, which can damage a file that was renamed but not synced.
   const after = new AttachmentStore(directory);
   expect([after.self, after.network("engine-app"), after.endpoints.size]).toEqual([self, app, 0]);
 });
 
-test("keeps everything in the one file that older versions read, and honors their writes to it", async () => {
+test("stores all records in the file that older versions read, and picks up their changes to that file", async () => {
   const file = join(directory, "attachments.json");
   const store = new AttachmentStore(directory);
   await store.setSelf(self);

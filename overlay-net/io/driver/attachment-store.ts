@@ -25,9 +25,9 @@ export interface OverlayRecord {
 
 /** One container's attachment to one network. */
 export interface EndpointRecord {
-  /** The engine's network id. */
+  /** The id of the network in the Docker Engine. */
   readonly network: string;
-  /** Without prefix length. */
+  /** The IPv4 address, without a prefix length. */
   readonly address: string;
   readonly ipv6Address?: string;
   /** The container's mesh address. Set only on the overlay that provides the default route. */
@@ -37,11 +37,14 @@ export interface EndpointRecord {
    * resolver.
    */
   readonly isAside?: boolean;
-  /** Set for a gateway endpoint that overrides the container's default route over the engine's bridge. */
+  /**
+   * Set for a gateway endpoint that replaces the container's default route, which would otherwise use Docker's default
+   * bridge.
+   */
   readonly isOverride?: boolean;
   /** Set if the endpoint was added after the container was created. */
   readonly isConnected?: boolean;
-  /** Set if the endpoint replaces a running task's lost endpoint. */
+  /** Set if the endpoint was created because a running task lost its original endpoint. */
   readonly isReconnected?: boolean;
   /** The interface name prefix inside the container. Defaults to "eth". */
   readonly prefix?: string;
@@ -81,13 +84,16 @@ export class AttachmentStore {
     const synced = readStateFile(`${directory}/networks.json`) ?? {};
     const { self = synced.self, networks, endpoints = {} } = readStateFile(`${directory}/attachments.json`) ?? {};
     this.#self = self;
-    // This may restore a network that the engine has removed. That is harmless, because the engine never refers to it
-    // again.
+    // Merging the two files may bring back a network that the engine has removed. That is harmless, because the engine
+    // never refers to that network again.
     this.#networks = { ...synced.networks, ...networks };
     this.#endpoints = new Map(Object.entries(endpoints));
   }
 
-  /** The most recently assigned SelfItem. It allows containers to be connected before a manager is reachable. */
+  /**
+   * The node's own settings from the most recent assignments. They are stored so that containers can be connected
+   * before a manager is reachable.
+   */
   get self(): SelfItem | undefined {
     return this.#self;
   }
@@ -117,7 +123,7 @@ export class AttachmentStore {
     return [...new Set([...this.#endpoints.values()].flatMap(({ sandbox }) => sandbox ?? []))];
   }
 
-  /** The network namespace of the running container that has this mesh address. */
+  /** Returns the network namespace of the running container that has this mesh address. */
   findSandbox(meshAddress: string): string | undefined {
     for (const { address, mesh = address, sandbox } of this.#endpoints.values())
       if (mesh === meshAddress && sandbox !== undefined) return sandbox;
@@ -205,10 +211,10 @@ function withEntry<Value>(table: Table<Value>, key: string, value: Value | undef
   return value === undefined ? rest : { ...rest, [key]: value };
 }
 
-/** Undefined if the file does not exist, or if a power loss left it empty. */
+/** Returns undefined if the file does not exist, or if a power loss left it empty. */
 function readStateFile(path: string): Content | undefined {
   try {
-    return JSON.parse(readFileSync(path, "utf8")) as Content; // Only this class writes the files.
+    return JSON.parse(readFileSync(path, "utf8")) as Content; // The cast is safe because only this class writes these files.
   } catch {
     return undefined;
   }

@@ -31,7 +31,7 @@ async function repairedRoutes(
     links: async () => ids.map((id, index) => ({ name: linkNames.gateway(id), index })),
     routes: async () => [{ to: `${address}/32`, link: ids.indexOf(routed) }],
     applyIgnoringMissing: async (more: readonly KernelChange[]) => void changes.push(...more),
-  } as unknown as NetworkStack; // Gateway endpoint repair uses no other methods.
+  } as unknown as NetworkStack; // Repairing gateway endpoints calls no other methods, so a partial fake is enough.
   await new EndpointRepair(store, { get: () => expect.unreachable() }, host).check(true);
   return changes.flatMap((change) => (change.do === "replaceRoute" ? [change.link] : []));
 }
@@ -40,7 +40,7 @@ test("keeps a task's route when a stale endpoint has the same address", async ()
   expect(await repairedRoutes(current)).toEqual([]);
 });
 
-test("keeps the route to an overlay's task when a stale endpoint has its mesh address", async () => {
+test("keeps the route to a task on an overlay network when a stale endpoint has the same mesh address", async () => {
   expect(await repairedRoutes(current, { network: "app", address: "10.0.1.5", mesh: address })).toEqual([]);
 });
 

@@ -6,14 +6,17 @@ import { NetworkStack } from "../kernel/network-stack.ts";
 import type { Overlays } from "../overlay/overlays.ts";
 import type { AttachmentStore, EndpointRecord } from "./attachment-store.ts";
 
-/** Overlay namespaces send no netlink notifications to the host, so they are polled. */
+/**
+ * Changes inside overlay namespaces produce no netlink notifications on the host, so those namespaces are polled at
+ * this interval.
+ */
 const overlayCheckMs = 5_000;
 
 type Endpoint = readonly [id: string, record: EndpointRecord];
 
 /**
- * Repairs the outer ends of containers' veth pairs: an interface that is down, has left its bridge or has lost its route. A deleted pair
- * cannot be repaired, so the worker replaces that task.
+ * Repairs the host or bridge end of each container's veth pair if that interface is down, is detached from its bridge
+ * or has lost its route. A deleted veth pair cannot be repaired, so the worker replaces the task instead.
  */
 export class EndpointRepair {
   readonly #store: Pick<AttachmentStore, "endpoints" | "network" | "getOverlayId">;
@@ -44,8 +47,8 @@ export class EndpointRepair {
   }
 
   /**
-   * The endpoints whose interfaces were set up completely. A container that exits while skeind is stopped leaves its endpoint behind, so
-   * an address belongs to the newest endpoint that has it.
+   * Returns the endpoints whose interfaces were set up completely. If several endpoints have the same address, only the
+   * newest is returned, because a container that exits while skeind is stopped leaves its endpoint behind.
    */
   #getJoinedEndpoints(): readonly Endpoint[] {
     const endpoints = [...this.#store.endpoints];
@@ -68,7 +71,8 @@ export class EndpointRepair {
     const routed = new Set(routes.map(({ to, link }) => `${to} ${link}`));
     const changes = endpoints.flatMap(([endpointId, { address }]): readonly KernelChange[] => {
       const link = links.find(({ name }) => name === linkNames.gateway(endpointId));
-      // Linux deletes the route when the interface goes down.
+      // Checking the route also detects an interface that is down, because Linux deletes the route when the interface
+      // goes down.
       const isIntact = link === undefined || routed.has(`${address}/32 ${link.index}`);
       return isIntact ? [] : planGatewayRoute({ endpointId, address });
     });

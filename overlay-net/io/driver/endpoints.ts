@@ -23,14 +23,14 @@ export interface EndpointDependencies {
   readonly sandboxes: Sandboxes;
   readonly resolvers: SandboxResolvers;
   assignments(): Assignments;
-  /** Restricts the VXLANs to packets from cluster nodes. */
+  /** Installs rules so that the VXLAN interfaces accept packets only from cluster nodes. */
   guard(self: SelfItem): Promise<void>;
   /** Reapplies the assignments. Never rejects; failures are retried later. */
   reconcile(): Promise<void>;
   removeUnusedOverlays(): Promise<void>;
 }
 
-/** Changes the kernel when the engine connects and disconnects containers. */
+/** Applies the kernel changes that are needed when the engine connects or disconnects a container. */
 export class Endpoints implements EndpointHandler {
   readonly #dependencies: EndpointDependencies;
 
@@ -97,8 +97,8 @@ export class Endpoints implements EndpointHandler {
   }
 
   /**
-   * Sets up egress for all recorded containers whose default route is on this overlay. With concurrent calls, the last
-   * call includes every container.
+   * Sets up outbound NAT for all recorded containers whose default route is on this overlay network. Concurrent calls
+   * are safe, because the last call includes every container.
    */
   async setMappings(network: OverlayRecord): Promise<void> {
     const self = this.#requireSelf();

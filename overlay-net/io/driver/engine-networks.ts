@@ -15,7 +15,7 @@ interface EngineNetworkRow {
 
 const timeoutMs = 20_000;
 const driverFilter = { driver: [driverName] };
-/** Also finds the swarm's macvlan, ipvlan and bridge networks. */
+/** A filter that also matches the swarm's macvlan, ipvlan and bridge networks. */
 const swarmFilter = { label: [managedLabel, networkOption.network] };
 
 /**
@@ -28,15 +28,15 @@ export async function* listEngineNetworks(
 ): AsyncGenerator<EngineNetworkRow> {
   using engine = connect(socketPath);
   const query = { filters: JSON.stringify(filter) };
-  const rows = (await engine.call({ path: "/networks", query })) as readonly EngineNetworkRow[]; // Engine API schema.
+  const rows = (await engine.call({ path: "/networks", query })) as readonly EngineNetworkRow[]; // The cast follows the Docker Engine API schema.
   for (const { Id } of rows) {
-    yield { ...((await engine.call({ path: `/networks/${Id}` })) as EngineNetworkRow), Id }; // Engine API schema.
+    yield { ...((await engine.call({ path: `/networks/${Id}` })) as EngineNetworkRow), Id }; // The cast follows the Docker Engine API schema.
   }
 }
 
 /** The network details of a running container. */
 export interface EngineContainer {
-  /** The path of its network namespace. */
+  /** The path of the container's network namespace. */
   readonly sandbox: string;
   /** The driver options of each endpoint, by endpoint id. */
   readonly options: ReadonlyMap<string, Readonly<Record<string, unknown>>>;

@@ -39,8 +39,8 @@ function requestAddress(
     throw badRequest("no address was allocated; use docker run --network to attach a container to a swarm network");
   const options = Options as { readonly RequestAddressType?: string } | null; // The options format that libnetwork sends.
   const forGateway = options?.RequestAddressType !== undefined;
-  // Mesh addresses get a /32 because they are routed. On the gateway network, a task can reach only its own node
-  // directly.
+  // Mesh addresses get a /32 prefix because traffic between them is routed. On the gateway network, the only direct
+  // neighbour of a task is its node.
   return {
     Address: `${address}/${getFamily(address) === 4 && isMesh(address) && !forGateway ? 32 : prefix}`,
     Data: {},

@@ -38,7 +38,7 @@ const assignments: Assignments = new Map(items.map((item) => [getItemKey(item), 
 
 const store = new AttachmentStore(directory);
 const noop = async (): Promise<void> => {};
-/** The recorded containers at each call of `added`. */
+/** The containers that were in the store at each call of `added`. */
 const recorded: string[][] = [];
 const methods = createNetworkDriver(store, {
   add: noop,
@@ -71,7 +71,7 @@ test("recovers a lost network record when the first container joins the network"
 
 test("does not sync to disk when a container joins a known network", async () => {
   await store.setNetwork("engine-known", { kind: "overlay", network: asId("n-app"), vni: 4_097 });
-  const written = (): number => statSync(join(directory, "networks.json")).ino; // Each write creates a new file.
+  const written = (): number => statSync(join(directory, "networks.json")).ino; // Each write replaces the file with a new file, which makes writes detectable.
   const before = written();
   await createEndpoint("engine-known", "10.0.1.11/24");
   expect(written()).toBe(before);
@@ -112,7 +112,7 @@ test("adds no default route for additional networks and orders their interfaces 
   });
 });
 
-test("routes egress through the mesh after a default bridge container publishes a port", async () => {
+test("routes outbound traffic through the mesh when a container on the default bridge publishes a port", async () => {
   const call = { NetworkID: "engine-gateway", EndpointID: "later", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.default-route": "override" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.200.3.21/32" }, Options });

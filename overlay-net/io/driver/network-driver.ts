@@ -22,9 +22,9 @@ export interface EndpointHandler {
   remove(endpointId: string, network: NetworkRecord | undefined): Promise<void>;
   /** Called after the engine removes a network. */
   networkRemoved(network: NetworkRecord): Promise<void>;
-  /** Returns the last assigned definition of the engine network that contains the address. */
+  /** Returns the definition of the Docker network that contains the address, according to the latest assignments. */
   networkAt(address: string): EngineNetworkInfo | undefined;
-  /** An overlay's gateway with its prefix length; "" if it is unknown. */
+  /** Returns the gateway address of an overlay network with its prefix length, or "" if the address is unknown. */
   gatewayOf(network: OverlayRecord): string;
   /** Returns the address of the DNS server for containers. */
   resolver(): string;
@@ -59,7 +59,8 @@ export function createNetworkDriver(
     CreateEndpoint: (call) => createEndpoint(store, handler, call),
     EndpointOperInfo: () => ({ Value: {} }),
     Join: (call) => join(store, handler, call),
-    // The nftables rules disappear with the container's namespace, or are updated at the next change.
+    // No kernel change is needed here. The container's nftables rules are deleted with its namespace, or are updated at
+    // the next reconcile.
     Leave: ({ EndpointID }) => store.leaveSandbox(EndpointID),
     DeleteEndpoint: async ({ EndpointID }) => {
       const known = store.getEndpointWithNetwork(EndpointID);
@@ -105,7 +106,8 @@ export function buildNetworkRecord({
 }: EngineNetworkInfo): NetworkRecord {
   const slice = options[networkOption.slice];
   const network = options[networkOption.network];
-  // An overlay also carries user options, which can have any name.
+  // Check that this is not an overlay network, because a user could give an overlay an option with the same name as the
+  // node index option.
   if (slice !== undefined && network === undefined) return { kind: "gateway", slice: Number(slice), gateway };
   const vni = Number(options[networkOption.vni]);
   if (network === undefined || !(vni > 0)) {
@@ -179,7 +181,7 @@ async function join(store: AttachmentStore, handler: EndpointHandler, call: Plug
 /** libnetwork's route types. */
 const [overNextHop, connected] = [0, 1];
 
-/** Otherwise the engine would attach its own gateway bridge for egress. */
+/** Without this flag, the engine would attach its own gateway bridge to the container for outbound traffic. */
 const noGateway = { DisableGatewayService: true };
 
 function routesVia(NextHop: string, ...subnets: readonly string[]): readonly object[] {
@@ -191,7 +193,7 @@ function buildOverlayRoutes(endpoint: EndpointRecord, network: OverlayRecord, ha
   const first = handler.gatewayOf(network);
   const ownGateway =
     moreGateways.find((cidr) => contains(parseInterface(cidr), parseAddress(endpoint.address))) ?? first;
-  // All subnets of a network are on one bridge.
+  // All subnets of a network share one bridge, so the other subnets are directly connected.
   const subnetRoutes = [first, ...moreGateways]
     .filter((cidr) => cidr !== ownGateway)
     .map((cidr) => ({ Destination: formatSubnet(parseInterface(cidr)), RouteType: connected }));
@@ -215,8 +217,8 @@ function buildRoutes(endpoint: EndpointRecord, network: NetworkRecord, handler: 
 }
 
 /**
- * Rebuilds the record of a network that is missing from the store, because the record was lost or a backup was
- * restored. The engine never announces a network twice, so the assignments are used.
+ * Rebuilds the record of a network that is missing from the store, which happens if the record was lost or a backup was
+ * restored. The engine never announces a network twice, so the record is built from the assignments.
  */
 function recoverNetworkRecord(handler: EndpointHandler, { NetworkID }: PluginRequest, address: string): NetworkRecord {
   const network = handler.networkAt(address);

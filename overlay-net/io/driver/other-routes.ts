@@ -2,7 +2,8 @@ import type { DesiredDataPlane } from "../../desired-state.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
 
 /**
- * Marks containers that users connected directly to an engine network. The managers are unaware of these connections.
+ * Sets `hasOtherRoutes` on tasks whose containers a user connected directly to a local Docker network. The assignments
+ * do not include these connections.
  */
 export function withOtherRoutes(desired: DesiredDataPlane, { endpoints }: AttachmentStore): DesiredDataPlane {
   const secondaryAddresses = new Set(

@@ -80,7 +80,7 @@ test("completes in-flight calls while closing", async () => {
   await closed;
 });
 
-test("serves connections that are not yet accepted while closing", async () => {
+test("serves connections that are still in the accept queue when it closes", async () => {
   const { server, engine } = await serve("waiting", (call) => call);
   const calls = Array.from({ length: 50 }, (_, number) => ({ number }));
   const replies = calls.map((call) => engine.call(joinCall, call));
@@ -89,7 +89,7 @@ test("serves connections that are not yet accepted while closing", async () => {
   await closed;
 });
 
-test("delivers a complete call to the next process if it was made during a restart", async () => {
+test("delivers a call made during a restart to the new process, including the request body", async () => {
   const first = await serve("restart", () => "first");
   await first.engine.call(joinCall, { EndpointID: "e0" });
   await once(first.server.close(), "close");

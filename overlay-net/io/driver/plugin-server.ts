@@ -52,9 +52,9 @@ interface Reply {
 type RequestHandler = (path: string, body: string | Promise<string>) => Promise<Reply>;
 
 /**
- * Never closes a connection on which the engine may be sending. The engine discards a call's body once it is written,
- * so it retries without the body if the connection breaks. If the connection attempt itself fails, the engine retries
- * the complete call.
+ * The plugin's HTTP server. It never closes a connection on which the engine may be sending a call. The engine discards
+ * a call's body once it is written, so if the connection breaks, the engine retries without the body. If the connection
+ * attempt itself fails, the engine retries the complete call.
  *
  * Each container needs ten calls, each on a new connection. Typical requests therefore bypass Node.js's HTTP server,
  * which needs two to three times as much CPU time. All other requests fall back to that server.
@@ -129,7 +129,8 @@ class PluginServer extends Server {
     } catch {
       return; // The socket file was already removed, so there can be no new connections.
     }
-    // Connections are accepted in order, so the queue is empty once this request completes.
+    // Sends a request to this server. Connections are accepted in order, so the accept queue is empty once the request
+    // completes.
     await new Promise<void>((resolve) => {
       const last = request({ socketPath: hidden, method: "POST", agent: false }, (response) => response.resume());
       last.on("error", () => undefined).on("close", resolve);

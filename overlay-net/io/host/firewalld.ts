@@ -3,8 +3,9 @@ import { linkNames } from "../../links/names.ts";
 import { CommandError, run } from "../command.ts";
 
 /*
- * firewalld's table rejects all forwarded packets, except packets that this host DNATed and packets from a zone that
- * accepts them. That would reject requests DNATed by another node, and all outbound task traffic.
+ * firewalld rejects all forwarded packets, except packets that this host DNATed and packets from a zone that allows
+ * forwarding. By default, it would therefore reject requests that another node DNATed, and all outbound traffic from
+ * tasks.
  */
 
 /** Skein's interfaces on the host. In firewalld, a trailing "+" is a wildcard. */

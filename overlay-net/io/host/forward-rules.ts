@@ -51,7 +51,7 @@ async function rules(program: string): Promise<Table | undefined> {
   try {
     return { program, lines: (await run([program, "-w", "-S"])).split("\n") };
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException; // spawn fails with this error type.
+    const { code } = error as NodeJS.ErrnoException; // The cast is safe because spawn() fails with an ErrnoException.
     if (error instanceof CommandError || code === "ENOENT") return undefined;
     throw error;
   }

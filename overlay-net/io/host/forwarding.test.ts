@@ -18,7 +18,7 @@ test("runs iptables only after firewall rules have changed", async () => {
   expect(allow).toHaveBeenCalledTimes(2);
 });
 
-test("runs iptables once, in the full check, after Skein's own rule changes", async () => {
+test("reruns iptables only once, during the full check, after Skein changes its own rules", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
   forwarding.recordChanges({ rules: false, anyRules: true });

@@ -6,13 +6,13 @@ import { enableForwarding } from "./ip-forward.ts";
 export interface ForwardingBackend {
   /** Enables forwarding in the kernel. Cheap enough to call on every check. */
   readonly enable: () => void;
-  /** Allows the packets in iptables. Spawns a process. */
+  /** Adds the iptables rules that accept forwarded cluster traffic. Spawns a process. */
   readonly allow: () => Promise<void>;
 }
 
 /**
- * The real host implementation. A firewalld error is only logged, because the administrator's own rules may already
- * allow the traffic.
+ * Creates the backend that configures the real host. A firewalld error is only logged, because the administrator's own
+ * rules may already allow the traffic.
  */
 export function createHostForwarding(log: (message: string, error: unknown) => void): ForwardingBackend {
   return {
@@ -52,8 +52,8 @@ export class Forwarding {
   }
 
   /**
-   * Like `ensure`, but also re-verifies after Skein's own rule changes, because they could have masked a change by
-   * another process.
+   * Like `ensure`, but also verifies the rules again after Skein has changed its own rules, because such a change could
+   * hide a change by another process.
    */
   async check(): Promise<void> {
     this.#backend.enable();

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 const sysctlDirectory = "/proc/sys/net/ipv4";
 
 /**
- * Enables IPv4 forwarding per interface instead of setting `ip_forward`. Docker sets the FORWARD policy to DROP only if
- * `ip_forward` is off when it starts; otherwise the host would forward any traffic. The kernel uses the per-interface
- * settings.
+ * Enables IPv4 forwarding on each interface instead of setting the global `ip_forward`. Docker sets the FORWARD policy
+ * to DROP only if `ip_forward` is off when Docker starts, and without that policy the host would forward any traffic.
+ * The per-interface settings are enough for the kernel to forward packets.
  */
 export function enableForwarding(): void {
   if (isOn(`${sysctlDirectory}/ip_forward`)) return;

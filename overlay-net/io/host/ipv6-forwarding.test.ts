@@ -12,7 +12,7 @@ const marker = `${tmpdir()}/${host}`;
 const all = "/proc/sys/net/ipv6/conf/all/forwarding";
 const sh = (name: string, line: string): string =>
   execFileSync("ip", ["netns", "exec", name, "sh", "-ec", line], { encoding: "utf8" }).trim();
-/** A new instance each time, as after a restart. */
+/** Creates a new instance for each call, to simulate a restart of skeind. */
 const onHost = <Result>(work: (forwarding: Ipv6Forwarding) => Result): Result =>
   runInNamespace(`/run/netns/${host}`, () => work(new Ipv6Forwarding(marker)));
 const defaultRoute = (): string => sh(host, "ip -6 route show default");

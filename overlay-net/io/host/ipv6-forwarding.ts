@@ -24,8 +24,8 @@ export class Ipv6Forwarding {
   }
 
   /**
-   * Whether forwarding would be off without Skein. Another process that enables it later is detected because it also
-   * changes `default`.
+   * Whether forwarding would be off without Skein. If another process enables forwarding later, that is detected
+   * because the write also changes `default/forwarding`.
    */
   get isEnabledOnlyBySkein(): boolean {
     return read("all/forwarding") === "0" || (existsSync(this.#marker) && read("default/forwarding") === "0");
@@ -65,7 +65,7 @@ function ignoreMissing<Value>(access: () => Value): Value | undefined {
   try {
     return access();
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined; // node:fs throws this error type.
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined; // The cast is safe because node:fs throws an ErrnoException.
     throw error;
   }
 }

@@ -45,7 +45,10 @@ export class UnderlayLink {
   }
 }
 
-/** The IPv4 address of the default route's interface, if no interface has the data path address. */
+/**
+ * Returns the IPv4 address of the interface with the default route if the host is behind NAT, that is, if no interface
+ * has the data path address.
+ */
 export function getAddressBehindNat(dataPathAddress: string): string | undefined {
   if (!isIpv4(dataPathAddress) || findLinkByAddress(dataPathAddress) !== undefined) return undefined;
   const rows = networkInterfaces()[getDefaultRouteLink() ?? ""] ?? [];

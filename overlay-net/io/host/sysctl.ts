@@ -43,7 +43,8 @@ function getLinkSysctls(link: string): Readonly<Record<string, string>> {
 }
 
 export const meshSysctls: Readonly<Record<string, string>> = {
-  // Routes the rejection for an exited task back through the node that the client connected to.
+  // When a request arrives for a task that has exited, this setting routes the kernel's rejection back through the node
+  // that the client connected to.
   "net/ipv4/fwmark_reflect": "1",
   // Reverse-path filtering must be loose, because client addresses are routed over other interfaces. The kernel uses
   // the maximum of this value and `all`.
@@ -53,8 +54,9 @@ export const meshSysctls: Readonly<Record<string, string>> = {
 
 /** The IPv4 sysctls for a task-facing host interface. */
 export function getTaskLinkSysctls4(link: string): Readonly<Record<string, string>> {
-  // A task's gateway address is on mesh0, so a value of 1 or 2 in `all` would leave its ARP requests unanswered. The
-  // kernel uses the higher value.
+  // A task's gateway address is on mesh0, not on this interface, so an `all/arp_ignore` of 1 or 2 would leave the
+  // task's ARP requests unanswered. Setting 3 overrides those values, because the kernel uses the higher of the two
+  // settings.
   return { ...getLinkSysctls(link), [`net/ipv4/conf/${link}/arp_ignore`]: "3" };
 }
 

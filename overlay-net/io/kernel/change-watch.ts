@@ -32,7 +32,10 @@ export class ChangeWatch {
   #rules: { readonly all: number; readonly foreign: number } | undefined;
   #legacy: Uint8Array | undefined;
 
-  /** `host` is the connection that Skein uses for its own changes, and `namespace` is that connection's namespace. */
+  /**
+   * `host` is the netlink connection through which Skein makes its own changes. `namespace` is the network namespace of
+   * that connection.
+   */
   constructor(host: Pick<NetworkStack, "port" | "ruleChanges">, namespace?: string) {
     this.#host = host;
     this.#namespace = namespace;

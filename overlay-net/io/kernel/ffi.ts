@@ -87,7 +87,7 @@ const nftables = lazy(() => {
     keepOutput: lib.func<[NftContext], number>("int nft_ctx_buffer_output(void *context)"),
     errors: lib.func<[NftContext], string>("const char *nft_ctx_get_error_buffer(void *context)"),
     run: lib.func<[NftContext, string], number>("int nft_run_cmd_from_buffer(void *context, const char *commands)"),
-    hasSharedState: !hasFunction(lib, "uint32_t nft_ctx_get_optimize(void *context)"), // New in 1.0.2.
+    hasSharedState: !hasFunction(lib, "uint32_t nft_ctx_get_optimize(void *context)"), // This function was added in libnftables 1.0.2, so its absence identifies an older version.
   };
 });
 
@@ -326,11 +326,12 @@ export function closeAsync(socket: number): Promise<void> {
 }
 
 /*
- * In libnftables 0.9.8 to 1.0.0, every new context replaces a global table, and freeing any context frees that table. A second free in a row
- * corrupts the heap. So each free is followed by the creation of a placeholder context, which the next real context replaces.
+ * Works around a bug in libnftables 0.9.8 to 1.0.0. Every new context replaces a global table, and freeing any context
+ * frees that table, so freeing two contexts in a row corrupts the heap. To avoid this, a placeholder context is created
+ * after each free, and is freed just before the next real context is created.
  */
 const placeholders: NftContext[] = [];
-/** With any flag, those versions open no socket. */
+/** libnftables 0.9.8 to 1.0.0 opens no socket if a context is created with any non-zero flag. */
 const withoutSocket = 1;
 
 /** Creates a libnftables context in the current namespace. No other libnftables call may be running. */
@@ -355,7 +356,9 @@ export function runNft(context: NftContext, commands: string): Promise<string> {
   });
 }
 
-/** Frees the context in a worker thread, for the same reason as closeAsync. */
+/**
+ * Frees the context in a worker thread, because the kernel blocks until deleted nftables rules are no longer in use.
+ */
 export async function freeNft(context: NftContext): Promise<void> {
   const { create, free, hasSharedState } = nftables();
   await new Promise((resolve) => free.async(context, resolve));
