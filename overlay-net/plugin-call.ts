@@ -5,8 +5,8 @@ export interface PluginCall {
 }
 
 /**
- * Parses a packet that contains exactly one simple plugin request, as engines normally send it. Returns undefined for
- * any other HTTP, such as a request split across packets.
+ * Parses a packet that contains exactly one simple HTTP request, which is how the Docker Engine normally sends plugin
+ * calls. Returns undefined for anything else, such as a request that is split across packets.
  */
 export function parsePluginCall(packet: Uint8Array): PluginCall | undefined {
   const text = new TextDecoder().decode(packet);

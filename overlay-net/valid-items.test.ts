@@ -125,7 +125,7 @@ test("skips a node with an invalid address, logs the reason, and serves all othe
   ]);
 });
 
-test("skips only the invalid part of an item, such as an out-of-range MTU", () => {
+test("skips only the invalid field of an assignment, such as an out-of-range MTU", () => {
   const messages: string[] = [];
   const bad = items.map((item): AssignmentItem => {
     if (item.kind === "network") return { ...item, options: { "com.docker.network.driver.mtu": "1e9" } };
@@ -182,7 +182,10 @@ function tokenize(text: string): readonly string[] {
 
 type Path = readonly string[];
 
-/** Returns the paths of an item's strings and numbers, except for its kind, which selects the checks. */
+/**
+ * Returns the paths of all string and number fields in an assignment. `kind` is excluded because it determines which
+ * checks apply.
+ */
 function findLeafPaths(value: object): readonly Path[] {
   return Object.entries(value).flatMap(([key, inner]: [string, unknown]): readonly Path[] => {
     if (key === "kind" || typeof inner === "boolean") return [];

@@ -12,9 +12,9 @@ import { familyKeywords, token } from "./nft/script.ts";
 export type ReportInvalid = (message: string) => void;
 
 /**
- * Returns the assignments without their invalid parts, so that one bad value (such as one stored by an older manager)
- * does not block the rest. Items without an address are dropped silently: a node whose data path address is not known
- * yet, or a task on the host network.
+ * Returns the assignments without their invalid parts, so that one bad value (such as a value stored by an older
+ * manager) does not block the other assignments. Items without an address are dropped without a warning, because that
+ * is normal for a node whose data path address is not known yet and for a task on the host network.
  */
 export function filterValidItems(assignments: Assignments, reportInvalid: ReportInvalid): readonly AssignmentItem[] {
   const self = assignments.get("self");
@@ -68,7 +68,7 @@ function checkItem(item: AssignmentItem): void {
       token.machine(item.dataPathAddress);
       return;
     case "network":
-      if (item.vni === 0) return; // An engine network, such as "host".
+      if (item.vni === 0) return; // A network without a VXLAN identifier is provided by the Docker Engine, such as "host".
       token.id(item.id);
       token.vni(getVni(item));
       createIpv6Mapper(item);

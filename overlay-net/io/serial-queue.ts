@@ -3,7 +3,7 @@ export class SerialQueue {
   #tail: Promise<unknown> = Promise.resolve();
   #jobs = 0;
 
-  /** No job is running or waiting. */
+  /** True if no job is running or waiting. */
   get isIdle(): boolean {
     return this.#jobs === 0;
   }

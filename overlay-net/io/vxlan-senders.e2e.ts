@@ -41,8 +41,8 @@ afterAll(async () => {
   await lab.down();
 });
 
-test("drops VXLAN frames from non-nodes even while the agent is down, and accepts a new node's frames immediately", async () => {
-  // The client uses the right identifiers, addresses and MACs.
+test("drops VXLAN frames from hosts outside the cluster even while the agent is down, and accepts frames from a new node immediately", async () => {
+  // The client uses valid VXLAN identifiers, IP addresses and MAC addresses.
   const routes = [
     { link: "vx1", vni: 4_097, from: "10.0.1.99", to: "10.0.1.10", mac: "02:42:0a:00:01:0a" },
     { link: "vx2", vni: 4_095, from: client, to: "10.200.1.10", mac: "02:ee:00:00:00:01" },
@@ -55,8 +55,8 @@ test("drops VXLAN frames from non-nodes even while the agent is down, and accept
     ]);
   }
   /**
-   * Counts the echo requests that the task receives after sending one over each route and then one from a node. Replies
-   * have no route back to the client.
+   * Sends one ping over each of the client's routes and then one from a node, and counts how many the task receives.
+   * Replies cannot be counted, because they have no route back to the client.
    */
   const countArrivals = async (): Promise<number> => {
     const before = await countEchoes("near");

@@ -33,7 +33,7 @@ describe("node indexes", () => {
     expect(lookups).toBeLessThan(30);
   });
 
-  test("reuses freed indexes, at the latest when no others are left", () => {
+  test("reuses a freed index no later than when all other indexes are taken", () => {
     expect(allocate(new Set([1, 2, 4]))).toBe(3);
     const nearlyAll = upTo(8_191);
     nearlyAll.delete(77);
@@ -49,13 +49,13 @@ describe("node indexes", () => {
     expect(routes.map((route) => isNodeSubnet(route, meshPool))).toEqual([true, true, false, false, false, false]);
   });
 
-  test("skips blocks that overlap a network", () => {
+  test("skips /16 blocks that overlap an existing network", () => {
     expect([...findConflictingBlocks(meshPool, ["10.201.4.0/24", "10.0.0.0/24", "10.210.0.0/15"])]).toEqual([
       1, 10, 11,
     ]);
   });
 
-  test("gives each index a unique reply mark with the same three tag bits", () => {
+  test("gives each index a unique packet mark for replies, and all marks share the same three tag bits", () => {
     const marks = [...upTo(8_191)].map((slice) => Number(formatReplyMark(slice)));
     expect(new Set(marks).size).toBe(8_191);
     expect(marks.every((mark) => mark >>> 29 === 2 && (mark & 0xffff) === 0)).toBe(true);

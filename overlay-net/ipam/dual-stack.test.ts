@@ -64,7 +64,7 @@ test("maps IPv4 addresses to IPv6 addresses consecutively across all subnets", (
   for (const outside of ["fd00::ffff", "fd00::1:108", "fd01::1:5"]) expect(mapToIpv4(network, outside)).toBeUndefined();
 });
 
-test("routes IPv6 on a node only when it is needed", () => {
+test("routes IPv6 on a node only when a task or published port needs IPv6", () => {
   expect(
     routesIpv6(
       desired([
@@ -101,13 +101,16 @@ test.each<[Partial<PortItem>, string, readonly string[]]>([
   [{ ipv6: "relay", on: ["127.0.0.1"] }, "fd99::1", []],
   [{ ipv6: "relay", backends: [] }, "fd99::1", []],
   [{ ipv6: "relay", protocol: "sctp" }, "fd99::1", []],
-])("for a port with %j on node %s, relays on %j", (overrides, dataPathAddress, addresses) => {
-  const relayed = getRelayedPorts(
-    desired([
-      { ...self, dataPathAddress },
-      { ...port, ...overrides },
-    ]),
-    () => [...all, toMesh6("10.200.1.1")],
-  );
-  expect(relayed.map(({ address }) => address)).toEqual(addresses);
-});
+])(
+  "given a port with %j on node %s, runs the IPv6 relay on the addresses %j",
+  (overrides, dataPathAddress, addresses) => {
+    const relayed = getRelayedPorts(
+      desired([
+        { ...self, dataPathAddress },
+        { ...port, ...overrides },
+      ]),
+      () => [...all, toMesh6("10.200.1.1")],
+    );
+    expect(relayed.map(({ address }) => address)).toEqual(addresses);
+  },
+);

@@ -22,8 +22,8 @@ export function allocateNextAddress(
 }
 
 /**
- * Returns the IPv4 addresses that are never allocated: auxiliary addresses, and the counterparts of the IPv6 gateway
- * and IPv6 auxiliary addresses.
+ * Returns the IPv4 addresses that are never allocated: the auxiliary addresses, and the IPv4 addresses that correspond
+ * to the IPv6 gateway and to the IPv6 auxiliary addresses.
  */
 export function getReservedAddresses(network: Network): readonly string[] {
   const auxiliary = getIpamConfigs(network.spec, 4).flatMap(getAuxiliaryAddresses);

@@ -7,12 +7,12 @@ const nodesPerBlock = 256;
 const blocks = nodeIndexLimit / nodesPerBlock;
 
 /**
- * Candidate mesh pools, in order of preference. Each is followed by free space for the mesh to grow into. The last pool
- * is for sites that use all of 10.0.0.0/8.
+ * Candidate address pools for the routing mesh, in order of preference. Each pool is followed by unused address space
+ * that the mesh can grow into. The last pool is for sites that already use all of 10.0.0.0/8.
  */
 const meshPools = ["10.200.0.0/16", "10.168.0.0/16", "10.136.0.0/16", "100.96.0.0/16"] as const;
 
-/** Chooses the first pool that does not overlap any of the first host's subnets. */
+/** Chooses the first mesh pool that does not overlap any subnet of the host that initializes the swarm. */
 export function chooseMeshPool(networks: readonly string[]): string {
   const ranges = networks.map(parseSubnet);
   const isFree = (pool: string): boolean => !ranges.some((range) => overlaps(range, parseSubnet(pool)));
@@ -20,14 +20,14 @@ export function chooseMeshPool(networks: readonly string[]): string {
 }
 
 /**
- * Allocates a node index. A binary search finds a free index just above a used one, so that large clusters need few
- * lookups. If no node has left, the result is the lowest free index. Blocks are filled in order. Throws PRECONDITION if
- * no index is free.
+ * Allocates a node index. Indexes are grouped into blocks of 256, which are filled in order. Within a block, a binary
+ * search finds a free index just above a used index, so that large clusters need few lookups. If no node has ever left,
+ * the result is the lowest free index. Throws PRECONDITION if no index is free.
  */
 export function allocateNodeIndex(taken: (nodeIndex: number) => boolean): number {
   for (let block = 0; block < blocks; block += 1) {
     let above = (block + 1) * nodesPerBlock - 1;
-    if (taken(above)) continue; // The block is full or has only gaps, which are used last.
+    if (taken(above)) continue; // The block's last index is taken. Any gaps in this block are used only after all other blocks are full.
     let below = block * nodesPerBlock - (block === 0 ? 0 : 1);
     while (above - below > 1) {
       const middle = (below + above) >>> 1;
@@ -45,12 +45,18 @@ export function validateNodeIndex(nodeIndex: number): void {
     throw invalid(`${nodeIndex} is not a valid node index`);
 }
 
-/** Returns the /16 mesh block of a node index. Block 0 is the pool itself, and block 1 is the next /16. */
+/**
+ * Returns the number of the /16 address block that contains a node's mesh subnet. Block 0 is the mesh pool itself, and
+ * block 1 is the next /16.
+ */
 export function getMeshBlock(nodeIndex: number): number {
   return Math.floor(nodeIndex / nodesPerBlock);
 }
 
-/** Returns the blocks after the pool that overlap any of the subnets and therefore cannot be used for nodes. */
+/**
+ * Returns the numbers of the /16 blocks after the mesh pool that overlap any of the subnets and therefore cannot be
+ * used for nodes.
+ */
 export function findConflictingBlocks(meshPool: string, subnets: readonly string[]): ReadonlySet<number> {
   const ranges = subnets.map(parseSubnet);
   const { base } = parseSubnet(meshPool);
@@ -62,7 +68,7 @@ export function findConflictingBlocks(meshPool: string, subnets: readonly string
   return new Set(numbers.filter(isForeign));
 }
 
-/** Returns the pool and the subsequent blocks that contain node subnets. */
+/** Returns the mesh pool, and the following /16 blocks that contain node subnets. */
 export function getBlocksInUse(meshPool: string, used: (block: number) => boolean): readonly string[] {
   const numbers = Array.from({ length: blocks }, (_, block) => block).filter((block) => block === 0 || used(block));
   return numbers.map((block) => getBlockSubnet(meshPool, block));

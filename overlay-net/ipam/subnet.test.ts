@@ -11,7 +11,7 @@ describe("allocateSubnet", () => {
     expect(allocateSubnet({ pools, size: 24, taken: ["10.0.0.0/24", "10.0.2.0/24"] })).toBe("10.0.1.0/24");
   });
 
-  test("skips networks of other sizes, the mesh pool and subnets that partly overlap the pool", () => {
+  test("skips existing networks of any size, the mesh pool, and subnets that partly overlap the address pool", () => {
     expect(allocateSubnet({ pools, size: 24, taken: ["10.0.0.0/9"] })).toBe("10.128.0.0/24");
     expect(allocateSubnet({ pools, size: 16, taken: ["10.0.0.128/25"] })).toBe("10.1.0.0/16");
     expect(allocateSubnet({ pools: ["10.200.0.0/15"], size: 24, taken: ["10.200.0.0/16"] })).toBe("10.201.0.0/24");
@@ -85,7 +85,7 @@ describe("allocateAddress", () => {
     expect([...used]).toEqual(["10.0.1.2", "10.0.1.3", "10.0.1.4", "10.0.1.5", "10.0.1.6"]);
   });
 
-  test("reuses a freed address last", () => {
+  test("reuses a freed address only after all other addresses", () => {
     const first = allocateAddress({ ...network, taken: () => false, nextHost: 2 });
     const second = allocateAddress({ ...network, taken: () => false, nextHost: first?.nextHost ?? 0 });
     expect([first?.address, second?.address]).toEqual(["10.0.1.2/29", "10.0.1.3/29"]);
@@ -116,7 +116,7 @@ describe("allocateAddress", () => {
   });
 });
 
-test("finds the last free subnet, and then none, when the default pool has 65,535 networks", () => {
+test("finds the last free subnet when the default pool has 65,535 networks, and then reports that the pool is exhausted", () => {
   const taken = Array.from({ length: 65_536 }, (_, at) => `10.${at >> 8}.${at & 255}.0/24`).reverse();
   const request = { pools: ["10.0.0.0/8"], size: 24 };
   expect(allocateSubnet({ ...request, taken: taken.slice(1) })).toBe("10.255.255.0/24");

@@ -23,8 +23,8 @@ export interface SubnetRequest {
   /** Subnets that must not be overlapped: all other networks and the mesh pool. */
   readonly taken: readonly string[];
   /**
-   * The hosts' own subnets. They are avoided while other subnets are free, because tasks could not reach hosts in an
-   * overlapping subnet.
+   * The hosts' own subnets. They are used only if no other subnet is free, because tasks cannot reach hosts whose
+   * subnet overlaps their network.
    */
   readonly avoided?: readonly string[];
   /** The subnet requested by the user. It may be outside the pools. */
@@ -35,8 +35,8 @@ export interface SubnetRequest {
 export function allocateSubnet({ pools, size, taken, avoided = [], requested }: SubnetRequest): string {
   const existing = taken.map(parseSubnet);
   if (requested !== undefined) return validateRequestedSubnet(requested, existing);
-  // First avoid the whole /16 around each host subnet, which may be part of a larger network. Then avoid only the host
-  // subnets, and finally avoid nothing.
+  // Tries three times with fewer exclusions each time. First exclude the whole /16 around each host subnet, because the
+  // subnet may be part of a larger network. Then exclude only the host subnets, and finally exclude nothing.
   for (const excluded of [avoided.map(toEnclosing16), avoided.map(parseSubnet), []]) {
     for (const pool of pools.map(parseSubnet)) {
       const free = findFirstFree(pool, Math.max(size, pool.prefix), [...existing, ...excluded]);
@@ -69,16 +69,19 @@ export interface AddressRequest {
   readonly gateway: string;
   /** Restricts allocation to this part of the subnet. */
   readonly range?: string;
-  /** Called with addresses without prefix length, such as "10.0.1.3". */
+  /** Returns whether an address is in use. The address has no prefix length, such as "10.0.1.3". */
   readonly taken: (address: string) => boolean;
-  /** The offset in the subnet where the search starts; stored in the row's `nextHost`. */
+  /** The offset in the subnet where the search starts. It is stored in `Network.nextHost`. */
   readonly nextHost: number;
 }
 
 export interface AllocatedAddress {
   /** With the subnet's prefix length, such as "10.0.1.3/24". */
   readonly address: string;
-  /** The new value for the row's `nextHost`. Each search continues after the last result, so that a freed address is not reused at once. */
+  /**
+   * The new value for `Network.nextHost`. Each search continues after the last result, so that a freed address is not
+   * reused immediately.
+   */
   readonly nextHost: number;
 }
 
@@ -127,7 +130,8 @@ function findFirstFree(pool: Subnet, prefix: number, existing: readonly Subnet[]
   const step = 2 ** (32 - prefix);
   const end = pool.base + subnetSize(pool);
   let { base } = pool;
-  // One pass in address order. Comparing each candidate with each of thousands of networks would block the leader for seconds.
+  // Makes a single pass over the existing subnets in address order. Comparing each candidate with each of thousands of
+  // networks would block the leader for seconds.
   for (const other of existing.toSorted((left, right) => left.base - right.base)) {
     if (other.base >= base + step) break;
     // Skips the entire overlapping subnet, which may be much larger than the requested size.

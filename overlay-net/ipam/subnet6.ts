@@ -57,7 +57,10 @@ function validateRequestedSubnet(text: string, existing: readonly Subnet6[]): Su
   throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet6(other)}`);
 }
 
-/** Unique local addresses need forty random bits (RFC 4193), which the cluster's id provides. */
+/**
+ * Returns the first free /64 in the cluster's unique local address prefix. The prefix needs 40 random bits (RFC 4193),
+ * which are derived from the cluster id.
+ */
 function findFirstFree(clusterId: string, existing: readonly Subnet6[]): Subnet6 {
   const site = new TextEncoder().encode(clusterId).reduce((sum, byte) => (sum * 131n + BigInt(byte)) % 2n ** 40n, 0n);
   const base = (0xfdn << 120n) | (site << 80n);

@@ -2,7 +2,7 @@ import { SkeinError } from "../../base/error.ts";
 
 /** The VXLAN identifier of the routing mesh. It is never allocated to a network. */
 export const meshVni = 4_095;
-/** The ingress network's identifier, the same as in Swarm. */
+/** The VXLAN identifier of the ingress network, the same as in Docker Swarm. */
 export const ingressVni = 4_096;
 const vniMax = 2 ** 24 - 1;
 

@@ -4,7 +4,7 @@ import { gatewayGroup, getGatewayMac, linkNames } from "./names.ts";
 
 export interface Endpoint {
   readonly endpointId: string;
-  /** Without prefix length. */
+  /** The IPv4 address, without a prefix length. */
   readonly address: string;
   readonly mtu: number;
 }

@@ -12,7 +12,7 @@ export const linkNames = {
   port: (endpointId: string): string => `skp${endpointId.slice(0, 12)}`,
   /** The host end of the veth pair that connects an overlay's namespace to the host. */
   uplink: (vni: number): string => `sku${vni}`,
-  /** The overlay end of that veth pair. */
+  /** The name of the interface that connects an overlay's namespace to the host, as seen inside that namespace. */
   exit: script`up0`,
   /** The veth end that the engine moves into the container. */
   container: (endpointId: string): string => `skc${endpointId.slice(0, 12)}`,
@@ -22,8 +22,9 @@ export const linkNames = {
 export const gatewayGroup = 77;
 
 /**
- * Returns the MAC address of an overlay's bridge on a node. Like all MACs here, it is locally administered. It is set
- * explicitly, because a bridge loses its neighbour entries when it inherits a port's MAC.
+ * Returns the locally administered MAC address of an overlay's bridge on a node. The address is set explicitly, because
+ * otherwise the bridge would inherit the MAC address of a port and lose its neighbour entries whenever that address
+ * changes.
  */
 export function getBridgeMac(vni: number, slice: number): Script {
   // Node indexes up to 255 use the prefix 02:ff. Higher indexes use 06 followed by the index's high byte.

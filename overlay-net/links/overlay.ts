@@ -11,14 +11,15 @@ export const overlayLinks: PeerLinks = { vxlan: linkNames.vxlan, bridge: linkNam
 
 /** The changes that create an overlay's bridge and VXLAN, in the order in which they are applied. */
 export interface OverlaySetup {
-  /** In the overlay's namespace. */
+  /** Changes to apply in the overlay's namespace. */
   readonly before: readonly KernelChange[];
   /**
-   * In the host's namespace, because a VXLAN keeps its UDP socket in the namespace where it was created and only the
-   * host has the underlay. Encrypted networks use the WireGuard namespace instead.
+   * Changes to apply in the host's namespace. The VXLAN is created there because its UDP socket stays in the namespace
+   * where it was created, and only the host can reach the underlay network. Encrypted networks use the WireGuard
+   * namespace instead.
    */
   readonly host: readonly KernelChange[];
-  /** In the overlay's namespace. */
+  /** Changes to apply in the overlay's namespace. */
   readonly after: readonly KernelChange[];
 }
 

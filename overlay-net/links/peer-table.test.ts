@@ -17,7 +17,7 @@ test("adds a bridge neighbour entry and two VXLAN forwarding entries for a remot
   ]);
 });
 
-test("updates moved peers, removes departed peers and leaves unchanged peers alone", () => {
+test("updates peers that moved, removes peers that left, and does not touch unchanged peers", () => {
   const before = buildPeerTable([one, other], overlayLinks);
   expect(diffPeerTable(before, [{ ...one, tunnel: "192.0.2.9" }], overlayLinks)).toEqual([
     { do: "deleteNeighbour", link: "br0", address: other.address },
@@ -27,7 +27,7 @@ test("updates moved peers, removes departed peers and leaves unchanged peers alo
   ]);
 });
 
-test("repairs a partial entry by adding only the missing part", () => {
+test("adds only the missing kernel entries when a peer is partially configured", () => {
   const observed = { ...buildPeerTable([one], overlayLinks), bridged: new Set<string>() };
   expect(diffPeerTable(observed, [one], overlayLinks)).toEqual([
     { do: "replaceForwarding", link: "vx0", mac: one.mac },

@@ -77,7 +77,8 @@ export function observePeerTable(
   const [vxlanIndex, neighbourIndex] = [indexOf(vxlan), indexOf(bridge ?? vxlan)];
   const vxlanEntries = forwarding.filter(({ link }) => link === vxlanIndex);
   const tunnels = vxlanEntries.flatMap(({ mac, address }) => (address === undefined ? [] : [[mac, address] as const]));
-  // Skein's entries are static. The bridge itself adds a permanent one for the VXLAN's own MAC.
+  // Select only static entries, which are the entries that Skein added. The bridge itself adds a permanent entry for
+  // the VXLAN's own MAC address.
   const bridged = vxlanEntries.filter(({ isOfMaster, isStatic }) => isOfMaster && isStatic);
   const permanent = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
   return {

@@ -16,8 +16,8 @@ import { linkNames } from "./names.ts";
 export const routingThreshold = 32;
 
 /**
- * Returns the routes for a container's interface. Each subnet is split into two halves, which take precedence over the
- * existing subnet route.
+ * Returns the routes for a container's interface. Each subnet is added as two halves, because these more specific
+ * routes take precedence over the existing subnet route.
  */
 export function planContainerRoutes(
   link: string,
@@ -38,7 +38,10 @@ export function planContainerRoutes(
   ];
 }
 
-/** The nft script that exempts routed packets from connection tracking in the overlay's namespace, which sees only one direction. */
+/**
+ * Builds the nft script that exempts routed packets from connection tracking in the overlay's namespace. That namespace
+ * sees only one direction of each routed connection.
+ */
 export function buildNotrackRules(gateways: readonly string[]): Script {
   const subnets = joinScripts(
     gateways.map((gateway) => token.subnet(formatSubnet(parseInterface(gateway)))),

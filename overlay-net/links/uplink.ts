@@ -10,9 +10,9 @@ import { gatewayGroup, getGatewayMac, getUplinkMac, linkNames } from "./names.ts
 import { planMtuChange } from "./vxlan.ts";
 
 /*
- * A task has one interface per network. The namespace of the network that provides the default route is connected to
- * the host by a veth pair. That namespace applies NAT between the task's overlay address and its mesh address, which is
- * the only address that the host's rules use.
+ * A task has one interface per network. The overlay network that provides the task's default route has its namespace
+ * connected to the host by a veth pair, called the uplink. That namespace applies NAT between the task's overlay
+ * address and its mesh address. The host's rules refer only to mesh addresses.
  */
 
 /** The overlay network fields that an uplink needs. */
@@ -128,15 +128,16 @@ export function buildNatRules(all: readonly AddressMapping[], family: IpFamily =
     script`map outward { type ${type} : ${type}; ${formatElements(mappings.map(formatOutboundElement))} }`,
     script`chain arriving { type nat hook prerouting priority -100; iifname ${exit} dnat to ${ip} daddr map @inward; }`,
     script`chain leaving { type nat hook postrouting priority 100; oifname ${exit} snat to ${ip} saddr map @outward; }`,
-    // Otherwise a packet for a task that just exited would loop back to the host.
+    // Drops packets that would go straight back to the host, which happens when their destination task has just exited.
     script`chain returned { type filter hook forward priority 0; iifname ${exit} oifname ${exit} drop; }`,
     ...(family === 4 ? suppressDnsUnreachable : []),
   ]);
 }
 
 const suppressDnsUnreachable = [
-  // When the process exits, its sockets may close before the DNS redirect is removed. Clients retry a lost query but
-  // not a refused one. The offset is the destination port of the original packet inside the ICMP error.
+  // Suppresses ICMP "port unreachable" errors for DNS, because clients retry a lost query but not a refused query. Such
+  // errors occur when the process exits and its sockets close before the DNS redirect is removed. The offset selects
+  // the destination port of the original packet inside the ICMP error.
   script`chain patient {`,
   script`  type filter hook output priority 0;`,
   script`  icmp type destination-unreachable icmp code port-unreachable @th,240,16 53 drop`,
@@ -160,8 +161,9 @@ export function diffNatRules(before: readonly AddressMapping[], next: readonly A
 export const dnsRedirectTable = script`ip skein-names`;
 
 /**
- * Builds the chain that redirects the tasks' DNS queries to a resolver in the overlay's namespace. Its table is removed
- * when the process exits, so that queries go to the host's resolver again, whichever version is running.
+ * Builds the chain that redirects the tasks' DNS queries to a resolver in the overlay's namespace. The chain's table is
+ * removed when the process exits. Queries then go to the resolver on the host again, which works with any Skein version
+ * that starts next.
  */
 export function buildDnsRedirect(self: Pick<SelfItem, "meshPool" | "slice">): readonly Script[] {
   const resolverAddress = token.address(getNodeGateway(self.meshPool, self.slice));

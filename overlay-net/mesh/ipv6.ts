@@ -12,7 +12,8 @@ import type { ObservedMesh } from "./links.ts";
 import { planReplyRouting, planReplyRulesRemoval } from "./reply-routes.ts";
 
 /*
- * IPv6 on the mesh uses the same VXLAN, MAC addresses and reply marks as IPv4, with the corresponding IPv6 addresses.
+ * IPv6 on the routing mesh uses the same VXLAN, MAC addresses and packet marks as IPv4. Each IPv6 address is derived
+ * from the corresponding IPv4 address.
  */
 
 /** Whether this node has to route IPv6: for its own tasks, or for published ports. */
@@ -20,7 +21,7 @@ export function routesIpv6({ networks, ports }: Pick<DesiredDataPlane, "networks
   return ports.some(({ ipv6 }) => ipv6 === "direct") || [...networks.values()].some(({ ipv6 }) => ipv6?.isRouted);
 }
 
-/** Like `raiseMtuForIpv6`, for the mesh. */
+/** Raises the mesh MTU to the IPv6 minimum if this node routes IPv6. */
 export function raiseMeshMtuForIpv6(desired: Pick<DesiredDataPlane, "networks" | "ports">, mtu: number): number {
   return routesIpv6(desired) ? Math.max(mtu, ipv6MtuMin) : mtu;
 }

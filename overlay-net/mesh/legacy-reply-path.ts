@@ -9,9 +9,10 @@ import { replyMarkBits } from "./reply-mark.ts";
 import { hasRule } from "./reply-routes.ts";
 
 /*
- * Older versions route all mesh replies to one placeholder neighbour, whose MAC an nftables egress hook replaces. That path keeps working
- * until reply-routes.ts has replaced it, so that an upgrade loses no packet. Its rule has the higher priority, so after a downgrade the
- * rules of reply-routes.ts have no effect.
+ * Removes the reply routing of older versions. Those versions route all mesh replies to one placeholder neighbour, and
+ * an nftables egress hook then rewrites the destination MAC address. The old configuration is kept until
+ * reply-routes.ts has set up its replacement, so that an upgrade loses no packets. The old routing rule has the higher
+ * priority, so the rules from reply-routes.ts have no effect after a downgrade.
  */
 
 export const legacyTable = script`netdev skein`;
@@ -20,7 +21,7 @@ export const legacyMac = "02:ee:ff:ff:ff:ff";
 const table = 5_077;
 const rule: MarkRule = { priority: 5_077, mark: replyMarkBits.tag, mask: replyMarkBits.tagMask, table };
 
-/** The placeholder neighbour's address. No node has index 0. */
+/** Returns the address of the placeholder neighbour. It is derived from node index 0, which no node has. */
 export function getLegacyHop(meshPool: string, family: IpFamily): string {
   return family === 4 ? formatAddress(parseSubnet(meshPool).base) : getNextHop6(0);
 }

@@ -7,8 +7,8 @@ const probeTimeoutMs = 500;
 const hourMs = 3_600_000;
 
 /**
- * Probes for the given time span, like the prober. Returns each change to the set of unresponsive nodes, formatted like "4000:
- * 2,3".
+ * Simulates the prober for the given duration. Returns each change to the set of unresponsive nodes as a time and a
+ * list of node indexes, such as "4000: 2,3".
  */
 function run(
   nodes: LivenessTracker,
@@ -50,14 +50,14 @@ describe("failure detection", () => {
     expect(changes).toEqual(["4000: 3", "20501: "]);
   });
 
-  test("tolerates a three-second pause", () => {
+  test("does not mark a node unresponsive when it pauses for three seconds", () => {
     expect(run(startTracker(2, 3), [0, 60_000], (_, now) => now < 10_000 || now > 13_000).changes).toEqual([]);
   });
 
   test("tolerates 10% packet loss in each direction", () => {
     let state = 1;
     const random = (): number => {
-      state = (state * 48_271) % 2_147_483_647; // Park and Miller's generator.
+      state = (state * 48_271) % 2_147_483_647; // The Park-Miller pseudorandom number generator.
       return state / 2_147_483_647;
     };
     const isThrough = (): boolean => random() >= 0.1 && random() >= 0.1;
@@ -141,7 +141,7 @@ describe("backend filtering", () => {
     const { networks } = withoutUnresponsive(desired, new Set([2]));
     expect(networks.get(network)?.remotes).toEqual(desired.networks.get(network)?.remotes);
   });
-  test("probes only nodes with tasks, at an address that no task uses", () => {
+  test("probes only nodes that have tasks, using a probe address that is never assigned to a task", () => {
     expect([...getBackendNodeIndexes(desired)]).toEqual([2, 3]);
     expect([getProbeAddress("10.200.0.0/16", 3), getProbeAddress("10.200.0.0/16", 259)]).toEqual([
       "10.200.3.255",

@@ -6,15 +6,15 @@ import { getTunnelAddress } from "../wireguard/tunnel.ts";
 
 /** Liveness probe intervals. */
 const times = {
-  /** The interval for a responsive node. It grows with the cluster size to keep the probe rate low. */
+  /** The probe interval for a responsive node. The interval grows with the cluster size to keep the probe rate low. */
   healthyMs: 10_000,
   healthyMsPerNode: 50,
   /** The interval for an unresponsive node. */
   silentMs: 500,
 } as const;
 /**
- * A node is unresponsive after this many consecutive missed probes. At 10% packet loss each way, one in five probes
- * fails, so eight in a row has a probability of two in a million.
+ * A node counts as unresponsive after this many consecutive missed probes. With 10% packet loss in each direction, one
+ * in five probes fails, so the chance of eight failures in a row is about two in a million.
  */
 const missesMax = 8;
 const inFlightProbesMax = 32;
@@ -103,8 +103,8 @@ export function getBackendNodeIndexes(desired: DesiredDataPlane): ReadonlySet<nu
 }
 
 /**
- * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS. They are kept if no other task is
- * left, because the fault may be on this node.
+ * Removes the tasks on unresponsive nodes from published ports, virtual IPs and DNS records. If that would remove all
+ * of a service's tasks, they are kept, because the fault may be on this node.
  */
 export function withoutUnresponsive(desired: DesiredDataPlane, silent: ReadonlySet<number>): DesiredDataPlane {
   if (silent.size === 0) return desired;
@@ -127,7 +127,7 @@ function filterBackends<Item extends { readonly backends: readonly { readonly ad
   getNodeIndex: NodeIndexLookup,
   silent: ReadonlySet<number>,
 ): Item {
-  const backends = item.backends.filter(({ address }) => !silent.has(getNodeIndex(address) ?? 0)); // No node has index 0.
+  const backends = item.backends.filter(({ address }) => !silent.has(getNodeIndex(address) ?? 0)); // Local addresses map to index 0, which no node has, so they are never removed.
   return backends.length === 0 || backends.length === item.backends.length ? item : { ...item, backends };
 }
 

@@ -10,8 +10,9 @@ export interface RelayedPort extends Pick<PortItem, "protocol" | "publishedPort"
 }
 
 /**
- * Returns the ports that the kernel cannot forward: IPv6 to IPv4-only tasks, and ::1. The relay hides the client's
- * address and bypasses the FORWARD chain, so it is used only if IPv6 was chosen explicitly for the service or the node.
+ * Returns the ports that need the relay because the kernel cannot forward them: IPv6 traffic to IPv4-only tasks, and
+ * traffic to ::1. The relay hides the client's address and bypasses the FORWARD chain, so it is used only if IPv6 was
+ * explicitly configured for the service or the node.
  */
 export function getRelayedPorts(
   { self, ports }: Pick<DesiredDataPlane, "self" | "ports">,

@@ -6,7 +6,10 @@ import { type Script, script, token } from "../nft/script.ts";
  * (kube-proxy, Tailscale, Cilium) uses different bits.
  */
 const tag = 0x40000000;
-/** The block bits for the first 256 node indexes, so that marks start with 0x5c in most clusters. */
+/**
+ * The value of the upper five node index bits for the first 256 nodes. It is chosen so that marks start with 0x5c in
+ * most clusters.
+ */
 const firstBlock = 0x1c;
 
 const mask = 0xe0000000;
@@ -16,7 +19,7 @@ export const replyMarkTag = token.mark(tag);
 /** The bits of a packet's mark that Skein does not use. */
 export const replyMarkRest = script`0x0000ffff`;
 
-/** The bits that identify a reply mark, and the bits that identify its node. */
+/** The masks and tag value that identify a packet mark as Skein's, and that select its node index. */
 export const replyMarkBits = { tag, tagMask: mask, nodeMask: 0xffff0000 } as const;
 
 /** Returns the mark for connections that entered through the node with this index. */

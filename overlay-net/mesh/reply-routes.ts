@@ -5,16 +5,17 @@ import type { RouteRow, RuleRow } from "../netlink/observed.ts";
 import { getNodeMark, replyMarkBits } from "./reply-mark.ts";
 
 /*
- * Policy routing for replies on the routing mesh. A reply carries the mark of the node that the client connected to. Each peer has a routing
- * rule for its mark, and a table whose only route leads to that peer:
+ * Policy routing for replies on the routing mesh. A reply carries the mark of the node that the client connected to.
+ * Each peer has a routing rule for its mark, and a table whose only route leads to that peer:
  *
  *   5078: not from all fwmark 0x40000000/0xe0000000 goto 5081
  *   5079: from all fwmark 0x40000000/0xe0000000 iif mesh0 lookup main
  *   5080: from all fwmark 0x5c020000/0xffff0000 lookup 50770002
  *   5081: from all fwmark 0x40000000/0xe0000000 blackhole
  *
- * The first rule lets all other traffic skip the peers' rules. The second rule serves the reverse-path check of a reply, which includes
- * the mark if `src_valid_mark` is set, as wg-quick does. The last rule keeps a reply for a node that has left off the default route.
+ * Rule 5078 lets all other traffic skip the per-peer rules. Rule 5079 lets a reply pass the reverse-path check, which
+ * takes the mark into account if `src_valid_mark` is set (wg-quick sets it). Rule 5081 drops replies for a node that
+ * has left the cluster, so that they do not take the default route.
  */
 
 const priorities = { skip: 5_078, reversePath: 5_079, peer: 5_080, end: 5_081 } as const;
@@ -31,7 +32,7 @@ const reversePathRule: MarkRule = {
 };
 const skipRule: MarkRule = { priority: priorities.skip, mark: tag, mask: tagMask, unmarkedGoto: priorities.end };
 
-/** The routing rules of one family, and its routes through mesh0 in all tables but the main table. */
+/** The routing rules of one IP family, and that family's routes through mesh0 in all tables except the main table. */
 export interface ObservedReplyRouting {
   readonly rules: readonly RuleRow[];
   readonly replyRoutes: readonly RouteRow[];

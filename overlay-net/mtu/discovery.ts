@@ -5,13 +5,17 @@ export const pathMtuMin = 1_280;
 /** The minimum datagram size that every IPv4 host accepts. Lower values reported by peers are raised to it. */
 const reportedMin = 576;
 const probePeersMax = 16;
-/** The number of bursts that must confirm a new result. At 50% packet loss, 1 in 65,536 results is wrong. */
+/**
+ * The number of probe bursts that must confirm a new path MTU. Even at 50% packet loss, only 1 in 65,536 results is
+ * wrong.
+ */
 const confirmations = 16;
 const emptyBurstsMax = 4;
 
 /**
- * Returns the cluster-wide MTU: the smallest that any node has measured. It must be the same everywhere, because an
- * interface also drops received packets that exceed its MTU. Returns undefined if an older node does not support this.
+ * Returns the cluster-wide MTU, which is the smallest MTU that any node has measured. The MTU must be the same on all
+ * nodes, because an interface also drops received packets that exceed its MTU. Returns undefined if any node runs an
+ * older version that does not report its path MTU.
  */
 export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pathMtu">[]): number | undefined {
   let smallest = ownMtu;
@@ -23,8 +27,8 @@ export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pa
 }
 
 /**
- * Returns the peers to probe: all peers in a small swarm, otherwise the next node and an evenly spaced sample, so that
- * every node is probed.
+ * Returns the peers to probe. In a small swarm these are all peers. In a large swarm they are an evenly spaced sample
+ * that starts with the next node index, so that every node is probed by some peer.
  */
 export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
   ownSlice: number,
@@ -37,9 +41,10 @@ export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
 }
 
 /**
- * Searches for the largest packet size that reaches a peer, up to the interface MTU. Yields bursts of sizes to send in
- * order, and receives the acknowledged sizes. The last size in a burst is expected to arrive, which distinguishes a low
- * MTU from a dead path. Returns undefined for an unresponsive peer.
+ * Searches for the largest packet size that reaches a peer, up to the interface MTU. The generator yields bursts of
+ * packet sizes to send in order, and receives the sizes that were acknowledged. The last size in each burst is small
+ * enough that it should arrive, which distinguishes a low MTU from an unreachable peer. Returns undefined if the peer
+ * does not respond.
  */
 export function* searchMtu(
   maxMtu: number,

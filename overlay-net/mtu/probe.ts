@@ -6,9 +6,9 @@ import { encodeAddress, encodeMac } from "../netlink/address.ts";
 import { bigEndian16, concatBytes, toDataView } from "../netlink/wire.ts";
 
 /*
- * A probe is a hand-built mesh VXLAN packet, so no interface MTU limits its size. It contains a padded TCP SYN to an
- * address that the peer's nftables rules reject. It therefore follows the same path as task traffic, and needs no ICMP,
- * extra port or process on the peer.
+ * A path MTU probe is a mesh VXLAN packet that is built in user space, so no interface MTU limits its size. The packet
+ * contains a padded TCP SYN to an address that the peer's nftables rules reject with a TCP reset. The probe therefore
+ * follows the same path as task traffic, and needs no ICMP, extra port or process on the peer.
  */
 
 /** The probe fields that the TCP reset echoes back. */

@@ -89,7 +89,7 @@ export interface MarkRule {
   /** The name of the interface that packets must arrive on. */
   readonly from?: string;
   readonly isBlackhole?: true;
-  /** Inverts the match: all other packets continue at the rule with this priority. */
+  /** Inverts the match: packets without the mark jump to the rule with this priority. */
   readonly unmarkedGoto?: number;
 }
 
@@ -245,7 +245,8 @@ type NewLink = Extract<KernelChange, { readonly do: "addBridge" | "addVeth" | "a
 function buildNewLink(change: NewLink, handles: KernelHandles): readonly Attribute[] {
   const common = buildLinkAttributes(change, handles);
   if (change.do === "addBridge") {
-    // By default, the bridge would drop frames for fifteen seconds, age out static ports and snoop on multicast.
+    // Without these settings, the bridge would drop frames for its first fifteen seconds, expire forwarding entries and
+    // snoop on multicast traffic.
     const data: Attribute[] = [
       [bridgeAttribute.forwardDelay, encodeUint32(0)],
       [bridgeAttribute.ageingTime, encodeUint32(0)],
@@ -365,7 +366,10 @@ function buildRouteParts(change: RouteChange, handles: KernelHandles): MessagePa
 const ruleAction = { lookup: 1, goto: 2, blackhole: 6 } as const;
 const invertMatch = 2;
 const ruleAttribute = { from: 3, goto: 4, priority: 6, mark: 10, table: 15, mask: 16, protocol: 21 } as const;
-/** Rules are marked as kernel-owned, because systemd-networkd removes other programs' rules when it starts. */
+/**
+ * Routing rules are marked as created by the kernel, because systemd-networkd removes the rules of other programs when
+ * it starts.
+ */
 const kernelProtocol = 2;
 
 function buildRuleParts(change: MarkRule & { readonly do: string }): MessageParts {

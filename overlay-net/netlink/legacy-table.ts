@@ -8,7 +8,7 @@ import { toDataView } from "./wire.ts";
 const nameLength = 32;
 const infoSizeAt = 80;
 const entriesAt = 40;
-/** Field offsets in each entry. The matches and target follow. */
+/** The field offsets in each iptables rule entry. The rule's matches and target follow these fields. */
 const entry = { next: 90, visited: 92, counters: 96, end: 112 } as const;
 
 /** Builds the buffer that the kernel fills with a table's info. */

@@ -34,9 +34,9 @@ const isUp = 1;
 const allFlagsMask = 0xffffffff;
 
 /**
- * Returns whether a notification may indicate that data plane state was removed. `ownPort` is the netlink port of
- * Skein's own changes. Only links that Skein needs are considered, because every container start and exit causes link
- * notifications.
+ * Returns whether a notification may indicate that data plane state was removed. `ownPort` is the netlink port id
+ * through which Skein makes its own changes. Only Skein's interfaces are considered, because every container start and
+ * exit causes link notifications.
  */
 export function mayAffectDataPlane(message: Message, ownPort: number | undefined): boolean {
   if (ownPort !== undefined && message.port === ownPort) return false;
@@ -60,7 +60,7 @@ export function mayAffectDataPlane(message: Message, ownPort: number | undefined
     case types.deleteSetting:
       return false;
     default:
-      return true; // Routing rules.
+      return true; // All remaining notifications concern routing rules.
   }
 }
 
@@ -90,8 +90,8 @@ function wasTakenDown(link: Uint8Array): boolean {
 }
 
 /**
- * A new interface's notification includes all settings, whereas a change includes only the interface index and one
- * setting.
+ * Returns whether forwarding was just turned off on an interface. The notification for a change has only two attributes
+ * (the interface index and the setting), whereas the notification for a new interface includes all settings.
  */
 function isForwardingOff(setting: Uint8Array): boolean {
   const attributes = parseAttributes(setting, 4);

@@ -1,4 +1,7 @@
-/** Allocates the sequence numbers of netlink requests. The field has 32 bits, so the reply to a larger number would never match. */
+/**
+ * Allocates the sequence numbers of netlink requests. The numbers wrap around at 32 bits, because a larger number would
+ * be truncated and never match its response.
+ */
 export class SequenceNumbers {
   #next = 1;
 

@@ -46,7 +46,8 @@ export function buildDnat(backends: readonly Backend[], isSticky = false): Scrip
   if (!isSticky)
     return script`${dnat} to numgen random mod ${token.number(targets.length)} map { ${formatIndexedMap(targets)} }`;
   const buckets = getStickyBuckets(backends).map(formatTarget);
-  // Uses a fixed seed. Otherwise clients would map to different backends on each node and after each rule change.
+  // The hash uses a fixed seed. Otherwise a client would map to a different backend on each node and after each rule
+  // change.
   return script`${dnat} to jhash ${ip} saddr mod ${token.number(buckets.length)} seed 0x1 map { ${formatIndexedMap(buckets)} }`;
 }
 
@@ -65,7 +66,7 @@ function formatSingleTarget({ address, port }: Backend): Script {
   return script`${host}:${token.port(port)}`;
 }
 
-/** Returns the low 32 bits of the address, which are unique within a network in both families. */
+/** Returns the low 32 bits of the backend's address, which are unique within a network for both IPv4 and IPv6. */
 function getBackendKey({ address }: Backend): number {
   return getFamily(address) === 4 ? parseAddress(address) : Number(parseAddress6(address) & 0xffffffffn);
 }

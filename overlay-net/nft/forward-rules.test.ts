@@ -33,7 +33,7 @@ test("changes nothing when the rules are already correct", () => {
   expect(planForwardRules([...docker, skeinJump, dockerJump, ...skeinChain])).toBeUndefined();
 });
 
-test("moves Skein's jump back after DOCKER-USER when the engine inserts its rules first", () => {
+test("moves the jump to Skein's chain back to right after DOCKER-USER when Docker inserts its own rules before it", () => {
   const [policy = "", chain = "", jump = ""] = docker;
   expect(forwardAfter([policy, chain, skeinJump, jump, ...skeinChain])).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD"]);
   const far = [policy, chain, jump, "-A FORWARD -j REJECT", skeinJump, skeinJump, ...skeinChain];
@@ -55,7 +55,7 @@ test("accepts default bridge traffic only while Docker's rules are missing", () 
   expect(planForwardRules([...docker, skeinJump, dockerJump, ...served])).not.toContain("docker0");
 });
 
-test("overrides only the policy when Docker's chains do not exist", () => {
+test("appends Skein's chain after all existing rules when Docker's chains do not exist", () => {
   expect(forwardAfter(["-P FORWARD DROP", "-A FORWARD -s 192.0.2.1/32 -j DROP"])).toEqual([
     "-s 192.0.2.1/32 -j DROP",
     "-j SKEIN-FORWARD",
@@ -72,7 +72,7 @@ test("removes rules that an older version left in DOCKER-USER", () => {
   expect(planForwardRulesRemoval(rules)).toContain("\n-D DOCKER-USER -m devgroup --src-group 0x4d -j ACCEPT\n");
 });
 
-test("keeps other programs' rules on removal", () => {
+test("keeps the rules of other programs when Skein's rules are removed", () => {
   const lines = ["*filter", "-D FORWARD -j SKEIN-FORWARD", "-F SKEIN-FORWARD", "-X SKEIN-FORWARD", "COMMIT", ""];
   expect(planForwardRulesRemoval([...docker, skeinJump, ...skeinChain])).toBe(lines.join("\n"));
   expect(planForwardRulesRemoval(docker)).toBeUndefined();

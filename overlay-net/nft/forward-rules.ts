@@ -2,9 +2,9 @@ import type { IpFamily } from "../../base/ip/address.ts";
 import { gatewayGroup, linkNames } from "../links/names.ts";
 
 /*
- * Rules for the iptables FORWARD chain. Docker sets its policy to DROP, and a drop in any table is final, so Skein's
- * packets must be accepted in that same chain. Skein's chain comes right after DOCKER-USER, which belongs to the
- * administrator.
+ * Rules for the iptables FORWARD chain. Docker sets the chain's policy to DROP, and a drop in any table is final, so
+ * Skein's packets must be accepted in that same chain. The jump to Skein's chain comes right after DOCKER-USER, so that
+ * the administrator's rules in DOCKER-USER take precedence.
  */
 
 const chain = "SKEIN-FORWARD";
@@ -17,9 +17,9 @@ const accepts: readonly string[] = [
   `-m devgroup --dst-group ${group} -j ACCEPT`,
 ];
 /**
- * Replacements for Docker's default bridge rules, used while those rules are flushed. Tasks without a network use that
- * bridge, and Docker restores its rules only on startup or when firewalld reloads. Docker's other bridges remain
- * isolated from the default bridge.
+ * Replacements for Docker's default bridge rules, used after another process has flushed those rules. Tasks without a
+ * network use the default bridge, and Docker restores its rules only on startup or when firewalld reloads. Docker's
+ * other bridges remain isolated from the default bridge.
  */
 const bridgeAccepts: readonly string[] = [
   "-o docker0 -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT",
@@ -39,7 +39,8 @@ export function planForwardRules(rules: readonly string[], family: IpFamily = 4)
   // A flush removes the jump to DOCKER-USER, but that chain may still contain the administrator's drop rules.
   const isUserSkipped = hasUserChain && !otherRules.includes(userJump);
   const target = isUserSkipped ? [userJump, ...otherRules] : otherRules;
-  // Without Docker's chains, all rules belong to the administrator, so only the policy is overridden.
+  // If Docker's chains do not exist, all existing rules belong to the administrator. Skein's chain then goes last, so
+  // that it overrides only the default policy.
   const at = hasUserChain ? target.lastIndexOf(userJump) + 1 : target.length;
   const isPlaced = isOpen || (!isUserSkipped && forward.length === otherRules.length + 1 && forward[at] === jump);
   const isDockerFlushed =

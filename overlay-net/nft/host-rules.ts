@@ -91,7 +91,10 @@ function getChainNames(port: PortItem): readonly Script[] {
   return port.on === undefined ? [getPortChainName(port)] : [getPortChainName(port), getRestrictedChainName(port)];
 }
 
-/** Builds an incremental update of the local task sets. Both states must have the same `buildFixedHostRules`. */
+/**
+ * Builds an incremental update of the nftables sets that list local tasks. `buildFixedHostRules` must return the same
+ * script for both states.
+ */
 export function diffTaskSets(before: DesiredDataPlane, next: DesiredDataPlane): Script {
   const lines = (verb: Script, from: DesiredDataPlane, other: DesiredDataPlane): readonly Script[] => {
     const otherSets = new Map(buildTaskSets(other).map(({ name, members }) => [name, new Set(members)]));
@@ -115,7 +118,8 @@ function buildTaskSets(desired: DesiredDataPlane): readonly TaskSet[] {
   const type = script`ipv4_addr`;
   const pairs = desired.tasks.map(toMeshAddressToken).map((address) => script`${address} . ${address}`);
   return [
-    // nft cannot compare two fields, so hairpin packets are matched with a set of address pairs.
+    // nft cannot compare the source address with the destination address, so hairpin packets are matched against a set
+    // of identical address pairs.
     { name: script`itself`, type: script`${type} . ${type}`, members: pairs },
     { name: script`confined`, type, members: desired.tasks.filter((task) => task.confined).map(toMeshAddressToken) },
     ...groupTasksByNetwork(desired).map(({ name, addresses }) => ({ name, type, members: addresses })),
@@ -132,7 +136,10 @@ export function getMeshSubnets({ self, peers }: Pick<DesiredDataPlane, "self" | 
   return getBlocksInUse(self.meshPool, (block) => used.has(block));
 }
 
-/** Whether the IPv4 address is on the routing mesh. The mesh grows beyond its pool from node index 256 on. */
+/**
+ * Returns whether the IPv4 address is on the routing mesh. Nodes with an index of 256 or higher have mesh addresses
+ * beyond the mesh pool.
+ */
 export function isMeshAddress(address: string, nodes: Pick<DesiredDataPlane, "self" | "peers">): boolean {
   return getMeshSubnets(nodes).some((subnet) => contains(parseSubnet(subnet), parseAddress(address)));
 }
@@ -154,8 +161,8 @@ function buildSets(desired: DesiredDataPlane): readonly Script[] {
   return [
     buildNodeMacMap(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
-    // Pairs each node's address with its mesh subnet. Within that subnet, a packet from the node's own address would
-    // appear to come from the mesh.
+    // Pairs each node's host address with its mesh subnet. Requests from a node's host address to a task on that same
+    // node are masqueraded, because the node would otherwise receive its own address from the mesh.
     script`set own { type ipv4_addr . ipv4_addr; flags interval; ${formatElements(nodeSubnets)} }`,
   ];
 }
@@ -181,14 +188,15 @@ function buildFilterChains(desired: DesiredDataPlane): readonly Script[] {
     script`  iifgroup ${group} fib saddr . iif oif missing drop`,
     script`}`,
     ...buildConnectionChains(4, { slice, gateway, meshPool: self.meshPool }),
-    // Tasks may reach each other over shared networks or published ports, but not by mesh address.
+    // Tasks may reach each other over shared networks or published ports, but not directly through their mesh
+    // addresses.
     script`chain apart {`,
     script`  type filter hook forward priority 0;`,
     script`  ip daddr ${formatMeshSubnets(desired)} iifname != "${linkNames.mesh}" ct state new ct status and dnat == 0 jump together`,
     script`  iifgroup ${group} ip saddr @confined ct state new goto refuse`,
     script`}`,
-    // Tasks that share a network are exempt, because Docker Engine may resolve a local container's name to its mesh
-    // address.
+    // Tasks that share a network may use each other's mesh addresses, because the Docker Engine may resolve a local
+    // container's name to its mesh address.
     script`chain together {`,
     ...groupTasksByNetwork(desired).map(({ name }) => script`  ip saddr @${name} ip daddr @${name} accept`),
     script`  goto refuse`,
@@ -213,19 +221,19 @@ export function buildConnectionChains(
     script`  ${mesh} ct state invalid drop`,
     script`  ${mesh} ct state new ${ip} daddr != ${slice} drop`,
     script`  ${mesh} ct state new ct mark set ether saddr map @node_by_mac`,
-    // A UDP client may switch to another node while using the same socket, which is still the same conntrack entry
-    // here.
+    // Update the mark on every UDP packet. A UDP client may switch to another ingress node while using the same socket,
+    // and its packets then still match the same conntrack entry on this node.
     script`  ${mesh} meta l4proto udp ct direction original ct mark set ether saddr map @node_by_mac`,
     script`  iifgroup ${group} ct direction reply ${marked} meta mark set ct mark`,
     script`}`,
-    // The mark has already selected the route. If left in place, it would route the outer VXLAN packet back into the
-    // mesh.
+    // Clear the mark once it has selected the route. Otherwise the mark would also route the outer VXLAN packet back
+    // into the mesh.
     script`chain unmark {`,
     script`  type filter hook postrouting priority 300;`,
     script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" rt ${ip} nexthop != ${toAddressToken(getLegacyHop(meshPool, family))} meta mark set meta mark and ${replyMarkRest}`,
     script`}`,
-    // Another node may still send traffic to a task that has exited. Reject it through the ingress node so that the
-    // client does not have to time out.
+    // Another node may still send requests to a task that has exited. Reject them, with the rejection routed back
+    // through the ingress node, so that the client does not have to wait for a timeout.
     script`chain dead {`,
     script`  type filter hook prerouting priority -90;`,
     script`  ${ip} daddr ${slice} ${ip} daddr != ${gateway} fib daddr oif missing goto refuse`,
@@ -238,7 +246,7 @@ export function buildConnectionChains(
   ];
 }
 
-/** Builds the map used by `buildConnectionChains`. */
+/** Builds the nftables map from each peer's MAC address to its packet mark. `buildConnectionChains` uses this map. */
 export function buildNodeMacMap({ peers }: DesiredDataPlane): Script {
   const marks = peers.map((peer) => script`${getMeshMac(peer.slice)} : ${formatReplyMark(peer.slice)}`);
   return script`map node_by_mac { type ether_addr : mark; ${formatElements(marks)} }`;
@@ -248,7 +256,9 @@ function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
   const slices = desired.peers.map(({ slice }) => token.subnet(getNodeSubnet(desired.self.meshPool, slice)));
   return [
     script`set others { type ipv4_addr; flags interval; ${formatElements(slices)} }`,
-    // The relay sends to tasks without NAT. Pool addresses that are not assigned to a node may belong to other hosts.
+    // The first rule matches traffic to other nodes' subnets, including relay traffic, which is not NATed. The second
+    // rule matches only DNATed traffic, because pool addresses that are not assigned to a node may belong to unrelated
+    // hosts.
     ...buildMeshOnlyChain([
       script`ip daddr @others`,
       script`ip daddr ${formatMeshSubnets(desired)} ct direction original ct status dnat`,
@@ -298,7 +308,7 @@ function buildNatChains({ self, tasks }: DesiredDataPlane): readonly Script[] {
     script`chain translate_out { type nat hook output priority -100; ${publish}; }`,
     script`chain masquerade_out {`,
     script`  type nat hook postrouting priority 100;`,
-    // Without SNAT, these tasks would reply to the client over a different interface.
+    // These tasks have other routes, so without SNAT they would reply to the client over a different interface.
     ...tasks
       .filter((task) => task.hasOtherRoutes)
       .map((task) => script`  ip daddr ${toMeshAddressToken(task)} snat to ${gateway}`),

@@ -4,17 +4,16 @@ import { gatewayGroup } from "../links/names.ts";
 import { type Script, script, token } from "./script.ts";
 
 /*
- * Tasks send DNS queries to port 53 of their node's mesh address. The resolver listens on a different port, because on
- * Linux a socket on port 53 of one address conflicts with a DNS server, such as dnsmasq, that binds port 53 on all
- * addresses.
+ * Tasks send DNS queries to port 53 of their node's mesh address, but the resolver listens on a different port. On
+ * Linux, a socket on port 53 would conflict with a DNS server such as dnsmasq that binds port 53 on all addresses.
  *
- * The port is rewritten statelessly just before the socket instead of with DNAT. Connection tracking and the host's
- * firewall therefore see port 53, and firewall rules that allow DNS from tasks keep working.
+ * Instead of using DNAT, the rules rewrite the port statelessly just before the packet reaches the socket. Connection
+ * tracking and the host's firewall therefore see port 53, and firewall rules that allow DNS from tasks keep working.
  */
 
 /**
- * The resolver uses the first free port. These ports are above the kernel's ephemeral range, and are fixed so that a
- * restart changes no rule.
+ * The resolver uses the first of these ports that is free. The ports are above the kernel's ephemeral range, and they
+ * are fixed so that a restart does not change any nftables rules.
  */
 export const resolverPorts = [61_053, 61_153, 61_253, 61_353, 61_453] as const;
 
@@ -25,8 +24,8 @@ export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: De
   const protocols = [script`udp`, script`tcp`];
   const toResolver = script`iifgroup ${group} ip daddr ${gateway}`;
   return [
-    // The first NAT decision is final, so this no-op DNAT stops a container that publishes port 53 on all addresses
-    // from capturing the queries.
+    // Only the first NAT rule that matches a connection takes effect. This no-op DNAT therefore stops a container that
+    // publishes port 53 on all addresses from capturing the DNS queries.
     script`chain dns_keep {`,
     script`  type nat hook prerouting priority -110;`,
     script`  ${toResolver} meta l4proto { tcp, udp } th dport 53 dnat to ${gateway}:53`,

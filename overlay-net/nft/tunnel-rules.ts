@@ -5,8 +5,9 @@ import { defineTable, formatElements, replaceTable } from "./builders.ts";
 import { joinScripts, type Script, script, token } from "./script.ts";
 
 /*
- * A VXLAN accepts frames from any sender on every host address, so these rules allow only cluster nodes. Other software
- * may use VXLANs on the same port, so the rules match only Skein's VXLAN identifiers, which the kernel keeps unique.
+ * A VXLAN interface accepts frames from any sender on every host address, so these rules drop frames that do not come
+ * from cluster nodes. Other software may use VXLANs on the same UDP port, so the rules match only Skein's VXLAN
+ * identifiers. The kernel ensures that no other VXLAN on the port has the same identifier.
  */
 
 export interface Tunnels extends Pick<DesiredDataPlane, "self" | "peers" | "networks"> {
@@ -20,13 +21,13 @@ export function buildTunnelRules(tunnels: Tunnels): readonly Script[] {
 }
 
 /**
- * Builds the equivalent of `buildTunnelRules` as a separate table for nodes with IPv6 addresses. A VXLAN listens only in the
- * family of its local address.
+ * Builds the equivalent of `buildTunnelRules` as a separate table for nodes whose data path address is IPv6. A VXLAN
+ * listens only on the IP family of its local address.
  */
 export function buildTunnelTable6(tunnels: Tunnels): readonly Script[] {
   if (!isOverIpv6(tunnels)) return [];
-  // Untracked, as in the IPv4 table. Matching on `ct state` makes the kernel reassemble IPv6 fragments before the
-  // filter sees them.
+  // VXLAN packets are excluded from connection tracking, as in the IPv4 table. The `ct state` match is there to make
+  // the kernel reassemble IPv6 fragments before the filter sees them.
   const untracked = script`udp dport ${token.port(tunnels.self.dataPathPort)} ct state != untracked notrack`;
   return [
     replaceTable(script`ip6 skein`, [
@@ -50,9 +51,9 @@ function getNftFamily(tunnels: Pick<Tunnels, "self">): Script {
 }
 
 /**
- * Builds the sender filter as a standalone script. It runs before a VXLAN is created or a node is added, so that the
- * new node's packets are accepted immediately. It only adds nodes; the full table update that follows removes nodes
- * that left or changed address.
+ * Builds a standalone script for the rules that accept VXLAN packets only from cluster nodes. The script runs before a
+ * VXLAN is created or a node is added, so that packets from the new node are accepted immediately. It only adds nodes.
+ * The full table update that follows removes nodes that left or changed their address.
  */
 export function buildEarlyTunnelRules(tunnels: Tunnels): Script {
   const table = script`${getNftFamily(tunnels)} skein`;
@@ -80,6 +81,6 @@ function buildNodeSet({ self, peers }: Tunnels): Script {
 function buildDropRule({ self, networks, attached }: Tunnels): Script {
   const vnis = new Set([meshVni, ...[...networks.values()].map(({ vni }) => vni), ...attached]);
   const vniTokens = [...vnis].sort((left, right) => left - right).map(token.vni);
-  // The identifier follows the UDP header and the first word of the VXLAN header.
+  // The VXLAN identifier is at bit offset 96, after the UDP header and the first 32 bits of the VXLAN header.
   return script`udp dport ${token.port(self.dataPathPort)} @th,96,24 { ${joinScripts(vniTokens, ", ")} } ${getNftFamily({ self })} saddr != @nodes drop`;
 }

@@ -23,7 +23,7 @@ test.each([
   ["that started before any backend was ready is stale", 514, "192.0.2.1:514", true],
   ["to a host process is not stale", 123, "192.0.2.1:123", false],
   ["to a port published by Docker itself is not stale", 53, "172.17.0.2:53", false],
-])("on the host, a flow %s", (_, port, backend, expected) => {
+])("on the host, a UDP flow %s", (_, port, backend, expected) => {
   const [address = "", backendPort] = backend.split(":");
   const isStale = isStaleOnHost({ self, peers: [], ports: [syslog] }, new Set(["127.0.0.1", "192.0.2.1"]));
   expect(isStale({ address: "192.0.2.1", port, backend: address, backendPort: Number(backendPort) })).toBe(expected);
@@ -34,7 +34,7 @@ test("ignores outbound flows that only pass through the host, regardless of port
   expect(isStale({ address: "192.0.2.9", port: 514, backend: "192.0.2.9", backendPort: 514 })).toBe(false);
 });
 
-test("considers only flows to virtual IPs inside a container", () => {
+test("checks only flows to virtual IPs when looking for stale flows inside a container", () => {
   const isStale = isStaleInContainer([makeService("10.0.1.100", ["10.0.1.10"]), makeService("10.0.1.101", [])]);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.10" })).toBe(false);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.11" })).toBe(true);
@@ -42,7 +42,7 @@ test("considers only flows to virtual IPs inside a container", () => {
   expect(isStale({ address: "127.0.0.11", backend: "127.0.0.11" })).toBe(false);
 });
 
-test("reports possible stale flows in a container only when a backend is removed", () => {
+test("reports that a container may have stale flows only when a backend is removed", () => {
   const [one, two] = [makeService("10.0.1.100", ["10.0.1.10"]), makeService("10.0.1.100", ["10.0.1.10", "10.0.1.11"])];
   expect(removesBackend([one], [two, makeService("10.0.1.101", ["10.0.1.12"])])).toBe(false);
   expect(removesBackend([two], [one])).toBe(true);

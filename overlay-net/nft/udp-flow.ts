@@ -5,8 +5,9 @@ import { getMeshSubnets } from "./host-rules.ts";
 import type { VirtualService } from "./vip-rules.ts";
 
 /**
- * A group of UDP flows with the same NAT mapping. nftables NAT rules apply only to a flow's first packet. A UDP flow
- * never expires while its client keeps sending, so it would stay pinned to a removed backend, or to no backend.
+ * A group of UDP flows with the same NAT mapping. NAT rules are evaluated only for the first packet of a flow, and a
+ * UDP flow never expires while its client keeps sending. Unless its conntrack entry is deleted, a flow therefore keeps
+ * going to a removed backend, or to no backend at all.
  */
 export interface UdpFlow {
   /** The address that clients send to. */
@@ -18,8 +19,8 @@ export interface UdpFlow {
 }
 
 /**
- * Returns a predicate for stale flows on the host: flows whose backend was removed, or that started when no backend was
- * ready. The set holds this host's addresses.
+ * Returns a predicate that matches stale UDP flows on the host: flows whose backend was removed, or that started when
+ * no backend was ready.
  */
 export function isStaleOnHost(
   desired: Pick<DesiredDataPlane, "self" | "peers" | "ports">,
@@ -55,7 +56,8 @@ function createStalePredicate(
     const backends = backendsByKey.get(port);
     if (backend === address) return backends !== undefined && hostAddresses.has(address);
     if (backends?.has(`${backend}:${backendPort}`)) return false;
-    // NAT to an address outside the mesh belongs to other software, such as Docker's own published ports.
+    // A flow that is NATed to an address outside the mesh belongs to other software, such as Docker's own published
+    // ports, and is left alone.
     return isMesh(backend);
   };
 }
@@ -79,8 +81,8 @@ export function removesBackend(before: readonly VirtualService[], after: readonl
 }
 
 /**
- * Returns whether the change only adds backends to services that already had some, so that clients are served with or
- * without it.
+ * Returns whether the change only adds backends to services that already have backends. Such a change can be delayed,
+ * because clients are served in the meantime.
  */
 export function onlyAddsBackends(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
   if (removesBackend(before, after)) return false;

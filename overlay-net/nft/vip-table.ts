@@ -4,13 +4,14 @@ import { familyKeywords, joinScripts, type Script, script, toAddressToken, token
 import { buildBaseChains, type VirtualService } from "./vip-rules.ts";
 
 /*
- * The nftables table that balances virtual IPs in a container, laid out so that an update changes only map elements. `backends` maps a
- * virtual IP and a slot number to a task. `services` sends a virtual IP to the chain that picks a slot, and all services with the same
- * number of slots share that chain. A chain per service would make every update slower with each service, because libnftables reads all
- * chains and sets from the kernel before it changes a rule.
+ * The nftables table that load-balances virtual IPs inside a container. It is laid out so that an update changes only
+ * map elements. Each service's backends are numbered, and these numbers are called slots. The `backends` map translates
+ * a virtual IP and a slot to a task address. The `services` map sends a virtual IP to a chain that picks a slot, and
+ * all services with the same number of slots share that chain. With one chain per service, updates would get slower as
+ * services are added, because libnftables reads all chains and sets from the kernel before it changes a rule.
  */
 
-/** The entry of each virtual IP. */
+/** Maps each virtual IP to its backends. */
 export type VipTable = ReadonlyMap<string, VipEntry>;
 
 interface VipEntry {
@@ -27,7 +28,10 @@ export function supportsVipTable(version: string): boolean {
   return major * 1e6 + minor * 1e3 + patch >= 1_000_006;
 }
 
-/** Builds the table of these services. Backends keep their slots in `previous` where possible, so that the two tables differ little. */
+/**
+ * Builds the table for these services. Where possible, each backend keeps the slot number that it had in `previous`, so
+ * that the update is small.
+ */
 export function buildVipTable(services: readonly VirtualService[], previous?: VipTable): VipTable {
   return new Map(services.map((service) => [service.address, buildEntry(service, previous?.get(service.address))]));
 }
@@ -62,7 +66,10 @@ export function writeVipTable(table: VipTable, isNew: boolean): Script {
   return joinScripts(lines, "\n");
 }
 
-/** The nft script that turns `before` into `after`; empty if they are equal, and undefined if IPv6 is added or removed. */
+/**
+ * Returns the nft script that turns `before` into `after`. The script is empty if the tables are equal, and undefined
+ * if IPv6 is added or removed.
+ */
 export function diffVipTable(before: VipTable, after: VipTable): Script | undefined {
   const families = getFamilies(after);
   if (families.length !== getFamilies(before).length) return undefined;
@@ -108,7 +115,7 @@ interface Element {
   readonly value?: Script;
 }
 
-/** The elements that `entry` needs and `other` does not. */
+/** Returns the set and map elements that `entry` needs but `other` does not have. */
 function findMissingElements(
   address: string,
   entry: VipEntry | undefined,
@@ -126,7 +133,10 @@ function findMissingElements(
   return [...slots, { set: script`services`, key, value: script`goto ${getPickerName(entry)}` }];
 }
 
-/** One entry for each chain that the table needs, by the chain's name. */
+/**
+ * Returns the backend-selection chains that the table needs. Each chain name maps to one of the entries that use the
+ * chain.
+ */
 function getPickers(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
   const served = [...table].filter(([address, { slots }]) => slots.length > 0 && getFamily(address) === family);
   return new Map(served.map(([, entry]) => [getPickerName(entry), entry]));
@@ -141,6 +151,7 @@ function buildPickerChain(family: IpFamily, entry: VipEntry): Script {
   const count = token.number(entry.slots.length);
   const slot = entry.isSticky ? script`jhash ${ip} saddr mod ${count} seed 0x1` : script`numgen random mod ${count}`;
   const dnat = (pick: Script): Script => script`dnat to ${ip} daddr . ${pick} map @backends;`;
-  // The second rule falls back to slot 0 if a transaction removes the chosen slot between the two lookups.
+  // The second rule falls back to the first backend (slot 0) if an update removes the randomly chosen backend while the
+  // packet is being processed.
   return script`chain ${getPickerName(entry)} { ${dnat(slot)} ${dnat(script`numgen random mod 1`)} }`;
 }

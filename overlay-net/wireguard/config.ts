@@ -24,13 +24,14 @@ const keepaliveSeconds = 25;
 interface LocalPeerSettings {
   readonly port: number;
   readonly translatedTo: string | undefined;
-  /** Undefined for a key that cannot be used. */
+  /** Returns the preshared key for a peer, or undefined if the peer's public key is invalid. */
   presharedKeyWith(publicKey: string): string | undefined;
 }
 
 /** Returns the WireGuard peers for the nodes that have a key. */
 export function buildWireguardPeers(nodes: readonly PeerItem[], local: LocalPeerSettings): readonly WireguardPeer[] {
-  // A node that claims another node's key must not be able to take away that node's address.
+  // Nodes that report the same public key share one WireGuard peer. Otherwise a node could remove another node's tunnel
+  // address by claiming that node's key.
   const byKey = Map.groupBy(nodes, (node) => node.wireguard?.publicKey);
   return [...byKey].flatMap(([publicKey, holders]) => {
     const [node] = holders;
@@ -65,15 +66,16 @@ export function parseDump(dump: string): WireguardConfig {
 }
 
 export interface ConfigChange {
-  /** For `wg addconf`; empty if there is nothing to set. */
+  /** The input for `wg addconf`, or an empty string if there is nothing to set. */
   readonly text: string;
   /** The public keys of the peers to remove afterwards. */
   readonly removedKeys: readonly string[];
 }
 
 /**
- * Returns only the settings that differ, so that existing sessions continue. A learned endpoint is kept, even when the
- * peer's key changes, unless the desired endpoint differs from `before`.
+ * Returns only the settings that differ, so that existing WireGuard sessions continue. A peer endpoint that WireGuard
+ * has learned is kept, even when the peer's key changes. It is replaced only if the configured endpoint has changed
+ * since `before`.
  */
 export function diffConfig(observed: WireguardConfig, desired: WireguardConfig, before = desired): ConfigChange {
   const [current, previous] = [indexByAddress(observed), indexByAddress(before)];

@@ -17,7 +17,7 @@ function buildConfig(...nodes: PeerItem[]): WireguardConfig {
 
 const learned = parseDump("private\tpublic\t4790\toff\nkey2\tshared\t203.0.113.9:61000\t240.0.0.2/32\t17\t0\t0\t25\n");
 
-test("uses a node's own address as its endpoint unless it is behind a different NAT", () => {
+test("uses a peer's data path address as its WireGuard endpoint unless the peer is behind a different NAT router", () => {
   const translated = [node(3, { translatedTo: "203.0.113.1" }), node(4, { translatedTo: "203.0.113.9" })];
   expect(buildConfig(node(2), ...translated, node(5, {}, "fd00::5")).peers.map(({ endpoint }) => endpoint)).toEqual([
     "192.0.2.2:4790",
@@ -27,7 +27,7 @@ test("uses a node's own address as its endpoint unless it is behind a different 
   ]);
 });
 
-test("keeps a learned endpoint, even across a key change, until the node's address changes", () => {
+test("keeps the endpoint that WireGuard learned for a peer, even across a key change, until the peer's address changes", () => {
   const before = buildConfig(node(2));
   expect(diffConfig(learned, before)).toEqual({ text: "", removedKeys: [] });
   expect(diffConfig(learned, buildConfig(node(2, { publicKey: "next" })), before)).toEqual({

@@ -4,7 +4,8 @@ import type { Assignments, PeerItem, SelfItem } from "../../model/task/assignmen
 
 /*
  * The WireGuard device is the only interface in a dedicated network namespace, which also holds the UDP sockets of
- * encrypted VXLANs. Plaintext therefore has no path in or out, without needing any routes or firewall rules.
+ * encrypted VXLANs. Unencrypted traffic therefore cannot enter or leave that namespace, and no routes or firewall rules
+ * are needed to enforce this.
  */
 
 export const wireguardLink = "skein-wg";
@@ -12,8 +13,8 @@ export const wireguardLink = "skein-wg";
 export const wireguardOverhead = 80;
 
 /**
- * Returns a node's address inside the WireGuard tunnel. The range is reserved, so a VXLAN's local address shows whether
- * it is encrypted.
+ * Returns a node's address inside the WireGuard tunnel. The address is in a reserved range, so the local address of a
+ * VXLAN shows whether that VXLAN is encrypted.
  */
 export function getTunnelAddress(slice: number): string {
   return `240.0.${slice >>> 8}.${slice & 255}`;
@@ -29,7 +30,7 @@ export function getVxlanEndpoint(
 
 /** This node as the sender of VXLAN packets. */
 export interface VxlanSender extends SelfItem {
-  /** The data path address is not assigned to the host. */
+  /** True if the data path address is not assigned to any of the host's interfaces. */
   readonly isBehindNat?: boolean;
 }
 
@@ -49,8 +50,8 @@ export function getMeshMtu(self: SelfItem, unencryptedMtu: number): number {
 }
 
 /**
- * Returns whether this node may rotate its key pair to the given generation. Nodes rotate one at a time: WireGuard
- * queues packets while one peer changes its key, but would drop them if both did.
+ * Returns whether this node may rotate its key pair to the given generation. Nodes rotate one at a time, because
+ * WireGuard queues packets while one peer changes its key but drops them if both peers change their keys at once.
  */
 export function isNextToRotate(slice: number, peers: readonly PeerItem[], generation: number): boolean {
   return peers.every((peer) => peer.slice >= slice || (peer.wireguard?.generation ?? generation) === generation);

@@ -59,8 +59,8 @@ class KernelError extends Error {
 }
 
 /**
- * Serializes link changes across the process. The kernel uses one lock for all of them, and each waiting change would
- * occupy a thread.
+ * Serializes interface changes across the process. The kernel uses a single lock for all such changes, so each
+ * concurrent change would block a worker thread while it waits.
  */
 const routeQueue = new SerialQueue();
 /** Serializes nftables calls, because libnftables is not documented as thread-safe. */
@@ -68,7 +68,10 @@ const ruleQueue = new SerialQueue();
 /** The error codes that mean that an object does not exist. */
 const notFoundCodes: ReadonlySet<string> = new Set(["ENODEV", "ENOENT", "ESRCH"]);
 const packetMax = 1 << 17;
-/** The maximum number of cached interface indexes. Container interfaces are short-lived. */
+/**
+ * The maximum number of cached interface indexes. The limit is needed because container interfaces are constantly
+ * created and removed.
+ */
 const indicesMax = 100;
 /** A shared receive buffer for non-blocking reads. Each packet is copied out immediately. */
 const receiveBuffer = new Uint8Array(packetMax);
@@ -115,7 +118,7 @@ export class NetworkStack {
     });
   }
 
-  /** Returns the input for `observePeerTable`. */
+  /** Returns the interfaces, neighbour entries and forwarding entries that `observePeerTable` needs. */
   async peers(): Promise<ObservedPeers> {
     return { links: await this.links(), neighbours: await this.neighbours(), forwarding: await this.forwarding() };
   }
@@ -126,7 +129,8 @@ export class NetworkStack {
 
   async routes(family: IpFamily = 4): Promise<readonly RouteRow[]> {
     const rows = await this.#list((sequence) => dumpRequests.routes(family, sequence));
-    // A kernel without IPv6 responds with the routes of all other families.
+    // Filter by IP family, because a kernel without IPv6 responds to an IPv6 request with the routes of all other
+    // families.
     return rows.filter((body) => body[0] === kernelFamily[family]).map(parseRoute);
   }
 
@@ -151,7 +155,10 @@ export class NetworkStack {
     return this.#port;
   }
 
-  /** Returns counters of nftables changes: by any process, and by processes other than Skein. */
+  /**
+   * Returns two counters of nftables changes: `all` counts changes by any process, and `foreign` counts changes by
+   * processes other than Skein.
+   */
   async ruleChanges(): Promise<{ readonly all: number; readonly foreign: number }> {
     const socket = this.#rulesSocket();
     return ruleQueue.run(async () => {
@@ -164,8 +171,8 @@ export class NetworkStack {
   async udpFlows(family: IpFamily = 4): Promise<readonly TrackedFlow[]> {
     const socket = this.#rulesSocket();
     return ruleQueue.run(async () => {
-      // Checks the count first, because a dump scans the connections of all namespaces and most of Skein's namespaces
-      // have none.
+      // Check the number of conntrack entries first. A dump scans the connections of all namespaces, and most of
+      // Skein's namespaces have no connections.
       const [count = new Uint8Array()] = await this.#request(socket, buildFlowCountRequest);
       if (parseFlowCount(count) === 0) return [];
       const rows = await this.#request(socket, (sequence) => buildFlowsRequest(family, sequence), { isList: true });
@@ -192,7 +199,7 @@ export class NetworkStack {
     });
   }
 
-  /** Whether all these nft tables exist, such as "ip skein". */
+  /** Returns whether all of the given nftables tables exist. Each name includes the family, such as "ip skein". */
   async hasTables(names: readonly string[]): Promise<boolean> {
     const socket = this.#rulesSocket();
     const rows = await ruleQueue.run(() => this.#request(socket, buildTablesRequest, { isList: true }));
@@ -212,7 +219,9 @@ export class NetworkStack {
     });
   }
 
-  /** Returns the errors in the order of the changes. All other changes were applied. */
+  /**
+   * Applies a batch of changes and returns the errors of the failed changes, in order. All other changes were applied.
+   */
   async #applyBatch(changes: readonly KernelChange[]): Promise<readonly KernelError[]> {
     const indices = new Map<string, number>();
     for (const name of new Set(changes.flatMap(getRequiredLinks))) indices.set(name, await this.#getLinkIndex(name));
@@ -230,12 +239,12 @@ export class NetworkStack {
       const messages = changes.map((change, at) => encodeChange(change, from + at, numbers));
       const socket = this.#routeSocket();
       await send(socket, concatBytes(messages));
-      // Each change is acknowledged.
+      // The kernel acknowledges each change separately.
       const failures: KernelError[] = [];
       for (let pending = changes.length; pending > 0; ) {
         for (const message of parseMessages(await this.#receiveResponse(socket))) {
           const change = changes[message.sequence - from];
-          if (message.type !== errorType || change === undefined) continue; // A leftover response to an earlier call that failed halfway.
+          if (message.type !== errorType || change === undefined) continue; // Skip responses that are left over from an earlier call that failed halfway.
           pending -= 1;
           this.#port = message.port;
           const error = parseError(message);
@@ -248,7 +257,10 @@ export class NetworkStack {
     }
   }
 
-  /** Validates the cached index first, because that check takes no kernel locks. */
+  /**
+   * Returns an interface's index. A cached index is revalidated instead of looked up again, because the validation
+   * takes no kernel locks.
+   */
   async #getLinkIndex(name: string): Promise<number> {
     const socket = this.#routeSocket();
     const known = this.#indices.get(name);
@@ -264,7 +276,7 @@ export class NetworkStack {
     return index;
   }
 
-  /** Reads the response to a request. It is already queued when `send` resolves. */
+  /** Reads the response to a netlink request. The kernel has already queued the response when `send` resolves. */
   async #receiveResponse(socket: number): Promise<Uint8Array> {
     const packet = receive(socket, receiveBuffer);
     if (packet === "lost") throw new Error("netlink: the kernel's response was lost");
@@ -285,7 +297,7 @@ export class NetworkStack {
     await send(socket, request(sequence));
     const bodies: Uint8Array[] = [];
     for (;;) {
-      // The kernel generates a dump as it is read.
+      // The kernel generates a dump while the dump is being read, so the read runs in a worker thread.
       const packet = await (isList ? receiveNext(socket, new Uint8Array(packetMax)) : this.#receiveResponse(socket));
       const messages = parseMessages(packet);
       for (const message of messages.filter((candidate) => candidate.sequence === sequence)) {
@@ -328,7 +340,10 @@ function describe({ do: action, ...values }: KernelChange): string {
   return `${action} ${JSON.stringify(values)}`;
 }
 
-/** Batches changes. Link creations and deletions are sent alone, because later changes need the link's index. */
+/**
+ * Groups changes into batches. Each creation or deletion of an interface gets a separate batch, because later changes
+ * need the interface's index.
+ */
 function batchChanges(changes: readonly KernelChange[]): readonly (readonly KernelChange[])[] {
   const groups: KernelChange[][] = [];
   let last: KernelChange[] | undefined;

@@ -7,13 +7,13 @@ import { checkResult, closeSocket, libc } from "./ffi.ts";
 /** SOCK_DGRAM, SOCK_NONBLOCK and SOCK_CLOEXEC. */
 const datagram = 2 | 0o4000 | 0o2000000;
 const packetFamily = 17;
-/** IP_MTU_DISCOVER and IPV6_MTU_DISCOVER, each with its level. */
+/** The socket option level and number of IP_MTU_DISCOVER and IPV6_MTU_DISCOVER. */
 const discovery = { 4: [0, 10], 6: [41, 23] } as const;
 /** IP_PMTUDISC_PROBE: sets Don't Fragment and ignores the kernel's cached path MTU. */
 const pmtuProbeMode = 3;
 const getLinkIndex = 0x8933;
 
-/** Opens a UDP socket on the address that never fragments its packets. */
+/** Opens a UDP socket that is bound to the address and never fragments its packets. */
 export function openDontFragmentSocket(address: string): number {
   const [level, option] = discovery[getFamily(address)];
   return openSocket(kernelFamily[getFamily(address)], (socket) => {

@@ -14,7 +14,10 @@ import { getIpv6Sysctls, setSysctls } from "../host/sysctl.ts";
 import type { NetworkStack } from "../kernel/network-stack.ts";
 import { deleteFlows } from "../nft/udp-flows.ts";
 
-/** Routes IPv6 between external networks, the mesh and local tasks while any task or port needs it. */
+/**
+ * Routes IPv6 traffic between external networks, the routing mesh and local tasks, for as long as any task or published
+ * port needs IPv6.
+ */
 export class Ipv6Router {
   readonly #host: NetworkStack;
   readonly #forwarding: Ipv6Forwarding;
@@ -22,7 +25,10 @@ export class Ipv6Router {
   readonly #marker: string;
   #isUsed: boolean;
   #bridges: readonly number[] = [];
-  /** The last applied value of each part. Undefined forces the next call to reapply that part. */
+  /**
+   * The last applied state of the interfaces, the nftables rules and the UDP ports. Setting a field to undefined makes
+   * the next call reapply it.
+   */
   #links: string | undefined;
   #rules: string | undefined;
   #udpPorts: string | undefined;
@@ -35,7 +41,7 @@ export class Ipv6Router {
     this.#isUsed = existsSync(this.#marker);
   }
 
-  /** mesh0 must exist. */
+  /** The mesh0 interface must already exist. */
   async apply(desired: DesiredDataPlane): Promise<void> {
     if (!routesIpv6(desired)) return this.remove();
     if (!this.#isUsed) writeFileSync(this.#marker, "");
@@ -47,7 +53,7 @@ export class Ipv6Router {
     );
     if (rules !== this.#rules) await this.#host.nft(rules);
     this.#rules = rules;
-    this.#forwarding.enable(); // Enabled only after the rules are in place, because they stop the host from forwarding arbitrary traffic.
+    this.#forwarding.enable(); // Enable forwarding only after the rules are in place, because the rules stop the host from forwarding arbitrary traffic.
     if (!this.#isAllowed) await allowForwarding(6);
     this.#isAllowed = true;
     const udp = getDirectIpv6Ports(desired.ports).filter(({ protocol }) => protocol === "udp");

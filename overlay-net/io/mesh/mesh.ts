@@ -37,7 +37,7 @@ export interface MeshOptions {
   readonly host: NetworkStack;
   /** Returns WireGuard's namespace. */
   readonly wireguard: () => Promise<NetworkStack>;
-  /** Returns the current value of `Tunnels.attached`. */
+  /** Returns the VXLAN identifiers of the networks that currently have containers attached. */
   readonly attached: () => Tunnels["attached"];
 }
 
@@ -55,7 +55,9 @@ export class Mesh {
   #senderFilter: string | undefined;
   #links: string | undefined;
   #applied: { readonly desired: DesiredDataPlane; readonly mtu: number } | undefined;
-  /** The applied rules: the desired state that they were built from, and its `buildFixedHostRules`. */
+  /**
+   * The desired state from which the current rules were built, and the output of `buildFixedHostRules` for that state.
+   */
   #rules: { readonly desired: DesiredDataPlane; readonly fixedRules: string } | undefined;
   /** The serialized inputs of `#rules`. */
   #inputs: string | undefined;
@@ -67,7 +69,10 @@ export class Mesh {
     this.#options = options;
   }
 
-  /** Restricts the VXLANs to packets from the cluster's nodes. Must resolve before a VXLAN is created or a new node is added to one. */
+  /**
+   * Installs rules so that the VXLAN interfaces accept packets only from cluster nodes. Must resolve before a VXLAN is
+   * created or a new node is added to a VXLAN.
+   */
   async guard(tunnels: Omit<Tunnels, "attached">): Promise<void> {
     await this.#scripts.run(async () => {
       const senderFilter = buildEarlyTunnelRules({ ...tunnels, attached: this.#options.attached() });
@@ -78,15 +83,19 @@ export class Mesh {
   }
 
   /**
-   * Applies the desired state. Parts that have not changed since the last call are skipped. `listen` starts the resolver, which needs the
-   * address of mesh0, and resolves to its port.
+   * Applies the desired state, skipping anything that has not changed since the last call. `listen` starts the DNS
+   * resolver and resolves to its port. It is a callback because the resolver can start only after mesh0 has its
+   * address.
    */
   async apply(desired: DesiredDataPlane, mtu: number, listen: () => Promise<number>): Promise<void> {
     await this.#applyLinks(desired, mtu);
     await this.#applyRules({ ...desired, resolverPort: await listen() });
   }
 
-  /** Removes the reply path of older versions. The routes and nftables rules of both families must have been applied. */
+  /**
+   * Removes the routing configuration that older versions used for replies on the mesh. The new IPv4 and IPv6 routes
+   * and nftables rules must be applied first.
+   */
   async removeLegacyReplyPath(meshPool: string | undefined): Promise<void> {
     if (this.#isLegacyPathRemoved) return;
     const { host } = this.#options;
@@ -165,7 +174,7 @@ export class Mesh {
       const fixedRules = buildFixedHostRules(desired, attached);
       const before = this.#rules;
       const isChanged = before?.fixedRules === fixedRules && (await this.#changeRules(before.desired, desired));
-      // The cache may have been invalidated concurrently.
+      // Also replace the tables if `invalidate()` was called during the incremental update.
       if (!isChanged || this.#rules !== before) {
         this.#rules = undefined;
         await this.#options.host.nft(buildHostRules(desired, attached));

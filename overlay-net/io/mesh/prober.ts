@@ -79,11 +79,13 @@ export class Prober {
     { from, to }: { readonly from: string; readonly to: string },
     done: (result: "answered" | "missed" | "failed") => void,
   ): void {
-    // Binds to the node's mesh address, so that no other host is probed while the mesh is missing.
+    // Bind to the node's mesh address, so that the probe fails instead of reaching an unrelated host if the mesh
+    // interface is missing.
     const socket = connect({ host: to, port, localAddress: from });
     this.#open.add(socket);
     let result: "answered" | "missed" | "failed" = "failed";
-    // After an event loop stall, timers fire before pending I/O. setImmediate lets a response be read first.
+    // After an event loop stall, timers fire before pending I/O. `setImmediate` lets a response that has already
+    // arrived be read before the probe times out.
     const timer = setTimeout(() => {
       setImmediate(() => {
         if (!socket.destroyed) result = "missed";

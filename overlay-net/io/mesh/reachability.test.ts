@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
 import { MeshReachabilityMonitor } from "./reachability.ts";
 
-const self = { slice: 1 } as SelfItem; // Only passed on to the probe.
+const self = { slice: 1 } as SelfItem; // The monitor only passes this object to the probe, so it can be incomplete.
 const worker = (slice: number): PeerItem => ({ kind: "peer", nodeId: asId(`n${slice}`), slice, dataPathAddress: "" });
 const manager: PeerItem = { ...worker(2), isManager: true };
 
@@ -22,7 +22,7 @@ function start(peers: readonly PeerItem[]) {
   return { world, runSeconds };
 }
 
-test("reports a data plane outage after five failed rounds, and recovery immediately", async () => {
+test("reports a data plane outage only after five failed probe rounds, but reports recovery immediately", async () => {
   const { world, runSeconds } = start([manager, worker(3)]);
   world.responding.add(2);
   await runSeconds(20);
@@ -43,7 +43,7 @@ test("finds the one responding worker among many when no manager responds", asyn
   expect(world.reported).toEqual(["workers"]);
 });
 
-test("never reports the only manager as unreachable", async () => {
+test("never reports a manager as unreachable when it is the only manager", async () => {
   const { world, runSeconds } = start([worker(3)]);
   await runSeconds(30);
   expect(world.reported).toEqual(["managers"]);

@@ -12,7 +12,8 @@ export interface MeshReachabilityOptions {
 /** The probe interval while a manager responds. Otherwise, every check sends probes. */
 const healthyIntervalMs = 20_000;
 /**
- * The number of consecutive failed rounds before a failure is reported. Peers need a moment to learn about a new node.
+ * The number of consecutive failed probe rounds before a failure is reported. The first rounds may fail because peers
+ * need a moment to learn about a new node.
  */
 const failedRoundsMax = 5;
 const workersPerRound = 16;
@@ -63,7 +64,8 @@ export class MeshReachabilityMonitor {
   ): Promise<void> {
     const anyResponds = async (nodes: readonly PeerItem[]): Promise<boolean> =>
       (await Promise.all(nodes.map((peer) => this.#options.probe(self, peer)))).includes(true);
-    // A sole manager always counts as reachable. If no node responds to it, the other nodes may all be down.
+    // The only manager of a cluster always counts as reachable. If no node responds to its probes, the reason may be
+    // that all other nodes are down.
     if (managers.length === 0 || (await anyResponds(managers))) {
       [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + healthyIntervalMs];
       return this.#report("managers");

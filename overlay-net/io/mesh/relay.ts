@@ -25,7 +25,10 @@ interface UdpSession {
 
 /** Matches the conntrack timeout for UDP flows. */
 const udpIdleMs = 120_000;
-/** TCP keepalives free the slots of clients that have disappeared. */
+/**
+ * TCP keepalives close the connections of clients that have disappeared, so that they no longer count towards the
+ * client limit.
+ */
 const tcpOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 60_000 } as const;
 
 /** Proxies TCP connections and UDP flows from IPv6 clients to tasks over IPv4. */
@@ -101,7 +104,7 @@ export class Relay {
   async #listenUdp(port: RelayedPort): Promise<Listener> {
     const clientSocket = createSocket("udp6");
     const listener: Listener = { port, close: () => void clientSocket.close() };
-    clientSocket.on("error", () => {}); // An error only means that one packet was lost.
+    clientSocket.on("error", () => {}); // Errors are ignored, because an error only means that one packet was lost.
     clientSocket.on("message", (data, client) => {
       if (client.port === 0) return; // Replies cannot be sent to port 0.
       const { socket, backend } = this.#getUdpSession(listener, clientSocket, client);

@@ -15,9 +15,12 @@ import type { Underlay } from "./underlay.ts";
 interface SizedEndpoint {
   readonly id: string;
   readonly mtu: number;
-  /** The container's namespace; undefined until it joins. */
+  /** The container's network namespace. Undefined until the container joins the network. */
   readonly sandbox: string | undefined;
-  /** The overlay's namespace; undefined for a gateway endpoint, whose outer end is on the host. */
+  /**
+   * The overlay's network namespace. Undefined for a gateway endpoint, because that veth pair ends in the host's
+   * namespace.
+   */
   readonly overlay: string | undefined;
 }
 
@@ -53,7 +56,8 @@ export class EndpointMtus {
   }
 
   /**
-   * Does nothing if the desired state is unchanged. Queries the kernel only for endpoints whose MTU may be outdated.
+   * Updates the MTU of endpoints where needed. Does nothing if the desired state is unchanged, and queries the kernel
+   * only for endpoints whose MTU may be outdated.
    */
   async check(desired: DesiredDataPlane): Promise<void> {
     if (this.#lastVerified === desired) return;
@@ -89,8 +93,9 @@ export class EndpointMtus {
 }
 
 /**
- * Returns false if the engine has not moved the interface into the container yet. The outer end is changed last,
- * because its MTU marks the pair as done.
+ * Sets the MTU on both ends of an endpoint's veth pair. Returns false if the engine has not moved the interface into
+ * the container yet. The end outside the container is changed last, because its MTU is used to detect that the veth
+ * pair is up to date.
  */
 async function resize(
   { id, mtu, sandbox, overlay }: SizedEndpoint,

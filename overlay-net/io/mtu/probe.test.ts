@@ -27,7 +27,7 @@ describe.runIf(process.getuid?.() === 0).each([
     dataPathAddress: at(slice, 2),
   });
   function buildDesired(slice: number): DesiredDataPlane {
-    // The mesh reads no other fields.
+    // The mesh code reads no other fields, so a partial object is enough.
     const self = { ...makePeer(slice), kind: "self", meshPool: "10.200.0.0/16", dataPathPort: 4_789 } as SelfItem;
     return { self, peers: [makePeer(3 - slice)], networks: new Map(), ports: [], tasks: [] };
   }
@@ -71,7 +71,7 @@ describe.runIf(process.getuid?.() === 0).each([
     for (const host of [router, 1, 2]) execFileSync("ip", ["netns", "del", getNamespaceName(host)]);
   });
 
-  test("detects a low MTU behind a router, and jumbo frames after the MTU is raised", async () => {
+  test("detects a low path MTU behind a router, and detects jumbo frame support after the MTU is raised", async () => {
     await expect.poll(() => measure(), { timeout: 20_000 }).toBe(9_000); // New links take a moment to come up.
     on(router, "ip link set to2 mtu 1420");
     expect(await measure()).toBe(1_420);

@@ -16,7 +16,10 @@ export interface ProbeRequest {
   readonly peers: readonly PeerItem[];
   /** The MTU of this node's interface. */
   readonly interfaceMtu: number;
-  /** Previous results by node index. Confirming an unchanged result takes a single burst. */
+  /**
+   * The previously measured path MTUs, by node index. If a path is unchanged, a single burst of probes confirms its
+   * MTU.
+   */
   readonly before?: ReadonlyMap<number, number>;
   /** The node's network namespace. Defaults to this process's namespace. */
   readonly namespace?: string;
@@ -26,7 +29,7 @@ export interface ProbeRequest {
 
 /** WireGuard overhead: the IPv4, UDP and WireGuard headers. Padding can make results up to 15 bytes too low. */
 const wireguardBytes = 60;
-/** The delays between polls for a burst's responses, about half a second in total. */
+/** The delays between checks for responses to a burst of probes. They add up to about half a second. */
 const pollDelaysMs = [10, 20, 40, 80, 160, 200] as const;
 
 /** Measures the path MTU to each responding peer, keyed by node index. Rejects if this node has no mesh yet. */

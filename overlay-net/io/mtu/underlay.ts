@@ -21,7 +21,10 @@ export class Underlay {
   readonly link = new UnderlayLink();
   readonly #options: UnderlayOptions;
   #peers: readonly PeerItem[] = [];
-  /** The path MTUs that are below the interface MTU, by node index. An unresponsive peer keeps its last value. */
+  /**
+   * The path MTUs that are lower than the interface MTU, by node index. If a peer does not respond, its last measured
+   * value is kept.
+   */
   #lowMtuPaths: ReadonlyMap<number, number> = new Map();
   #measuring: Promise<void> | undefined;
   #measuredAt = Number.NEGATIVE_INFINITY;
@@ -35,7 +38,7 @@ export class Underlay {
     this.#options = options;
   }
 
-  /** Returns the MTU that this node reports: the smallest MTU of its interface and its paths. */
+  /** Returns the MTU that this node reports: the minimum of its interface MTU and its path MTUs to other nodes. */
   ownMtu(address: string): number {
     return Math.min(this.link.getMtu(address), pathMtuMax, ...this.#lowMtuPaths.values());
   }
@@ -63,7 +66,10 @@ export class Underlay {
     return this.getTunnelMtu(self?.kind === "self" ? self.dataPathAddress : "");
   }
 
-  /** Starts a measurement if one is due. The flag indicates that interfaces, addresses or routes have changed. */
+  /**
+   * Starts a path MTU measurement if one is due. `hasNetworkChanged` indicates that interfaces, addresses or routes
+   * have changed.
+   */
   check(desired: DesiredDataPlane, hasNetworkChanged: boolean): void {
     if (hasNetworkChanged) this.link.invalidate();
     this.#needsRecheck ||= hasNetworkChanged;

@@ -30,7 +30,7 @@ const port: PortItem = {
 
 async function leavesViaUplink(covers: "networks" | "mesh", to: string): Promise<boolean> {
   const encryption = { covers, port: 4_790, generation: 0, secret: "" };
-  // The rules read no other fields.
+  // The rule builder reads no other fields, so a partial object is enough.
   const self = { slice: 1, dataPathAddress: "10.99.0.1", meshPool, dataPathPort: 4_789, encryption } as SelfItem;
   const peers = [{ kind: "peer", nodeId: asId<"node">("n2"), slice: 2, dataPathAddress: "10.99.0.2" }] as const;
   const desired: DesiredDataPlane = { self, peers, networks: new Map(), ports: [port], tasks: [] };
@@ -64,11 +64,11 @@ describe.runIf(process.getuid?.() === 0)("when the mesh routes are missing", () 
     ["a request over IPv4", "10.99.0.1/5300"],
     ["a request over IPv6", "fd99::1/5300"],
     ["relay traffic to a task", `${task}/53`],
-  ])("%s leaves in plaintext only if the mesh is unencrypted", async (_, to) => {
+  ])("%s leaves the host in plaintext only if the mesh is unencrypted", async (_, to) => {
     expect([await leavesViaUplink("networks", to), await leavesViaUplink("mesh", to)]).toEqual([true, false]);
   });
 
-  test("still reaches a mesh pool address that is not assigned to any node", async () => {
+  test("still routes traffic to an address in the mesh pool that is not assigned to any node", async () => {
     expect(await leavesViaUplink("mesh", "10.200.250.1/53")).toBe(true);
   });
 });

@@ -11,7 +11,7 @@ const name = `skein-port-rules-${process.pid}`;
 const on = (line: string): string =>
   execFileSync("ip", ["netns", "exec", name, "sh", "-ec", line], { encoding: "utf8" });
 
-// The rules read no other fields.
+// The rule builder reads no other fields, so a partial object is enough.
 const self = { slice: 1, dataPathAddress: "10.99.0.1", meshPool: "10.200.0.0/16", dataPathPort: 4_789 } as SelfItem;
 const buildRules = (ports: readonly PortItem[]) =>
   buildHostRules({ self, peers: [], networks: new Map(), ports, tasks: [] });
@@ -58,14 +58,17 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
     ["add a second protocol", [port(80, [2])], [port(80, [2]), port(80, [3, 4], { protocol: "udp" })]],
     ["add an address-restricted port", [], [port(80, [2], restricted)]],
     ["change tasks and addresses", [port(80, [2], restricted)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
-  ])("an incremental change to %s matches a full table replacement", async (_, before, next) => {
-    await stack.nft(buildRules(next));
-    const expected = listRuleset();
-    await stack.nft(buildRules(before));
-    expect(listRuleset()).not.toEqual(expected);
-    await stack.nft(diffPortRules(before, next) ?? script`no change`);
-    expect(listRuleset()).toEqual(expected);
-  });
+  ])(
+    "produces the same rules with an incremental change to %s as with a full table replacement",
+    async (_, before, next) => {
+      await stack.nft(buildRules(next));
+      const expected = listRuleset();
+      await stack.nft(buildRules(before));
+      expect(listRuleset()).not.toEqual(expected);
+      await stack.nft(diffPortRules(before, next) ?? script`no change`);
+      expect(listRuleset()).toEqual(expected);
+    },
+  );
 
   test("changes only set elements when local tasks are replaced", async () => {
     const network: DesiredNetwork = {
@@ -87,7 +90,7 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
       listRuleset()
         .join()
         .split(/[\s,]+/)
-        .sort(); // Sets have no order.
+        .sort(); // The order of set elements is irrelevant.
     await stack.nft(buildHostRules(next));
     const expected = listTokens();
     await stack.nft(buildHostRules(before));
@@ -96,7 +99,7 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
   });
 
   test.each([[[]], [[port(80, [2])]]])(
-    "fails an incremental change after a flush without leaving a partial table",
+    "rejects an incremental change after the ruleset was flushed, without leaving a partial table",
     async (before) => {
       on("nft flush ruleset");
       await expect(stack.nft(diffPortRules(before, [port(80, [2, 3])]) ?? script``)).rejects.toThrow("refused");

@@ -4,13 +4,14 @@ import type { NetworkStack } from "../kernel/network-stack.ts";
 
 /** An nftables table that is only useful while this process runs. */
 export interface ProcessTable {
-  /** Call this before the connection is closed. */
+  /** Removes the table. Call this before the nftables connection is closed. */
   release(): Promise<void>;
 }
 
 /**
- * Creates a table with the flag `owner`, so that the kernel removes it with the connection, even after a crash. The flag needs Linux 5.12 and
- * nftables 0.9.9. Without it the table outlives a crash, and the next process replaces it.
+ * Creates an nftables table with the `owner` flag, so that the kernel removes the table when the connection closes,
+ * even after a crash. The flag needs Linux 5.12 and nftables 0.9.9. On older versions the table survives a crash, and
+ * the next process replaces it.
  */
 export async function createProcessTable(
   stack: NetworkStack,
@@ -21,7 +22,7 @@ export async function createProcessTable(
     await stack.nft(joinScripts(defineTable(table, [script`flags owner;`, ...body]), "\n"));
     return { release: async () => {} };
   } catch {
-    await stack.nft(replaceTable(table, body)); // An error in `body` is thrown here.
+    await stack.nft(replaceTable(table, body)); // If the first attempt failed because of an error in `body`, this call throws that error.
     return { release: () => stack.nft(joinScripts(deleteTable(table), "\n")) };
   }
 }

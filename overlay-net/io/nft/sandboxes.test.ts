@@ -17,7 +17,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("applies added tasks with increasing delays, and removed tasks immediately", async () => {
+test("delays rule updates for added tasks with a growing backoff, but updates the rules immediately for removed tasks", async () => {
   let services: readonly VirtualService[] = [];
   const serve = async (count: number): Promise<number> => {
     const backends = Array.from({ length: count }, (_, index) => ({ address: `10.0.1.${index + 10}` }));
@@ -51,7 +51,7 @@ test("batches more new tasks per update when the node has more containers", asyn
     await vi.advanceTimersByTimeAsync(100);
   }
   await vi.advanceTimersByTimeAsync(100);
-  expect(nft).toHaveBeenCalledTimes(3 * ten.length); // Immediately, and after two and four seconds.
+  expect(nft).toHaveBeenCalledTimes(3 * ten.length); // The updates happen immediately, after two seconds and after four seconds.
   expect(nft.mock.lastCall?.[0]).toContain("10.0.1.49");
   await sandboxes.stop();
 });

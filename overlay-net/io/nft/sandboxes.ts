@@ -15,17 +15,17 @@ const parallelMax = 4;
 /** The debounce delay for adding new tasks to the rules. */
 const debounceMs = { firstMs: 250, maxMs: 2_000 } as const;
 /**
- * The minimum debounce delay per local container, capped at the maximum delay, because each container's rules are
- * written separately.
+ * Each local container adds this much to the minimum debounce delay, up to the maximum delay, because the rules of each
+ * container are written separately.
  */
 const debounceMsPerSandbox = 200;
-/** The timeout between the driver's Join call and the creation of the container's namespace. */
+/** How long to wait after the driver's Join call for the engine to create the container's network namespace. */
 const namespaceTimeoutMs = 60_000;
 
 /** The services that were last written to a namespace. */
 interface AppliedRules {
   readonly services: readonly VirtualService[];
-  /** The namespace has no table yet. */
+  /** Set if the namespace has no nftables table yet. */
   readonly isNew?: true;
 }
 
@@ -50,7 +50,10 @@ export class Sandboxes {
   readonly #options: SandboxesOptions;
   readonly #applied = new Map<string, AppliedRules>();
   readonly #queues = new Map<string, SerialQueue>();
-  /** Kept open while the container runs, because closing a connection is slow after rules were deleted. */
+  /**
+   * The nftables connection to each container's namespace. It is kept open while the container runs, because closing a
+   * connection is slow after rules were deleted.
+   */
   readonly #stacks = new Map<string, NetworkStack>();
   readonly #starting = new Map<string, Promise<void>>();
   readonly #stopped = new AbortController();
@@ -63,7 +66,9 @@ export class Sandboxes {
     this.#options = options;
   }
 
-  /** Chooses the table's layout. Must resolve before any rules are written. */
+  /**
+   * Chooses the nftables table layout that the installed version supports. Must resolve before any rules are written.
+   */
   async start(): Promise<void> {
     this.#scripts = new VipScripts(await detectVipTableSupport());
   }
@@ -80,19 +85,21 @@ export class Sandboxes {
     await runInParallel(urgent, parallelMax, (sandbox) => this.#refresh(sandbox));
   }
 
-  /** Releases the namespaces of all other containers, because an open handle keeps a namespace alive. */
+  /**
+   * Closes the connections to all namespaces that are not listed, because an open connection keeps a namespace alive.
+   */
   keepOnly(sandboxes: readonly string[]): void {
     const kept = new Set(sandboxes);
     for (const known of this.#applied.keys()) if (!kept.has(known)) this.#release(known);
   }
 
   /**
-   * Returns true if the rules need no change. The namespace then adopts the current services array, so that it shares
-   * the next cached script.
+   * Returns true if the container's rules need no change. In that case the current services array is recorded as
+   * applied, so that the next update can use the same cached script as other containers.
    */
   #skipIfUnchanged(sandbox: string): boolean {
     const [before, services] = [this.#applied.get(sandbox), this.#options.getServices(sandbox)];
-    // An update in progress may be about to write older services.
+    // Do not skip if an update is in progress, because that update may be about to write an older list of services.
     if (before === undefined || before.isNew || this.#queues.get(sandbox)?.isIdle === false) return false;
     if (services === undefined || this.#scripts.change(before.services, services) !== "") return false;
     this.#applied.set(sandbox, { services });
@@ -136,8 +143,9 @@ export class Sandboxes {
   }
 
   /**
-   * Writes the rules as soon as the namespace exists. The engine creates it after the driver's Join call without
-   * notifying the driver. The container's process starts about 100 ms later, and writing the rules takes about 10 ms.
+   * Writes the rules as soon as the container's network namespace exists. The engine creates the namespace after the
+   * driver's Join call, without notifying the driver. The container's process starts about 100 ms later, and writing
+   * the rules takes about 10 ms.
    */
   expect(sandbox: string, mayHaveRules = false): void {
     if (!mayHaveRules && !this.#applied.has(sandbox)) this.#applied.set(sandbox, { services: [], isNew: true });

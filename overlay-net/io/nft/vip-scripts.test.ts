@@ -42,7 +42,7 @@ const caller = `
     server.close();
   })();`;
 
-/** For each virtual IP, the backends that 80 connections reach. */
+/** Opens 80 connections to each virtual IP, and returns the backends that they reached. */
 function call(...addresses: readonly string[]): readonly string[] {
   return exec(process.execPath, "-e", caller, ...addresses)
     .trim()
@@ -84,7 +84,7 @@ test("balances over exactly the current backends after each incremental update",
   expect(exec("nft", "list", "ruleset").match(/chain random-\d+/g)).toEqual(["chain random-1", "chain random-1"]);
 });
 
-test("replaces the table of an older version, and keeps sticky clients on their backends", async () => {
+test("replaces the nftables table of an older version without moving sticky clients to other backends", async () => {
   const sticky = Array.from({ length: 4 }, (_, at): VirtualService => {
     const backends = Array.from({ length: 9 }, (_, task) => `10.${at + 1}.0.${task + 1}`);
     return { ...service(`10.0.0.${at + 1}`, ...backends), isSticky: true };
@@ -134,6 +134,6 @@ test.each([
   ["nftables v1.0.6 (Lester Gooch #5)", true],
   ["nftables v1.1.3 (Commodore Bullmoose #4)", true],
   ["", false],
-])("chooses the layout for the version %j", (version, expected) => {
+])("chooses the table layout for nft version %j", (version, expected) => {
   expect(supportsVipTable(version)).toBe(expected);
 });

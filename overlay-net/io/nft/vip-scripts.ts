@@ -5,9 +5,9 @@ import { run } from "../command.ts";
 
 type Services = readonly VirtualService[];
 
-/** Whether this host's nftables supports the layout of VipTable. */
+/** Returns whether this host's nftables version supports the incremental table layout in vip-table.ts. */
 export async function detectVipTableSupport(): Promise<boolean> {
-  return supportsVipTable(await run(["nft", "--version"]).catch(() => "")); // The other layout works with every version.
+  return supportsVipTable(await run(["nft", "--version"]).catch(() => "")); // If the version is unknown, the layout in vip-rules.ts is used, which works with every version.
 }
 
 /**
@@ -32,7 +32,10 @@ export class VipScripts {
     );
   }
 
-  /** The script that updates the table; empty if nothing differs, and undefined if the whole table must be written. */
+  /**
+   * Returns the script that updates the table incrementally. The script is empty if nothing differs, and undefined if
+   * the whole table must be rewritten.
+   */
   change(before: Services, after: Services): Script | undefined {
     const changes = getOrCreate(this.#changes, before, () => new WeakMap());
     return getOrCreate(changes, after, () => {
@@ -49,5 +52,5 @@ export class VipScripts {
 
 function getOrCreate<Value>(cache: WeakMap<Services, Value>, key: Services, make: () => Value): Value {
   if (!cache.has(key)) cache.set(key, make());
-  return cache.get(key) as Value; // The key has just been set.
+  return cache.get(key) as Value; // The cast is safe because the key has just been set.
 }

@@ -43,7 +43,7 @@ export class Overlay {
   #table: PeerTable | undefined;
   /** The serialized input of `#table`. */
   #remotes: string | undefined;
-  /** The gateways for which routing is known to be enabled. */
+  /** The gateway addresses for which routing has already been enabled. */
   #routedGateways: string | undefined;
 
   constructor(directory: string, name: string, context: OverlayContext) {
@@ -86,8 +86,8 @@ export class Overlay {
   }
 
   /**
-   * Sets the local tasks whose egress goes through this overlay. Queued calls are coalesced and use the latest
-   * arguments.
+   * Sets the local tasks whose outbound traffic goes through this overlay. If several calls are queued, each applies
+   * the latest arguments.
    */
   setMappings(mappings: readonly AddressMapping[], network: UplinkNetwork, self: SelfItem): Promise<void> {
     this.#mappings = [mappings, network, self];
@@ -165,7 +165,7 @@ export class Overlay {
     if (this.#table !== undefined && this.#remotes === serialized) return;
     const peers = getOverlayPeers(remotes);
     const change = diffPeerTable(this.#table ?? (await this.#readTable()), peers, overlayLinks);
-    this.#table = undefined; // Unknown until the change has succeeded.
+    this.#table = undefined; // The kernel state is unknown until the change has succeeded.
     await this.#open().change(change);
     this.#table = buildPeerTable(peers, overlayLinks);
     this.#remotes = serialized;

@@ -54,7 +54,8 @@ export class Overlays {
   async #remove(id: NetworkId): Promise<void> {
     const overlay = this.get(id);
     await overlay.remove();
-    // If another caller requested the overlay concurrently, all callers must keep using the same object.
+    // Keep the object if another caller started using it during the removal, because all callers must share the same
+    // object.
     if (overlay.isIdle) this.#overlays.delete(id);
   }
 }

@@ -63,8 +63,8 @@ function withContainers(count: number): Pick<DesiredDataPlane, "networks"> {
 }
 
 /**
- * Connects each container to all others, and counts the ARP entries in all namespaces. A refused connection proves that
- * both directions work.
+ * Opens a connection from each container to every other container, and counts the ARP entries in all namespaces. A
+ * refused connection is enough to prove that packets travel in both directions.
  */
 function countEntriesAfterCalls(): number {
   const all = ["overlay", ...addresses];
@@ -74,7 +74,7 @@ function countEntriesAfterCalls(): number {
   return all.flatMap((name) => sh(name, "ip -4 neigh").split("\n").filter(Boolean)).length;
 }
 
-test("needs two ARP entries per container on a large network, instead of one per pair", async () => {
+test("needs only two ARP entries per container on a large network, instead of one for each pair of containers", async () => {
   await routes.apply(withContainers(routingThreshold - 1));
   expect(countEntriesAfterCalls()).toBe(6 * 5);
   await routes.apply(withContainers(routingThreshold));

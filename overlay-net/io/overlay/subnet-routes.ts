@@ -16,19 +16,22 @@ export interface SubnetRoutesOptions {
 }
 
 /**
- * Routes the traffic of containers on large overlays through the local bridge. A container keeps these routes when the
- * network shrinks.
+ * On large overlay networks, routes container traffic through the local bridge to keep the ARP table small. A container
+ * keeps these routes if the network shrinks.
  */
 export class SubnetRoutes {
   readonly #options: SubnetRoutesOptions;
-  /** The attempts that are running or have finished, by endpoint id and namespace. */
+  /** The running and finished attempts to add routes, keyed by endpoint id. */
   readonly #attempts = new Map<string, { readonly sandbox: string; readonly done: Promise<void> }>();
 
   constructor(options: SubnetRoutesOptions) {
     this.#options = options;
   }
 
-  /** Adds the missing routes in all containers, or only in the namespace `onlySandbox`. Never rejects: without routes, containers use ARP. */
+  /**
+   * Adds the missing routes in all containers, or only in the namespace `onlySandbox`. Never rejects, because
+   * containers without these routes still reach each other through ARP.
+   */
   async apply(desired: Pick<DesiredDataPlane, "networks">, onlySandbox?: string): Promise<void> {
     const { store } = this.#options;
     for (const [id, { sandbox }] of this.#attempts)
@@ -76,7 +79,7 @@ export class SubnetRoutes {
       await stack.change(planContainerRoutes(link.name, address, gateways));
       return true;
     } finally {
-      void stack.close(); // Closing waits for all queued nftables changes, and a DNS response may be waiting for this call.
+      void stack.close(); // The close is not awaited, because it waits for all queued nftables changes and would delay a DNS response that is waiting for this call.
     }
   }
 }

@@ -31,7 +31,7 @@ type ListenIn = (
 
 export interface UplinkOptions {
   readonly host: NetworkStack;
-  /** The overlay's namespace. */
+  /** The connection to the overlay's network namespace. */
   readonly own: NetworkStack;
   readonly namespace: string;
   readonly listen: ListenIn;
@@ -122,14 +122,14 @@ export class Uplink {
     try {
       this.#redirect = await createProcessTable(own, dnsRedirectTable, buildDnsRedirect(self));
     } catch (error) {
-      await listener.close(); // The next call retries both steps.
+      await listener.close(); // The next call retries both starting the resolver and creating the redirect.
       throw error;
     }
     this.#listener = listener;
   }
 }
 
-/** The overlay's namespace forwards packets, with reverse-path filtering disabled. */
+/** Sysctls that make the overlay's namespace forward packets, with reverse-path filtering disabled. */
 export const forwardingSysctls = {
   "net/ipv4/ip_forward": "1",
   "net/ipv4/conf/all/rp_filter": "0",

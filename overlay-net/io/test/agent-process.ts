@@ -19,7 +19,7 @@ export class Agent {
   async readResponse(): Promise<AgentResponse> {
     const { value, done } = await this.#responses.next();
     if (done === true) throw new Error("the agent exited");
-    return JSON.parse(value) as AgentResponse; // The format written by agent.ts.
+    return JSON.parse(value) as AgentResponse; // The cast reflects the format that agent.ts writes.
   }
 
   async send(send: AgentCommand): Promise<AgentResponse> {

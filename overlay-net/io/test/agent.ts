@@ -32,7 +32,7 @@ const dataPlane = createDataPlane({
 await dataPlane.start();
 respond({ elapsedMs: 0 });
 for await (const line of createInterface({ input: process.stdin })) {
-  const command = JSON.parse(line) as AgentCommand; // Written by agent-process.ts.
+  const command = JSON.parse(line) as AgentCommand; // The cast reflects the format that agent-process.ts writes.
   const start = performance.now();
   const outcome = await execute(command).then(
     (results) => results && { results },

@@ -18,8 +18,8 @@ import { getContainerNetworking } from "../../container-networking.ts";
 import { Agent } from "./agent-process.ts";
 
 /*
- * Three lab hosts, each with a bare engine and a data plane process. There are no managers or workers: the test
- * provides a list of tasks, from which each node's assignments are computed.
+ * A test cluster of three lab hosts, each with a Docker Engine and a data plane process. There are no managers or
+ * workers. Instead, the test provides a list of tasks, from which each node's assignments are computed.
  */
 
 export const hosts = ["w1", "w2", "w3"] as const;
@@ -51,11 +51,14 @@ export interface Plan {
   readonly networks: readonly PlannedNetwork[];
   readonly services: readonly PlannedService[];
   readonly tasks: readonly PlannedTask[];
-  /** Additional nodes that appear in the assignments but have no host. */
+  /** Additional nodes that appear in the assignments but do not exist as lab hosts. */
   readonly others?: readonly PeerItem[];
 }
 
-/** Addresses are derived from the position in the plan, so that tests can refer to them. */
+/**
+ * Addresses are derived from the position of each network, service and task in the test plan, so that tests can predict
+ * them.
+ */
 const addresses = {
   subnet: (network: number): string => `10.0.${network + 1}.0/24`,
   gateway: (network: number): string => `10.0.${network + 1}.1`,
@@ -64,7 +67,7 @@ const addresses = {
   mesh: (host: HostName, task: number): string => `10.200.${hosts.indexOf(host) + 1}.${10 + task}`,
 } as const;
 
-/** The assignments that a leader would send to that node. */
+/** Returns the assignments that a leader would send to the given host. */
 function buildAssignments(lab: Lab, plan: Plan, host: HostName): Assignments {
   const items = [
     selfItem(lab, host),
@@ -193,7 +196,7 @@ export class LabCluster {
   static async open(name: string, environments: Environments = {}): Promise<LabCluster> {
     const images = await buildDemoImages(() => {});
     const start = (): Promise<Lab> => startEngines(name, hosts.length, images);
-    const lab = await start().catch(start); // Retries once, because the lab may search for a daemon before the process has its final name.
+    const lab = await start().catch(start); // Retries once, because the lab finds a daemon by its process name, which may not be set yet right after the start.
     const cluster = new LabCluster(lab, environments);
     for (const host of hosts) await cluster.startAgent(host);
     return cluster;
@@ -204,7 +207,8 @@ export class LabCluster {
     const script = fileURLToPath(new URL("agent.ts", import.meta.url));
     const env = Object.entries(this.#environments[host] ?? {}).map(([name, value]) => `${name}=${value}`);
     const command = ["env", ...env, process.execPath, script, `${stateDirectory}/skein/network`, engineSocket];
-    // Runs in a new session with the priority of a lab's skeind, so that another lab does not delay a restart.
+    // Runs the agent in a new session and at the same priority as skeind in a lab, so that load from another lab does
+    // not delay an agent restart.
     const agent = new Agent(["setsid", ...getPriorityPrefix(), ...this.lab.wrapCommand(host, command)]);
     this.#agents.set(host, agent);
     await agent.readResponse();
@@ -213,7 +217,7 @@ export class LabCluster {
   /** Powers a host on. The engine and the agent start concurrently, as they do at boot. */
   async boot(host: HostName): Promise<void> {
     const start = (): Promise<void> => this.lab.start(host);
-    const booted = start().catch(start); // Retries once, because the lab may search for a daemon before the process has its final name.
+    const booted = start().catch(start); // Retries once, because the lab finds a daemon by its process name, which may not be set yet right after the start.
     await until({ what: `${host} to power on`, timeoutMs: 20_000, everyMs: 10 }, async () => {
       try {
         return (await this.lab.exec(host, ["test", "-d", "/run/docker/plugins"])).code === 0;

@@ -7,10 +7,11 @@ import { EngineClient } from "./engine-client.ts";
 import { Namespace } from "./namespace.ts";
 
 /*
- * Two nodes with the real data plane and a client, connected by a router. Each is a network namespace, and the test
- * acts as Docker Engine and the leader. Node N has the addresses 10.99.N.2 and fd99:N::2, and a task at 10.0.1.1N on a
- * dual-stack overlay. Both tasks back the service `web`. TCP port 808N is published to the task on node N, and ports
- * 8080 and 8090 (sticky) to both tasks. Node 1 also has a task on the gateway network.
+ * A test cluster with two nodes that run the real data plane, and a client, all connected by a router. Each host is a
+ * network namespace, and the test acts as the Docker Engine and the leader. Node N has the addresses 10.99.N.2 and
+ * fd99:N::2, and a task at 10.0.1.1N on a dual-stack overlay. Both tasks belong to the service `web`. TCP port 808N is
+ * published to the task on node N. Ports 8080 and 8090 (sticky) are published to both tasks. Node 1 also has a task on
+ * the gateway network.
  */
 
 export type NodeIndex = 1 | 2;
@@ -30,9 +31,9 @@ export interface ClusterOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Runs before the nodes start. */
   readonly prepare?: (cluster: NamespaceCluster) => Promise<void>;
-  /** Replaces fields of a node's peer item. */
+  /** Overrides for the fields of each node's peer assignment. */
   readonly peers?: Partial<Record<NodeIndex, Partial<PeerItem>>>;
-  /** The path of agent.ts, for another version of Skein. */
+  /** The path of agent.ts. Set this to run a different version of Skein. */
   readonly agent?: string;
 }
 
@@ -51,7 +52,7 @@ export class NamespaceCluster {
   static async start(options: ClusterOptions = {}): Promise<NamespaceCluster> {
     const names = ["router", "client", "gatewayTask", "node1", "node2", "task1", "task2"] as const;
     const entries = await Promise.all(names.map(async (name) => [name, await Namespace.create()] as const));
-    const cluster = new NamespaceCluster(Object.fromEntries(entries) as Namespaces, options); // The entries cover every name.
+    const cluster = new NamespaceCluster(Object.fromEntries(entries) as Namespaces, options); // The cast is safe because there is an entry for every name.
     await cluster.#connect();
     await options.prepare?.(cluster);
     await Promise.all(indices.map((index) => cluster.startNode(index, options.agent)));

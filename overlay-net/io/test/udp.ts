@@ -10,7 +10,10 @@ export async function startUdpEcho(cluster: LabCluster, task: string): Promise<v
 }
 
 export interface UdpClient {
-  /** Resolves when the named task has responded to the last packet. Pass "none" to wait for no response. */
+  /**
+   * Resolves when the named task has responded to the most recent packet. Pass "none" to wait until packets go
+   * unanswered.
+   */
   answeredBy(name: string): Promise<void>;
   stop(): Promise<void>;
 }

@@ -29,8 +29,8 @@ export async function addWireguardLink(link: string): Promise<void> {
 async function startWireguardGo(link: string): Promise<void> {
   const devNull = openSync("/dev/null", "r+");
   try {
-    // Overrides every open descriptor, because libnftables descriptors would be inherited and keep namespaces and owned
-    // tables alive.
+    // Replaces every open file descriptor with /dev/null in the child. Otherwise wireguard-go would inherit the
+    // libnftables descriptors, which keep network namespaces and process-owned nftables tables alive.
     const length = Math.max(...readdirSync("/proc/self/fd").map(Number)) + 1;
     const stdio = Array.from({ length }, () => devNull);
     const child = spawn("wireguard-go", [link], {

@@ -19,7 +19,8 @@ export interface DeviceOptions {
 }
 
 /**
- * The VXLANs already limit the packet size, so a large MTU lets the device stay unchanged when the path MTU changes.
+ * The MTU is large so that the device needs no update when the path MTU changes. The VXLAN interfaces already limit the
+ * packet size.
  */
 const deviceMtu = 65_000;
 const notificationBufferBytes = 4_096;
@@ -94,14 +95,14 @@ export class WireguardDevice {
   }
 
   /**
-   * Creates the device on the host and then moves it, because its UDP socket stays in the namespace where it was
-   * created.
+   * Creates the device in the host's namespace and then moves it, because its UDP socket stays in the namespace where
+   * the device was created.
    */
   async #create(): Promise<void> {
     const { host } = this.#options;
-    // A previous process may have exited between the two steps.
+    // The device may already exist if a previous process exited after creating it but before moving it.
     if (!(await host.links()).some(({ name }) => name === link)) await addWireguardLink(link);
-    await this.#wg(undefined, "show", link, "listen-port"); // Waits for wireguard-go, which needs its device on the host during startup.
+    await this.#wg(undefined, "show", link, "listen-port"); // The `wg show` call waits until wireguard-go is ready. During startup, wireguard-go needs its device to be in the host's namespace.
     await run(["ip", "link", "set", link, "netns", this.#path, "mtu", `${deviceMtu}`]);
   }
 
@@ -110,7 +111,7 @@ export class WireguardDevice {
     if (observed.port !== config.port) await requireFreePort(config.port);
     const { text, removedKeys } = diffConfig(observed, config, this.#configured);
     if (text !== "") {
-      // Uses a file, because command-line arguments are visible to all users.
+      // The keys are passed in a file, because command-line arguments are visible to all users.
       const file = `${this.#options.keyDir}/change.conf`;
       writeFileSync(file, text, { mode: 0o600 });
       await this.#wg(this.#path, "addconf", link, file).finally(() => rmSync(file, { force: true }));

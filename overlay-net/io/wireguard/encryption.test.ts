@@ -34,7 +34,7 @@ async function startWith(secret: string): Promise<unknown> {
   return ensure.mock.lastCall?.[0].peers.map(({ presharedKey }) => presharedKey);
 }
 
-test("keeps the swarm's secret across restarts, and configures no peers without it after a reboot", async () => {
+test("keeps the swarm's encryption secret across restarts, and configures no peers when the secret is missing after a reboot", async () => {
   const keys = await startWith("secret");
   expect(keys).toHaveLength(1);
   expect(await startWith("")).toEqual(keys);

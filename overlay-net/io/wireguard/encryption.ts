@@ -12,7 +12,10 @@ import { createKeyPair, createPresharedKeyDeriver, type KeyPair, persistSecret, 
 
 export interface EncryptionOptions extends DeviceOptions {
   readonly log: (message: string, error?: unknown) => void;
-  /** Whether any container is attached to an encrypted network, including a removed network. */
+  /**
+   * Returns whether any container is attached to an encrypted network, even if that network has been removed from the
+   * swarm.
+   */
   readonly isAttached: () => boolean;
 }
 
@@ -20,14 +23,14 @@ export interface EncryptionOptions extends DeviceOptions {
 const failuresMax = 3;
 const slowRetryMs = 10_000;
 /**
- * How long this node delays its key rotation to complete handshakes with already rotated peers. Packets waiting for a
- * handshake would otherwise be lost.
+ * How long this node delays its key rotation so that it can complete handshakes with peers that have already rotated
+ * their keys. Packets that are waiting for a handshake would otherwise be lost.
  */
 const rotationDelayMs = { least: 1_000, most: 12_000 } as const;
 
 /**
- * Manages this node's WireGuard key pair, and the device while anything is encrypted. Device failures are reported to
- * the managers instead of thrown, because unencrypted networks keep working.
+ * Manages this node's WireGuard key pair and device. The device exists only while some traffic is encrypted. Device
+ * failures are reported to the managers instead of thrown, because unencrypted networks keep working.
  */
 export class Encryption {
   readonly #options: EncryptionOptions;
@@ -80,7 +83,10 @@ export class Encryption {
     return this.#inputs === undefined || this.#rotationEligibleAt !== undefined || this.#isLeftOver(this.#desired);
   }
 
-  /** Removes the device and the key once nothing is encrypted. The VXLANs must already be gone from the namespace. */
+  /**
+   * Removes the WireGuard device and the key once no traffic is encrypted. The encrypted VXLAN interfaces must be
+   * removed first.
+   */
   async removeIfUnused(): Promise<void> {
     if (this.#desired !== undefined && this.#isLeftOver(this.#desired)) await this.remove();
   }
@@ -138,7 +144,8 @@ export class Encryption {
     } catch (error) {
       this.#recordFailure(error);
     }
-    // Publishes the key only after the device has it, because a premature handshake is retried only after five seconds.
+    // Report the public key only after the device uses the new key. A peer that attempts a handshake too early would
+    // wait five seconds before retrying.
     this.#key = key;
     this.#listener(this.state());
   }
@@ -151,7 +158,7 @@ export class Encryption {
     const waitedMs = now - (this.#rotationEligibleAt ?? now);
     if (waitedMs < rotationDelayMs.least) return false;
     const rotated = new Set(peers.map(({ wireguard }) => wireguard?.generation === generation && wireguard.publicKey));
-    const observed = await this.#device.observe().catch(() => undefined); // A broken device has no packets to lose.
+    const observed = await this.#device.observe().catch(() => undefined); // If the device cannot be read, rotate anyway, because a broken device has no packets that could be lost.
     const isWaiting = observed?.peers.some(({ publicKey, hasHandshake }) => rotated.has(publicKey) && !hasHandshake);
     return !isWaiting || waitedMs >= rotationDelayMs.most;
   }

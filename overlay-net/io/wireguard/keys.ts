@@ -26,15 +26,15 @@ export function createKeyPair(directory: string, generation: number): KeyPair {
 
 export function readKeyPair(directory: string): KeyPair | undefined {
   try {
-    return JSON.parse(readFileSync(`${directory}/key.json`, "utf8")) as KeyPair; // Only createKeyPair writes it.
+    return JSON.parse(readFileSync(`${directory}/key.json`, "utf8")) as KeyPair; // The cast is safe because only createKeyPair writes this file.
   } catch {
     return undefined; // No key has been created yet, or the host has rebooted.
   }
 }
 
 /**
- * Returns the swarm's secret and stores it next to the key, because the secret is redacted in assignments loaded from
- * disk. Returns undefined after a reboot until a leader is reached.
+ * Returns the swarm's encryption secret, and stores it next to the private key because assignments that are loaded from
+ * disk do not contain the secret. After a reboot, returns undefined until the node has reached a leader.
  */
 export function persistSecret(directory: string, assigned: string): string | undefined {
   const stored = existsSync(`${directory}/secret`) ? readFileSync(`${directory}/secret`, "utf8") : undefined;
@@ -50,9 +50,9 @@ function store(directory: string, name: string, content: string): void {
 }
 
 /**
- * Returns a function that derives the preshared key for a peer, or undefined if the peer's public key is invalid. Both
- * nodes derive the same key. Managers and other nodes lack the private keys, and an outsider who could break X25519
- * lacks the swarm's secret.
+ * Returns a function that derives the preshared key for a peer. That function returns undefined if the peer's public
+ * key is invalid. Both nodes derive the same key, and no third party can: managers and other nodes lack the private
+ * keys, and an outsider who could break X25519 lacks the swarm's secret.
  */
 export function createPresharedKeyDeriver(keyPair: KeyPair, secret: string): (publicKey: string) => string | undefined {
   const privateKey = createPrivateKey(der("pkcs8", keyPair.privateKey));
