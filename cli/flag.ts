@@ -114,7 +114,8 @@ export function parseFlags<FlagSet extends Flags>(
       if (stopAtArguments) break;
     }
   }
-  return { values: values as FlagValues<FlagSet>, rest: before.concat(argv.slice(position)) }; // The cast is safe, because each value was produced by its flag's `read`.
+  // The cast is safe, because each value was produced by its flag's `read`.
+  return { values: values as FlagValues<FlagSet>, rest: before.concat(argv.slice(position)) };
 }
 
 type FlagConsumer = (name: string, displayName: string, inlineValue: string | undefined) => void;

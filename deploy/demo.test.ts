@@ -13,6 +13,6 @@ test("converts Docker's service list to progress entries, sorted by name and wit
   ]);
 });
 
-test("returns no services when there is no response", () => {
+test("returns no services when the daemon does not respond", () => {
   assert.deepEqual(parseProgress(undefined), []);
 });

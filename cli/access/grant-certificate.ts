@@ -32,7 +32,8 @@ export async function grantContext(context: Context, request: GrantRequest, ca: 
 export async function pipeContext(context: Context, request: GrantRequest, ca: string): Promise<void> {
   let archive = "";
   await grantFiles(context, request, ca, (files) => {
-    archive = buildArchive(request, files).toString("latin1"); // Decoding as latin1 is lossless, because the archive contains only ASCII (PEM and JSON).
+    // Decoding as latin1 is lossless, because the archive contains only ASCII (PEM and JSON).
+    archive = buildArchive(request, files).toString("latin1");
     return () => undefined;
   });
   context.terminal.warn(`${request.summary}\n`);

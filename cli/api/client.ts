@@ -86,7 +86,8 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
     const text = await readBody(await send(method, path, options));
     hasResponded ||= isManagerRequest(path);
     outage.end();
-    return (text.trim() === "" ? undefined : parseJsonResponse(text)) as ResponseBody; // The response is not validated: it is assumed to match the documented type.
+    // The response is not validated: it is assumed to match the documented type.
+    return (text.trim() === "" ? undefined : parseJsonResponse(text)) as ResponseBody;
   };
   const requestWithRetry = async <ResponseBody>(
     method: string,

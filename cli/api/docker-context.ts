@@ -42,7 +42,8 @@ export function isTcpContext(name: string, environment: Environment): boolean {
 export function currentContext(environment: Environment): string | undefined {
   try {
     const text = readFileIfExists(join(getDockerConfigDirectory(environment), "config.json")) ?? "{}";
-    const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string }; // The cast follows the format of Docker's config.json.
+    // The cast follows the format of Docker's config.json.
+    const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string };
     return name && isTcpContext(name, environment) ? name : undefined;
   } catch {
     return undefined; // Commands that need no daemon must work even if Docker's files are invalid.

@@ -17,7 +17,8 @@ export interface PinResult {
 /** Pins the task's image to its current registry digest and adds the image's supported platforms. */
 export async function pinImage(api: Api, task: TaskSpec, auth: string | undefined): Promise<PinResult> {
   const image = withTag(task.ContainerSpec.Image);
-  if (!isImageReference(image)) return { task }; // Skip the registry lookup for an invalid image reference, so that the daemon rejects it with a clearer message.
+  // Skip the registry lookup for an invalid image reference, so that the daemon rejects it with a clearer message.
+  if (!isImageReference(image)) return { task };
   const found = await inspectDistribution(api, image, auth);
   if (found instanceof ApiError)
     return {

@@ -61,9 +61,11 @@ async function readIfPresent(file: string): Promise<string> {
 
 function parseConfig(content: string, source: string): DockerConfig {
   try {
-    return (JSON.parse(content.trim() || "{}") as DockerConfig | null) ?? {}; // The cast follows Docker's file format. Unknown keys are ignored.
+    // The cast follows Docker's file format. Unknown keys are ignored.
+    return (JSON.parse(content.trim() || "{}") as DockerConfig | null) ?? {};
   } catch {
-    throw new CliError(`${source} is not valid JSON`); // Omit the JSON parser's message, because it could quote the credentials.
+    // Omit the JSON parser's message, because it could quote the credentials.
+    throw new CliError(`${source} is not valid JSON`);
   }
 }
 
@@ -109,7 +111,8 @@ async function runHelper(helper: string, registry: string, env: Environment): Pr
   execution.child.stdin?.on("error", () => undefined).end(registry);
   try {
     const { stdout } = await execution;
-    const credentials = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string }; // The credential helper protocol defines this response format.
+    // The credential helper protocol defines this response format.
+    const credentials = JSON.parse(stdout) as { readonly Username: string; readonly Secret: string };
     if (credentials.Username === "<token>") return { identitytoken: credentials.Secret, serveraddress: registry };
     return credentials.Secret
       ? { username: credentials.Username, password: credentials.Secret, serveraddress: registry }

@@ -52,7 +52,8 @@ test("explains the mismatch when only one side uses TLS", async () => {
   expect(await getConnectionError(remote.host, {})).toContain("set DOCKER_TLS_VERIFY=1");
   writeFileSync(join(directory, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
   const server = await remote.endpoint.api.listen({ host: "localhost", port: 0 });
-  const { port } = server.address() as { readonly port: number }; // The cast is safe, because the server listens on TCP.
+  // The cast is safe, because the server listens on TCP.
+  const { port } = server.address() as { readonly port: number };
   expect(await getConnectionError(`tcp://localhost:${port}`, { DOCKER_TLS_VERIFY: "1" })).toContain(
     "does not use TLS on this port",
   );

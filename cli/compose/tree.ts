@@ -16,7 +16,8 @@ export function withValueAt(value: unknown, [key, ...rest]: Path, item: unknown)
 export function withoutValueAt<Tree>(value: Tree, [key, ...rest]: Path): Tree {
   if (!isMapping(value) || key === undefined || !Object.hasOwn(value, key)) return value;
   const { [key]: inner, ...others } = value;
-  return (rest.length === 0 ? others : { ...value, [key]: withoutValueAt(inner, rest) }) as Tree; // The cast is safe, because all keys are optional.
+  // The cast is safe, because all keys are optional.
+  return (rest.length === 0 ? others : { ...value, [key]: withoutValueAt(inner, rest) }) as Tree;
 }
 
 export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {

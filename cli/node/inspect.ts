@@ -21,7 +21,8 @@ export const inspect = command({
       names,
       fetch: async (name) => context.api.get(`/nodes/${encodeURIComponent(await resolveNodeName(context.api, name))}`),
       format: values.format,
-      pretty: values.pretty === true ? (found) => formatNode(found as Node) : undefined, // The cast matches the response of GET /nodes/{id}.
+      // The cast matches the response of GET /nodes/{id}.
+      pretty: values.pretty === true ? (found) => formatNode(found as Node) : undefined,
     }),
 });
 

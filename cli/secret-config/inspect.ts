@@ -22,7 +22,8 @@ export function defineInspectCommand(kind: "secret" | "config") {
         names,
         fetch: (name) => context.api.get(`/${kind}s/${encodeURIComponent(name)}`),
         format: values.format,
-        pretty: values.pretty === true ? (found) => formatSecretOrConfig(found as SecretOrConfig) : undefined, // The cast matches the response of GET /secrets/{id} or GET /configs/{id}.
+        // The cast matches the response of GET /secrets/{id} or GET /configs/{id}.
+        pretty: values.pretty === true ? (found) => formatSecretOrConfig(found as SecretOrConfig) : undefined,
       }),
   });
 }

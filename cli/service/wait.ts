@@ -143,11 +143,11 @@ function createPoller(
     if (tasks.some((task) => (task.NodeID ?? "") !== "" && !known.has(task.NodeID ?? ""))) {
       for (const node of await api.poll<readonly Node[]>("/nodes", {}, until)) known.set(node.ID, node);
     }
-    return targets.map((waitTargets) => {
-      const service = services.find(({ ID }) => ID === waitTargets.id);
-      if (service === undefined) throw new CliError(`service ${waitTargets.id} was removed before it converged`);
-      const serviceTasks = tasks.filter((task) => task.ServiceID === waitTargets.id);
-      return computeConvergence({ target: waitTargets, service, tasks: serviceTasks, nodes: [...known.values()] });
+    return targets.map((target) => {
+      const service = services.find(({ ID }) => ID === target.id);
+      if (service === undefined) throw new CliError(`service ${target.id} was removed before it converged`);
+      const serviceTasks = tasks.filter((task) => task.ServiceID === target.id);
+      return computeConvergence({ target, service, tasks: serviceTasks, nodes: [...known.values()] });
     });
   };
   return () =>

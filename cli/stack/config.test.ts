@@ -29,7 +29,8 @@ async function printServices(lines: string, files: Files = {}, environment = {})
     environment,
   );
   expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
-  return (parse(stdout) as { services: Readonly<Record<string, unknown>> }).services; // The cast matches the output format of `stack config`.
+  // The cast matches the output format of `stack config`.
+  return (parse(stdout) as { services: Readonly<Record<string, unknown>> }).services;
 }
 
 describe("environment variable values", () => {

@@ -98,7 +98,8 @@ describe.each(examples)(
     });
 
     test("passes the managers' validation", async () => {
-      await makeExternal(parse((await run("config")).stdout) as Compose); // The cast matches the output format of `stack config`.
+      // The cast matches the output format of `stack config`.
+      await makeExternal(parse((await run("config")).stdout) as Compose);
       stub.requests.length = 0;
       const { exitCode, said: messages } = await run("deploy", "-d", "--resolve-image", "never", "test");
       // Ignore warnings about the network that already exists in the stub, whose settings can differ from the file's.

@@ -183,7 +183,8 @@ describe("a service that changes during the deploy", () => {
     await deploy("shop");
     write({ "compose.yaml": running("nginx:2") });
     const [row] = stub.state.services.values();
-    const Spec = { ...(row?.["Spec"] as Row), ...part }; // The cast is safe, because a stored service always has a spec.
+    // The cast is safe, because a stored service always has a spec.
+    const Spec = { ...(row?.["Spec"] as Row), ...part };
     stub.state.beforeUpdate = () =>
       stub.state.services.set(String(row?.["ID"]), { ...row, Version: { Index: 8 }, Spec });
     return deploy("shop");

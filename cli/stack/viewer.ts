@@ -6,7 +6,8 @@ export async function isViewer(api: Api): Promise<boolean> {
   try {
     return (await api.get<Whoami>("/skein/v1/access/whoami")).Role === "view";
   } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return false; // A 404 means that the daemon is Docker Swarm, which has no roles.
+    // A 404 means that the daemon is Docker Swarm, which has no roles.
+    if (error instanceof ApiError && error.status === 404) return false;
     throw error;
   }
 }

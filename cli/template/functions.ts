@@ -83,7 +83,8 @@ function joinWithLimit(parts: readonly string[], separator: string): string {
 function getItem(value: unknown, key: unknown): unknown {
   if (Array.isArray(value)) return (value as readonly unknown[])[toNumber(key)];
   if (typeof value !== "object" || value === null) return undefined;
-  return (value as Readonly<Record<string, unknown>>)[toText(key)]; // The cast is safe, because any object can be indexed by a string.
+  // The cast is safe, because any object can be indexed by a string.
+  return (value as Readonly<Record<string, unknown>>)[toText(key)];
 }
 
 function getLength(value: unknown): number {

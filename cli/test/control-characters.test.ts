@@ -144,7 +144,8 @@ function failedTask(service: Row): Row {
   return {
     ID: `task${String(service["ID"])}`,
     CreatedAt: "2026-01-01T00:00:00Z",
-    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {}, // The cast is safe, because a stored service always has a spec.
+    // The cast is safe, because a stored service always has a spec.
+    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {},
     ServiceID: service["ID"] ?? "",
     Slot: 1,
     NodeID: "node1aaaaaaaaaaaaaaaaaaaa",

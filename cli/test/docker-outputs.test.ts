@@ -14,7 +14,8 @@ import { getLoggingTaskId, type Row } from "./stub-state.ts";
 const file = new URL("./docker-outputs.json", import.meta.url);
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
 const docker = "/usr/local/bin/docker";
-const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, string>; // The cast is safe, because this test writes the file.
+// The cast is safe, because this test writes the file.
+const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, string>;
 
 const lines: readonly string[] = [
   "node ls",
@@ -109,7 +110,8 @@ function withHistory({ state }: Stub): void {
   const time = (hours: number): string => new Date(Date.now() - hours * 3_600_000).toISOString();
   const task = (id: string, service: Row, rest: Row): Row => ({
     ID: id.padEnd(25, "x"),
-    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {}, // The cast is safe, because a stored service always has a spec.
+    // The cast is safe, because a stored service always has a spec.
+    Spec: (service["Spec"] as Row)["TaskTemplate"] ?? {},
     ServiceID: service["ID"] ?? "",
     NodeID: "node1aaaaaaaaaaaaaaaaaaaa",
     ...rest,

@@ -17,7 +17,8 @@ const file = new URL("./docker-requests.json", import.meta.url);
 const directory = fileURLToPath(new URL("./compose-files", import.meta.url));
 const docker = "/usr/local/bin/docker";
 const hasDocker = existsSync(docker);
-const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly RecordedRequest[]>; // The cast is safe, because this test writes the file.
+// The cast is safe, because this test writes the file.
+const golden = JSON.parse(readFileSync(file, "utf8")) as Record<string, readonly RecordedRequest[]>;
 const environment = { FROM_SHELL: "shell", HOME: "/home/user" };
 
 let stub: Stub;
@@ -118,7 +119,8 @@ function getObjectName(write: RecordedRequest): unknown {
 
 /** Removes this checkout's path from the request, so that it is the same on every host. */
 function stripCheckoutPath(write: RecordedRequest): RecordedRequest {
-  return JSON.parse(JSON.stringify(write).replaceAll(directory, "/compose-files")) as RecordedRequest; // The cast is safe, because the replacement does not change the type.
+  // The cast is safe, because the replacement does not change the type.
+  return JSON.parse(JSON.stringify(write).replaceAll(directory, "/compose-files")) as RecordedRequest;
 }
 
 function runDocker(args: readonly string[]): Promise<{ status: number | null; stderr: string }> {

@@ -82,7 +82,8 @@ interface Rows {
 }
 
 function swarmRow({ autolock }: StubState): Row {
-  return { ...swarm, Spec: { ...(swarm["Spec"] as Row), EncryptionConfig: { AutoLockManagers: autolock } } }; // The cast is safe, because the fixture is an object.
+  // The cast is safe, because the fixture is an object.
+  return { ...swarm, Spec: { ...(swarm["Spec"] as Row), EncryptionConfig: { AutoLockManagers: autolock } } };
 }
 
 function handleRequest(request: StubRequest, rows: Rows): StubResponse {
@@ -97,7 +98,8 @@ function handleRequest(request: StubRequest, rows: Rows): StubResponse {
     case "version":
       return ok({ Version: "0.1.0", ApiVersion: "1.50", MinAPIVersion: "1.24", Os: "linux", Arch: "amd64" });
     case "info":
-      return ok({ ...info, Swarm: { ...(info["Swarm"] as Row), LocalNodeState: rows.state.localNodeState } }); // The cast is safe, because the fixture is an object.
+      // The cast is safe, because the fixture is an object.
+      return ok({ ...info, Swarm: { ...(info["Swarm"] as Row), LocalNodeState: rows.state.localNodeState } });
     case "swarm":
       if (name === "unlockkey") return ok({ UnlockKey: `SWMKEY-1-${"k".repeat(43)}` });
       return name === "init" ? ok("node1aaaaaaaaaaaaaaaaaaaa") : ok(name === undefined ? swarmRow(rows.state) : null);
@@ -329,7 +331,8 @@ function handleSecretsOrConfigs(
     return { status: 204 };
   }
   if (verb !== "update") return ok(row);
-  const [before, after] = [row["Spec"], request.body] as readonly Row[]; // The cast is safe, because the request body is a spec.
+  // The cast is safe, because the request body is a spec.
+  const [before, after] = [row["Spec"], request.body] as readonly Row[];
   const isSame = before?.["Data"] === undefined || before["Data"] === after?.["Data"];
   return isSame ? ok(null) : { status: 400, json: { message: "only updates to Labels are allowed" } };
 }
@@ -370,7 +373,8 @@ function logBytes(serviceId: string, line: string): Buffer {
 function getFilterValues(request: StubRequest, key: string): readonly string[] {
   const text = request.query.get("filters");
   if (text === null) return [];
-  const filters = JSON.parse(text) as Readonly<Record<string, Readonly<Record<string, boolean>>>>; // The cast matches Docker's filter format.
+  // The cast matches Docker's filter format.
+  const filters = JSON.parse(text) as Readonly<Record<string, Readonly<Record<string, boolean>>>>;
   return Object.keys(filters[key] ?? {});
 }
 
@@ -380,7 +384,8 @@ function hasLabel(row: Row, label: string): boolean {
 
 function hasOwnLabel(object: Row, label: string): boolean {
   const [key = "", value] = label.split("=");
-  const labels = (object["Labels"] ?? {}) as Readonly<Record<string, string>>; // The cast is safe, because the API defines labels as a string map.
+  // The cast is safe, because the API defines labels as a string map.
+  const labels = (object["Labels"] ?? {}) as Readonly<Record<string, string>>;
   return Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
 }
 

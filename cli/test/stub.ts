@@ -53,7 +53,8 @@ async function handle(request: IncomingMessage, response: ServerResponse, stub: 
   const path = decodeURIComponent(url.pathname.replace(/^\/v\d+\.\d+/, ""));
   url.searchParams.sort();
   const text = await readBody(request);
-  const body: Json | undefined = text === "" ? undefined : (JSON.parse(text) as Json); // The cast is safe, because both CLIs send only JSON.
+  // The cast is safe, because both CLIs send only JSON.
+  const body: Json | undefined = text === "" ? undefined : (JSON.parse(text) as Json);
   const query = url.searchParams.size === 0 ? "" : `?${decodeURIComponent(url.searchParams.toString())}`;
   const call = `${request.method} ${path}${query}`;
   stub.requests.push(body === undefined ? { call } : { call, body: withoutNulls(body) });

@@ -50,7 +50,8 @@ export function optionalField<Key extends string, Value>(
   key: Key,
   value: Value | undefined,
 ): { readonly [Name in Key]?: Value } {
-  return value === undefined ? {} : ({ [key]: value } as { readonly [Name in Key]?: Value }); // The cast is needed because TypeScript widens a computed key to string.
+  // The cast is needed because TypeScript widens a computed key to string.
+  return value === undefined ? {} : ({ [key]: value } as { readonly [Name in Key]?: Value });
 }
 
 /**

@@ -69,6 +69,7 @@ function redeemTicket(request: IncomingMessage, response: ServerResponse, browse
 function listen(server: Server): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
-    server.listen({ host: "127.0.0.1", port: 0 }, () => resolve((server.address() as AddressInfo).port)); // The cast is safe, because the server listens on TCP.
+    // The cast is safe, because the server listens on TCP.
+    server.listen({ host: "127.0.0.1", port: 0 }, () => resolve((server.address() as AddressInfo).port));
   });
 }

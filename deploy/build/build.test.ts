@@ -73,7 +73,7 @@ test("a worker does not load Raft, and the CLI loads only the code for its subco
   expect(start.filter((source) => /^node_modules|^cli\/(stack|compose)\//.test(source))).toEqual([]);
 });
 
-test("bundles contain no characters that V8 would store in two bytes", () => {
+test("bundles contain only Latin-1 characters, so that V8 stores them with one byte per character", () => {
   const files = readdirSync(built, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".cjs"));
   expect(files).toContain("daemon/start.cjs");
   for (const file of files) expect(readFileSync(join(built, file), "utf8")).not.toMatch(/[\u0100-\uffff]/);

@@ -7,8 +7,8 @@ import { type BundledPackage, findPackageDirectories, formatNotices } from "./no
 
 /*
  * npm run build: writes dist/skein, which contains everything that a host needs except Node.js. The npm and Debian
- * packages contain this directory unchanged. The sources are compiled because Node does not strip types under
- * node_modules, and bundled because one file loads faster than a hundred.
+ * packages contain this directory unchanged. The sources are compiled because Node.js does not strip types under
+ * node_modules. They are bundled because one file loads faster than a hundred.
  */
 
 const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
@@ -22,7 +22,7 @@ try {
   for (const program of ["cli", "daemon"]) for (const file of await bundle(program)) bundled.add(file);
   for (const file of await buildDashboard()) bundled.add(file);
   for (const name of ["apply-sysctl", "find-node", "skein", "skeind"]) copyScript(`bin/${name}`);
-  // For `skeind --install-systemd`, at the same paths as in a clone.
+  // `skeind --install-systemd` reads these files, so they have the same paths as in a clone.
   for (const path of ["deploy/systemd", "deploy/package/debian/sysctl.conf"]) {
     cpSync(`${root}/${path}`, `${scratch}/${path}`, { recursive: true });
   }
@@ -75,12 +75,14 @@ async function buildDashboard(): Promise<readonly string[]> {
   return outputs.flatMap(({ output }) => output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : [])));
 }
 
-/** Drops the source maps of npm packages, which would be two thirds of all maps. */
+/** Drops the source maps of npm packages, which would account for two thirds of the total source map size. */
 function dropSourceMap(code: string): { code: string; map: { mappings: "" } } {
   return { code, map: { mappings: "" } };
 }
 
-/** A dynamically imported module keeps its path, so that stack traces name it. */
+/**
+ * Names an output file. A dynamically imported module keeps its source path, so that stack traces identify the module.
+ */
 function getChunkName(program: string, { facadeModuleId }: PreRenderedChunk): string {
   if (facadeModuleId == null) return `${program}/shared/[name].cjs`;
   return `${relative(root, facadeModuleId).replace(/\.ts$/, "")}.cjs`;

@@ -8,7 +8,10 @@ import { findHostProcesses, readCpuTime, readProcesses } from "./processes.ts";
 
 const engineTimeoutMs = 60_000;
 const agentTimeoutMs = 30_000;
-/** A daemon is considered to have exited after this many consecutive checks, 50 ms apart, find no process. */
+/**
+ * A daemon is considered to have exited if its process is missing in this many consecutive checks, which are 50 ms
+ * apart.
+ */
 const missedChecksMax = 40;
 
 /** Starts the host's daemons that are not running. Both start at once, because the engine needs skeind's network driver. */
@@ -41,9 +44,9 @@ function buildEngineCommand(host: HostPlan): readonly string[] {
 }
 
 /**
- * Returns a command prefix that raises the scheduling priority. When two labs share the CPUs, container starts in one
- * lab would otherwise delay heartbeats and restarts in the other. With autogroups, only the session's nice value
- * applies.
+ * Returns a command prefix that raises the scheduling priority. When two labs share the CPUs, starting containers in
+ * one lab would otherwise delay heartbeats and restarts in the other lab. The session's nice value is also set, because
+ * only that value applies with scheduler autogroups.
  */
 export function getPriorityPrefix(): readonly string[] {
   if (process.env["SKEIN_LAB_PRIORITY"] !== "1") return [];
@@ -86,8 +89,8 @@ async function waitForDaemons(host: HostPlan, agents: boolean, reportProgress: P
 /** Reports a progress message. */
 type ProgressReporter = (message: string) => void;
 /**
- * The CPU time that counts as progress, in hundredths of a second. It is more than an idle daemon uses between two
- * checks.
+ * The amount of CPU time that counts as startup progress, in hundredths of a second. It is more than an idle daemon
+ * uses between two checks.
  */
 const cpuProgressStep = 50;
 
@@ -112,7 +115,8 @@ async function waitForDaemon(
     const found = findHostProcesses(readProcesses(), host)[daemon];
     work = found === undefined ? work : readCpuTime(found.pid);
     missedChecks = found === undefined ? missedChecks + 1 : 0;
-    if (missedChecks < missedChecksMax) return false; // The shell that starts the daemon may not have called exec yet.
+    // Several misses are tolerated because the shell that starts the daemon may not have called exec yet.
+    if (missedChecks < missedChecksMax) return false;
     throw new Error(
       `the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${readLastLines(log, 20)}`,
     );

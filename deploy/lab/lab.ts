@@ -65,8 +65,9 @@ export class Lab {
   }
 
   /**
-   * Makes the lab fully healthy: all hosts are powered on, thawed and connected, their daemons respond, the images are
-   * loaded, and all nodes are in one cluster. Idempotent. An existing lab can grow but never shrinks.
+   * Makes the lab fully healthy: all hosts are powered on, unfrozen and connected, their daemons respond, the images
+   * are loaded, and all nodes are in one cluster. This method is idempotent. An existing lab can grow but never
+   * shrinks.
    */
   async up(options: UpOptions): Promise<void> {
     await withLock(`lab ${this.name}`, async () => {
@@ -254,7 +255,7 @@ export class Lab {
     const { sizeFile, stateDirectory } = getLabPaths(this.name);
     mkdirSync(stateDirectory, { recursive: true });
     mkdirSync(runRoot, { recursive: true });
-    chmodSync(stateRoot, 0o700); // The directory contains certificates and container data.
+    chmodSync(stateRoot, 0o700); // Restrict access, because the directory contains certificates and container data.
     writeFileSync(sizeFile, `${JSON.stringify(size)}\n`);
     return size;
   }

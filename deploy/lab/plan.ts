@@ -48,7 +48,10 @@ export const defaultLab = process.env["SKEIN_LAB"] ?? "lab";
 export const runRoot = "/run/skein-lab";
 export const stateRoot = "/var/lib/skein-lab";
 
-/** Returns the lab-wide names and paths. Throws if the name could collide with another lab's. */
+/**
+ * Returns the lab-wide names and paths. Throws if the lab name is invalid, because it could then collide with another
+ * lab's names.
+ */
 export function getLabPaths(lab: string) {
   // Dashes are not allowed, because the namespaces of labs "a" and "a-b" would be indistinguishable.
   if (!/^[a-z][a-z0-9]{0,15}$/.test(lab)) {

@@ -39,7 +39,8 @@ export async function powerOff(host: HostPlan): Promise<void> {
 }
 
 /**
- * Whether the host's sockets and network still work. They break if its directory or network is removed while it runs.
+ * Whether the host's sockets and network still work. They break if the host's run directory or network namespace is
+ * removed while the host is running.
  */
 async function isReachable(host: HostPlan, init: ProcessInfo): Promise<boolean> {
   const same = (outside: string, inside: string): boolean =>

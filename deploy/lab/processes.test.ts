@@ -32,7 +32,7 @@ test("includes a host's own containers in its processes, but not those of other 
   assert.deepEqual(pids, [50, 51, 52, 53, 54, 55]);
 });
 
-test("treats a host without PID 1 as off, even if other processes carry its marker", () => {
+test("treats a host without PID 1 as off, even if other processes have the host's marker variable", () => {
   const stray = [row(52, 1, { innerPids: [52], pidNamespace: "pid:[0]", mark: "lab/w1" })];
   assert.deepEqual(findHostProcesses(stray, host), { init: undefined, engine: undefined, agent: undefined, all: [] });
 });

@@ -11,7 +11,9 @@ echo 0 >/proc/sys/net/ipv4/icmp_ratelimit
 [ ! -e /proc/sys/net/ipv6 ] || echo 1 >/proc/sys/net/ipv6/conf/all/forwarding
 for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e $file ] || echo 0 >$file; done`;
 
-/** Creates the lab's own namespace with its bridge and the router's address, unless it exists. */
+/**
+ * Creates the lab's underlay network namespace, with a bridge and the router's address, unless the namespace exists.
+ */
 export async function ensureUnderlay(lab: string): Promise<void> {
   const { underlay } = getLabPaths(lab);
   if ((await attempt(["ip", "-n", underlay, "link", "show", "underlay"])).code === 0) return;
@@ -76,7 +78,7 @@ export async function setDrop(host: HostPlan, percent: number): Promise<void> {
   await (percent > 0 ? run : attempt)(command, { input: rules.join("\n") });
 }
 
-/** The current state of the host's cable. */
+/** Reads the state of the host's simulated network cable. */
 export async function readCable(host: HostPlan): Promise<{ cable: "absent" | "cut" | "healed"; dropPercent: number }> {
   const { underlay } = getLabPaths(host.lab);
   const link = await attempt(["ip", "-n", underlay, "-o", "link", "show", host.name]);
@@ -92,7 +94,7 @@ export async function removeNetns(netns: string): Promise<void> {
   if (existsSync(`/run/netns/${netns}`)) await run(["ip", "netns", "delete", netns]);
 }
 
-/** Returns no lines if this kernel has no IPv6, so that the lab uses IPv4 only. */
+/** Returns the given lines, or no lines if this kernel has no IPv6, so that the lab then uses IPv4 only. */
 function ifIpv6Supported(...lines: readonly string[]): readonly string[] {
   return existsSync("/proc/sys/net/ipv6/conf/all") ? lines : [];
 }

@@ -6,7 +6,7 @@ export const architectures = [
 
 export type Architecture = (typeof architectures)[number];
 
-/** Accepts any of an architecture's names. */
+/** Looks up an architecture by its Node.js, Debian or RPM name. */
 export function parseArchitecture(name: string): Architecture {
   const found = architectures.find((names) => Object.values<string>(names).includes(name));
   if (found === undefined) throw new Error(`unsupported architecture "${name}": use --arch amd64 or --arch arm64`);

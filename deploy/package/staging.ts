@@ -44,7 +44,7 @@ class FileTree {
     symlinkSync(target, this.#prepare(path));
   }
 
-  /** The builder's umask may have removed read permissions for others. */
+  /** Makes all files readable by everyone, because the builder's umask may have removed these permissions. */
   async normalizeModes(): Promise<void> {
     await run(["chmod", "--recursive", "u=rwX,go=rX", this.root]);
   }
@@ -65,7 +65,7 @@ export async function stagePackage(root: string, architecture: Architecture, rel
   for (const name of readdirSync(buildDirectory)) {
     if (!/LICENSE|^deploy$/.test(name)) tree.copy(`${buildDirectory}/${name}`, `usr/lib/skein/${name}`);
   }
-  chmodSync(`${root}/usr/lib/skein/bin/find-node`, 0o644); // Only sourced by the other scripts.
+  chmodSync(`${root}/usr/lib/skein/bin/find-node`, 0o644); // find-node is not executable, because the other scripts only source it.
 
   const [nodeName, koffiName] = [`node-linux-${architecture.node}`, `@koromix/koffi-linux-${architecture.node}`];
   const [node, koffi] = await Promise.all([fetchNativePackage(nodeName), fetchNativePackage(koffiName)]);
@@ -75,9 +75,10 @@ export async function stagePackage(root: string, architecture: Architecture, rel
   }
 
   tree.copy(`${repositoryRoot}/deploy/systemd`, units);
-  // Linked statically rather than enabled, because the socket matters most when skeind is disabled.
+  // This socket is enabled through a static symlink rather than systemctl enable, because it matters most when skeind
+  // is disabled.
   tree.link("../skeind-stopped.socket", `${units}/sockets.target.wants/skeind-stopped.socket`);
-  // The low prefix lets administrators and other packages override these settings.
+  // The low numeric prefix in the file name lets administrators and other packages override these settings.
   tree.copy(`${repositoryRoot}/deploy/package/debian/sysctl.conf`, "usr/lib/sysctl.d/30-skein.conf");
   for (const [name, summary] of Object.entries(summaries)) {
     tree.link(`../lib/skein/bin/${name}`, `usr/bin/${name}`);

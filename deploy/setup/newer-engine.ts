@@ -98,7 +98,10 @@ export function formatAptSettings(work: string): string {
   ].join("\n");
 }
 
-/** Skips symlinks. They point to binaries from other packages, which the host's engine already provides. */
+/**
+ * Copies the regular files in a directory. Symlinks are skipped, because they point to binaries from other packages,
+ * which the host's engine already provides.
+ */
 function copyBinaries(from: string, to: string): void {
   for (const name of readdirSync(from)) {
     if (lstatSync(`${from}/${name}`).isFile()) copyFileSync(`${from}/${name}`, `${to}/${name}`);

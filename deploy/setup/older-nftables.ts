@@ -5,8 +5,9 @@ import { run } from "../tools/command.ts";
 import { findDebianMirror, formatAptSettings } from "./newer-engine.ts";
 
 /**
- * The environment variables that make a process use Debian 11's nftables 0.9.8, the oldest supported version. It can use none of the kernel's
- * features after Linux 5.10, such as the egress hook or `flags owner`. The first call downloads the packages, which are not installed.
+ * Returns the environment variables that make a process use Debian 11's nftables 0.9.8, the oldest supported version.
+ * That version cannot use kernel features newer than Linux 5.10, such as the egress hook or `flags owner`. The first
+ * call downloads the packages, but does not install them.
  */
 export async function prepareOlderNftables(cache = cacheDirectory): Promise<Readonly<Record<string, string>>> {
   const directory = `${cache}/nftables-bullseye-${process.arch}`;

@@ -27,7 +27,7 @@ export async function installPackages(names: readonly string[]): Promise<void> {
     unblockServiceStarts();
   }
   const added = units.filter((unit) => unitExists(unit) && !before.includes(unit));
-  // Fails without systemd, where there is nothing to disable.
+  // systemctl fails on a host without systemd, which is fine because there is then nothing to disable.
   if (added.length > 0) await attempt(["systemctl", "disable", "--quiet", ...added]);
 }
 

@@ -2,7 +2,10 @@ import { existsSync } from "node:fs";
 import { cacheDirectory } from "../images/cache.ts";
 import { attempt, run } from "../tools/command.ts";
 
-/** The path of a Traefik 3 binary. Debian has no package, so it is the one on the PATH, or else conda-forge's, which is downloaded once. */
+/**
+ * Returns the path of a Traefik 3 binary. Debian has no Traefik package, so this uses the binary on the PATH, or else
+ * downloads conda-forge's build once.
+ */
 export async function findOrInstallTraefik(): Promise<string> {
   const find = async (program: string): Promise<string> =>
     (await attempt(["sh", "-c", `command -v ${program}`])).stdout.trim();

@@ -28,7 +28,8 @@ done
 enable /lib/systemd/system/systemd-networkd.service
 enable /lib/systemd/system/systemd-networkd-wait-online.service
 
-# A root shell and Skein's API socket for the test. Only the servers' private network namespace reaches them.
+# Exposes a root shell and Skein's API socket to the test. They are reachable only from the servers' private network
+# namespace.
 printf '[Service]\nEnvironment=HOME=/root\nExecStart=/bin/busybox nc -ll -p 23 -e /bin/sh\n' >$units/test-shell.service
 printf '[Socket]\nListenStream=2375\n' >$units/test-api.socket
 printf '[Service]\nExecStart=/lib/systemd/systemd-socket-proxyd /run/skein/skein.sock\n' >$units/test-api.service
@@ -45,7 +46,7 @@ if [ "$kind" = native ]; then
   umount root/proc
   rm root/root/skein.deb
 else
-  # No maintainer script has run. The guest installs Skein's package itself.
+  # In a foreign-architecture image, no maintainer scripts have run, and the guest installs Skein's package itself.
   echo 'root:x:0:0::/root:/bin/sh' >root/etc/passwd
   printf 'root:x:0:\ndocker:x:200:\n' >root/etc/group
   for name in iptables iptables-save iptables-restore ip6tables; do ln -sf xtables-nft-multi root/usr/sbin/$name; done

@@ -15,7 +15,10 @@ export interface DiskImage {
 
 export interface DiskContent {
   readonly tree: RootTree;
-  /** Skein's Debian package. It is installed in the image, or left at /root/skein.deb if the tree is foreign. */
+  /**
+   * Skein's Debian package. It is installed in the image, or left at /root/skein.deb if the image is for a foreign
+   * architecture.
+   */
   readonly debianPackage: string;
   /** Copied to /root. */
   readonly files: readonly string[];

@@ -22,7 +22,7 @@ const packages = [
   ["docker.io", "libstdc++6", "iproute2", "nftables", "iptables", "wireguard-tools"],
 ].flat();
 
-/** Documentation and hardware drivers, which are half of the size. */
+/** Documentation and hardware drivers, which would account for half of the image size. */
 const excludedPaths = [
   "/usr/share/{doc,man,locale}/*",
   "/lib/modules/*/kernel/sound/*",
@@ -57,7 +57,8 @@ async function bootstrap(root: string, options: readonly string[]): Promise<void
   const mirror = findDebianMirror(targets.stdout.split("\n"));
   if (mirror === undefined) throw new Error("failed to find a Debian mirror in apt's sources: run apt-get update");
   const command = ["mmdebstrap", '--aptopt=APT::Sandbox::User "root"', ...options, partial, mirror];
-  // In a mount namespace, an interrupted build leaves no mounts. The VMs boot with their own initramfs.
+  // Run in a mount namespace, so that an interrupted build leaves no mounts behind. No initrd is generated, because the
+  // VMs boot with their own initramfs.
   await run(["unshare", "--mount", ...command], { env: { INITRD: "No" } });
   await run(["depmod", "-b", partial, await readKernelVersion(partial)]);
   await rename(partial, root);

@@ -88,7 +88,7 @@ export class Server {
     return output.stdout.trim();
   }
 
-  /** The end of the serial console and of the logs, for the report of a failed test. */
+  /** Returns the last part of the serial console output and of the logs, for the report of a failed test. */
   async diagnostics(): Promise<string> {
     const script = `systemctl --failed; journalctl -b -u docker -n 10; journalctl -b -u skeind -n 60; docker ps --all
       docker --host unix:///run/skein/skein.sock node ps --no-trunc`;
@@ -117,7 +117,8 @@ export class Server {
     return [
       machine.qemu,
       ["-nodefaults", "-no-user-config", "-display", "none", "-serial", "stdio", "-m", "1536"],
-      // With -icount the guest's clock follows the work done, so that its timeouts hold on a slow or busy host.
+      // With -icount, the guest's clock advances with the number of executed instructions, so that guest timeouts do
+      // not fire early on a slow or busy host.
       ["-accel", "tcg,thread=single,tb-size=1536", "-icount", "shift=0"],
       ["-kernel", kernel, "-initrd", initramfs, "-append", commandLine.join(" ")],
       ["-drive", `file=${disk.replaceAll(",", ",,")},format=raw,if=none,id=disk,snapshot=on`],

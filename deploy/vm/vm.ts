@@ -18,7 +18,10 @@ export interface VmOptions {
   readonly directories?: readonly string[];
   /** Disk images, which appear as /dev/vda, /dev/vdb and so on. */
   readonly disks?: readonly string[];
-  /** TCP ports of the host's loopback address that lead to the guest. The guest cannot open connections to the outside. */
+  /**
+   * TCP ports on the host's loopback address that are forwarded to the guest. The guest cannot open outbound
+   * connections.
+   */
   readonly ports?: readonly { readonly host: number; readonly guest: number }[];
   readonly memoryMebibytes?: number;
 }
@@ -39,7 +42,10 @@ export async function createDisk(path: string, mebibytes: number): Promise<void>
   await run(["mkfs.ext4", "-q", "-E", "lazy_itable_init=0,lazy_journal_init=0", path, `${mebibytes}M`]);
 }
 
-/** Starts a machine. Its boot takes 10 to 20 seconds of CPU time after this has resolved. */
+/**
+ * Starts a virtual machine. This resolves before the guest has booted, which takes another 10 to 20 seconds of CPU
+ * time.
+ */
 export async function startVm(options: VmOptions): Promise<Vm> {
   const kernel = await fetchDebianKernel();
   const directories = ["/usr", "/etc", ...(options.directories ?? [])];
@@ -105,7 +111,8 @@ function buildQemuArguments(options: VmOptions, { kernel, shares, initramfs }: B
   const readOnly = "security_model=none,readonly=on,multidevs=remap";
   return [
     ["-nodefaults", "-no-user-config", "-no-reboot", "-display", "none", "-serial", "stdio"],
-    // With -icount the guest's clock follows the work done, so that its timeouts hold on a slow or busy host.
+    // With -icount, the guest's clock advances with the number of executed instructions, so that guest timeouts do not
+    // fire early on a slow or busy host.
     ["-accel", "tcg,thread=single,tb-size=512", "-icount", "shift=1", "-cpu", "max", "-m", String(memoryMebibytes)],
     ["-kernel", `${kernel.root}/boot/vmlinuz-${kernel.version}`, "-initrd", initramfs],
     ["-append", "console=ttyS0 panic=-1 quiet mitigations=off nokaslr no_timer_check cryptomgr.notests"],

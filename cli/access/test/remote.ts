@@ -44,7 +44,8 @@ export class RemoteApiServer {
       { host: "localhost", port: 0, certificate: async () => ({ key, cert }) },
       (request) => authenticate(endpoint, request),
     );
-    const { port } = server.address() as { readonly port: number }; // The cast is safe, because the server listens on TCP.
+    // The cast is safe, because the server listens on TCP.
+    const { port } = server.address() as { readonly port: number };
     const remote = new RemoteApiServer(endpoint, `tcp://localhost:${port}`);
     server.on("secureConnection", () => {
       remote.connections += 1;

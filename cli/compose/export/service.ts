@@ -43,7 +43,8 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
   const { SwapBytes: swap, Limits } = Resources;
   const networks = Networks.map(({ Target, Aliases = [], DriverOpts, ...rest }) => {
     file.omit(rest);
-    const defaultAliasIndex = Aliases.lastIndexOf(key); // Every deploy adds the service's key as an alias, so that alias is not exported.
+    // Every deploy adds the service's key as an alias, so that alias is not exported.
+    const defaultAliasIndex = Aliases.lastIndexOf(key);
     return [
       file.network(Target),
       { aliases: Aliases.filter((_, at) => at !== defaultAliasIndex), driver_opts: DriverOpts },
@@ -252,8 +253,8 @@ function exportUpdateConfig(config: UpdateConfig = {}): object {
 
 /** Removes the labels that every deploy adds. */
 export function withoutStackLabels(labels: Readonly<Record<string, string>> = {}): object {
-  const { [namespaceLabel]: _, [imageLabel]: __, ...defaultAliasIndex } = labels;
-  return defaultAliasIndex;
+  const { [namespaceLabel]: _, [imageLabel]: __, ...userLabels } = labels;
+  return userLabels;
 }
 
 function omitDefault<Value>(value: Value, defaultValue: Value): Value | undefined {

@@ -55,7 +55,8 @@ class TopLevelDeclarations implements Declarations {
     const known = sectionObjects.find((object) => object.name === name);
     if (known !== undefined) return known.key;
     const taken = new Set(sectionObjects.map((object) => object.key));
-    let key = this.shortName(name).replace(/[^\w.-]|^\./g, ""); // Strip the characters that are invalid in a compose key, because a volume name may contain a template.
+    // Strip the characters that are invalid in a compose key, because a volume name may contain a template.
+    let key = this.shortName(name).replace(/[^\w.-]|^\./g, "");
     while (key === "" || taken.has(key)) key += "_";
     const implied = settings === undefined ? key : `${this.#stack}_${key}`;
     const value = { ...(settings ?? { external: true }), name: name === implied ? undefined : name };

@@ -122,5 +122,6 @@ function inlineEnvAndLabelFiles(services: Services): Services {
 /** Drops empty mappings. */
 function omitEmptyMappings<Mappings extends Readonly<Record<string, object>>>(mappings: Mappings): Partial<Mappings> {
   const entries = Object.entries(mappings).filter(([, mapping]) => Object.keys(mapping).length > 0);
-  return Object.fromEntries(entries) as Partial<Mappings>; // The cast is safe, because the result has a subset of the original entries.
+  // The cast is safe, because the result has a subset of the original entries.
+  return Object.fromEntries(entries) as Partial<Mappings>;
 }

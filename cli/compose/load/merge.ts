@@ -79,12 +79,14 @@ function mergeByKey<Item>(
 /** Merges mappings recursively, appends lists and replaces everything else. */
 function deepMerge<Value extends object>(left: Value, right: Value): Value {
   const entries = Object.entries(right).map(([key, item]: [string, unknown]) => {
-    const before: unknown = Object.hasOwn(left, key) ? (left as Record<string, unknown>)[key] : undefined; // The cast is safe, because any object can be indexed by a string.
+    // The cast is safe, because any object can be indexed by a string.
+    const before: unknown = Object.hasOwn(left, key) ? (left as Record<string, unknown>)[key] : undefined;
     if (Array.isArray(before) && Array.isArray(item)) return [key, [...(before as unknown[]), ...(item as unknown[])]];
     if (isMapping(before) && isMapping(item)) return [key, deepMerge(before, item)];
     return [key, item ?? before];
   });
-  return { ...left, ...Object.fromEntries(entries) } as Value; // The cast is safe, because merging preserves the keys and their types.
+  // The cast is safe, because merging preserves the keys and their types.
+  return { ...left, ...Object.fromEntries(entries) } as Value;
 }
 
 function omitUndefined<Fields extends object>(

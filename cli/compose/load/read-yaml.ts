@@ -64,7 +64,8 @@ function parseYamlDocument(
       lineCounter: lines,
       merge: true,
       prettyErrors: false,
-      uniqueKeys: false, // The library's check for duplicate keys takes quadratic time. `toPlainValue` detects duplicates instead.
+      // The library's check for duplicate keys takes quadratic time. `toPlainValue` detects duplicates instead.
+      uniqueKeys: false,
       customTags: (tags) => [octal, ...tags],
     });
     const [problem] = document.errors;

@@ -166,7 +166,8 @@ const pullPolicy: Parser<string | undefined> = (value, location) => {
     fail(location, `must be always or missing, not "${policy}"`);
   }
   const explanation = 'nodes resolve an image tag once per service version, or on every start with "always"';
-  return (policy === "" ? undefined : warn(location, `"${policy}" is ignored: ${explanation}`)) as undefined; // The cast is safe, because `warn` returns nothing.
+  // The cast is safe, because `warn` returns nothing.
+  return (policy === "" ? undefined : warn(location, `"${policy}" is ignored: ${explanation}`)) as undefined;
 };
 
 const restart: Parser<string> = (value, location) => {

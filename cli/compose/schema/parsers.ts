@@ -43,7 +43,8 @@ export function record<Definition extends Fields>(
       );
       if (read !== undefined) result[key] = read;
     }
-    return result as ParsedRecord<Definition>; // The cast is safe, because each value was produced by its field's parser.
+    // The cast is safe, because each value was produced by its field's parser.
+    return result as ParsedRecord<Definition>;
   };
 }
 
@@ -193,7 +194,8 @@ export function nullable<Value>(parser: Parser<Value>): Parser<Value | null> {
 
 /** Accepts a key with a warning that it is ignored. */
 export function ignored(reason: string): Parser<undefined> {
-  return (_, location) => warn(location, `ignored: ${reason}`) as undefined; // The cast is safe, because `warn` returns nothing.
+  // The cast is safe, because `warn` returns nothing.
+  return (_, location) => warn(location, `ignored: ${reason}`) as undefined;
 }
 
 export function oneOfStrings<Choice extends string>(...allowed: readonly Choice[]): Parser<Choice> {

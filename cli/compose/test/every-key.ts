@@ -106,6 +106,7 @@ export function buildDocumentWithKey(section: string, key: string, value: unknow
     /^(?:external|environment|content|file)/.test(key) && /^(?:secrets|configs)/.test(section)
       ? {}
       : valueAt(document, path);
-  const changed = withKey(local as object, key.split("."), value); // The cast is safe, because every section is a mapping.
+  // The cast is safe, because every section is a mapping.
+  const changed = withKey(local as object, key.split("."), value);
   return path.length === 0 ? changed : withValueAt(document, path, changed);
 }

@@ -26,7 +26,8 @@ export const inspect = command({
       names,
       fetch: (name) => context.api.get(`/services/${encodeURIComponent(name)}`, { insertDefaults: "true" }),
       format: values.format,
-      pretty: values.pretty === true ? (found) => formatService(found as Service) : undefined, // The cast matches the response of GET /services/{id}.
+      // The cast matches the response of GET /services/{id}.
+      pretty: values.pretty === true ? (found) => formatService(found as Service) : undefined,
     }),
 });
 

@@ -69,5 +69,6 @@ export function updateFields(values: CommonValues, which: "update" | "rollback")
 
 function omitUndefined<Shape extends object>(fields: Shape): { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> } {
   const input = Object.entries(fields).filter(([, value]) => value !== undefined);
-  return Object.fromEntries(input) as { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> }; // The cast is safe, because undefined values were filtered out above.
+  // The cast is safe, because undefined values were filtered out above.
+  return Object.fromEntries(input) as { [Key in keyof Shape]?: Exclude<Shape[Key], undefined> };
 }

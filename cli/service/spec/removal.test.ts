@@ -41,7 +41,8 @@ async function change(...args: readonly string[]) {
   return { exitCode, stderr, gone: removed, come: after.filter((item) => !before.includes(item)) };
 }
 
-const getCurrentSpec = (): Row => [...stub.state.services.values()][0]?.["Spec"] as Row; // The cast is safe, because the service was created above.
+// The cast is safe, because the service was created above.
+const getCurrentSpec = (): Row => [...stub.state.services.values()][0]?.["Spec"] as Row;
 
 function flattenItems(value: unknown): readonly string[] {
   if (typeof value !== "object" || value === null) return [];
@@ -55,7 +56,8 @@ function flattenItems(value: unknown): readonly string[] {
 
 function describeItem(member: unknown): string {
   if (typeof member !== "object" || member === null) return String(member);
-  const { SecretName, ConfigName, File, Target, PublishedPort, TargetPort, ...rest } = member as Row; // The cast is safe, because null and strings were handled above.
+  // The cast is safe, because null and strings were handled above.
+  const { SecretName, ConfigName, File, Target, PublishedPort, TargetPort, ...rest } = member as Row;
   if (File !== undefined) return `${String(SecretName ?? ConfigName)} at ${String((File as Row)["Name"])}`;
   if (TargetPort !== undefined) return `${String(PublishedPort ?? "")}:${String(TargetPort)}`;
   return Target === undefined ? JSON.stringify(rest) : String(Target);
@@ -239,7 +241,8 @@ describe("node update --label-rm", () => {
   const update = async (...args: readonly string[]) => {
     const outcome = await skein(["node", "update", ...args, "w1"], { host: stub.host });
     const [sent] = stub.writes().slice(-1);
-    return { ...outcome, labels: (sent?.body as Row | undefined)?.["Labels"] }; // The cast is safe, because the request bodies are specs.
+    // The cast is safe, because the request bodies are specs.
+    return { ...outcome, labels: (sent?.body as Row | undefined)?.["Labels"] };
   };
 
   test("removes a label, but keeps a label that the same command adds", async () => {

@@ -60,7 +60,8 @@ export function updateContainer(
   };
   const isEmptied = (value: unknown): boolean => Array.isArray(value) && value.length === 0;
   // Like the docker CLI, omit lists that have become empty.
-  return Object.fromEntries(Object.entries(after).filter(([, value]) => !isEmptied(value))) as unknown as ContainerSpec; // The cast is safe, because only optional lists were removed.
+  // The cast is safe, because only optional lists were removed.
+  return Object.fromEntries(Object.entries(after).filter(([, value]) => !isEmptied(value))) as unknown as ContainerSpec;
 }
 
 /** Applies --X-add KEY=VALUE and --X-rm KEY to a map. */

@@ -33,7 +33,7 @@ export class MemoryCluster {
   readonly #dashboards: Dashboard[] = [];
   #index = 0;
 
-  /** `pages` is the directory returned by `buildUi`. */
+  /** `uiDirectory` is the directory returned by `buildUi`. */
   static async start(uiDirectory: string): Promise<MemoryCluster> {
     return new MemoryCluster(await FakeEndpoint.start(), uiDirectory);
   }
@@ -71,5 +71,6 @@ export class MemoryCluster {
 }
 
 export function put<Table extends TableName>(table: Table, row: Rows[Table]): Change {
-  return { table, id: row.id, row } as Change; // The signature guarantees that the row belongs to the table.
+  // The cast is safe, because the signature guarantees that the row belongs to the table.
+  return { table, id: row.id, row } as Change;
 }

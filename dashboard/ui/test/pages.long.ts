@@ -47,7 +47,8 @@ afterAll(async () => {
 async function open(path = "/") {
   const { link } = await cluster.open();
   await page.goto(link);
-  await page.waitForFunction(() => localStorage.getItem("session") !== null); // The link has been redeemed.
+  // Wait until the one-time link has been redeemed.
+  await page.waitForFunction(() => localStorage.getItem("session") !== null);
   if (path !== "/") await page.goto(new URL(path, link).href);
 }
 
@@ -174,7 +175,7 @@ test("resumes logs without duplicates after the stream ends", async () => {
     text: Buffer.from(`line ${second}\n`),
   });
   const records = [record(1)];
-  // Only a task's stream ends, because managers resume a service's stream.
+  // Use a task's log stream, because only that stream can end. Managers resume a service's stream themselves.
   cluster.endpoint.manager.logs = async function* () {
     yield* records;
     yield { kind: "finished", taskId: "longt1" };
@@ -335,7 +336,7 @@ test("wraps a long node name to two lines on a card and keeps it on one line in 
   }
 });
 
-test("shows current relative times immediately after a long stay on a page without any", async () => {
+test("shows up-to-date relative times immediately after a long stay on a page that had no relative times", async () => {
   cluster.write(edgeCaseCluster());
   await page.clock.install();
   const { link: address, close } = await cluster.open();
@@ -462,7 +463,7 @@ describe("with the real planner", () => {
     await user.waitForText("Changes already applied were not rolled back.");
   });
 
-  test("gives a pasted file no access to server files or variables, and only its author's permissions", async () => {
+  test("gives a pasted compose file no access to the server's files or variables, and deploys it with only the user's permissions", async () => {
     const path = `${cluster.endpoint.directory}/private.env`;
     writeFileSync(path, "A=1");
     cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
@@ -489,7 +490,7 @@ describe("with the real planner", () => {
     expect(spec("blog_web")).toBeUndefined();
   });
 
-  test("completes from the schema, marks errors and does not trap keyboard focus in the editor", async () => {
+  test("offers completions from the schema, marks errors and does not trap keyboard focus in the editor", async () => {
     await user.open("Deploy");
     await user.paste("services:\n  web:\n    imaeg: a\n    deploy:\n      ");
     for (const [typed, offered] of [
@@ -507,7 +508,7 @@ describe("with the real planner", () => {
     await page.locator("textarea:focus").waitFor();
   });
 
-  test("shows a stack's map and exports a compose file that plans no changes", async () => {
+  test("shows a stack's map, and exports a compose file whose deploy plan has no changes", async () => {
     await user.open("shop");
     const map = page.getByRole("region", { name: "Map" });
     await map.getByRole("link", { name: "back", exact: true }).focus();
@@ -551,7 +552,7 @@ describe("with the real planner", () => {
     expect(spec("shop_web").TaskTemplate.ForceUpdate).toBe(1);
   });
 
-  test("grants and revokes a token, sending only its digest to managers", async () => {
+  test("grants and revokes a token, and sends only the token's digest to the managers", async () => {
     await user.open("Access");
     await user.confirmAction("Grant access", "grant ci --role view --stack shop --expires 90d --token", {
       Name: "ci",
@@ -642,7 +643,7 @@ describe("with the real planner", () => {
     }
   });
 
-  test("every page has a URL, fits a phone, passes axe, escapes text and hides secret contents", async () => {
+  test("every page has a URL, fits a phone screen, passes the axe accessibility checks, escapes text and hides secret contents", async () => {
     const markup = "<img src=x>";
     await updateWeb(`--env-add=${markup}=${markup}`, `--mount-add=src=uploads,dst=/${markup}`);
     await planned.skein("node", "update", `--label-add=a=${markup}`, "--availability=drain", "w2");
@@ -669,7 +670,7 @@ describe("with the real planner", () => {
     expect(barriers).toEqual([]);
   }, 300_000);
 
-  test("offers a viewer no actions and sends no forbidden requests, and the API denies their writes", async () => {
+  test("offers a read-only user no actions and sends no forbidden requests, and the API denies that user's writes", async () => {
     await updateWeb("--env-add=TOKEN=hunter2");
     cluster.endpoint.caller = { name: "visitor", role: "view" };
     const deniedUrls = [];

@@ -158,7 +158,7 @@ async function captureShop(built: string): Promise<void> {
 }
 
 async function capturePages(from: string, pages: Readonly<Record<string, string>>): Promise<void> {
-  await page.locator(".who").waitFor({ state: "attached" }); // The link has been redeemed.
+  await page.locator(".who").waitFor({ state: "attached" }); // Wait until the one-time link has been redeemed.
   for (const [name, path] of Object.entries(pages)) {
     await page.goto(new URL(path, from).href);
     await page.locator("main h1, main .empty").first().waitFor({ state: "attached" });

@@ -60,7 +60,8 @@ beforeAll(async () => {
   cleanups.push(() => rest.close().closeAllConnections());
   port = getPort(rest);
   // Uses the labels from compose.yml, so that it is tested together with prometheus.yml.
-  const { services } = parse(read("compose.yml")) as Compose; // `stack config` validates the file.
+  // The cast is safe, because `stack config` validates the file.
+  const { services } = parse(read("compose.yml")) as Compose;
   relayPort = await freePort();
   const args = (services["skeind"]?.command ?? []).map((word) =>
     word
@@ -168,5 +169,6 @@ async function createTlsConfig(endpoint: RemoteEndpoint, text: string): Promise<
 }
 
 function getPort(server: Server): number {
-  return (server.address() as AddressInfo).port; // The endpoint listens on a TCP port, not on a Unix socket.
+  // The cast is safe, because the endpoint listens on a TCP port, not on a Unix socket.
+  return (server.address() as AddressInfo).port;
 }

@@ -1,6 +1,6 @@
 #!/bin/sh
-# PID 1 of the demo service. It is a shell rather than httpd, because PID 1 only receives signals for which it has a
-# handler.
+# PID 1 of the demo service. A shell is PID 1 instead of httpd, because PID 1 receives only the signals for which it has
+# a handler.
 httpd -f -p 80 -h /srv/www &
 server=$!
 

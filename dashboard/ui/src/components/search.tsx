@@ -102,7 +102,10 @@ export function Search(): ReactNode {
   );
 }
 
-/** Grants are not part of the live state. If the request fails, search still covers everything else. */
+/**
+ * Fetches the access grants, which are not part of the live state. If the request fails, search still covers all other
+ * objects.
+ */
 function useGrants(isOpen: boolean): readonly Grant[] {
   const [grants, setGrants] = useState<readonly Grant[]>([]);
   const isAdmin = useRole("admin");

@@ -29,8 +29,8 @@ const initialState: DeployState = {
 };
 
 /**
- * The deploy in this browser tab. It continues during navigation, and is never persisted because files may contain
- * passwords.
+ * The state of the deploy in this browser tab. The deploy continues while the user navigates. It is never persisted,
+ * because compose files may contain passwords.
  */
 class Deployment {
   #state = initialState;
@@ -70,7 +70,7 @@ class Deployment {
     });
   }
 
-  /** Like Ctrl-C, this does not undo requests that were already sent. */
+  /** Stops the deploy. Like Ctrl-C, this does not undo requests that were already sent. */
   stop(): void {
     this.#stop.abort(new Error("Deploy stopped. Changes already applied were not rolled back."));
   }

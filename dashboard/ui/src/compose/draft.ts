@@ -15,7 +15,10 @@ export interface Draft {
   readonly text: string;
   /** Environment variables in .env format. */
   readonly variables: string;
-  /** Other files that the compose file references, by base name, because browsers do not expose directories. */
+  /**
+   * Other files that the compose file references. They are keyed by base name, because browsers do not expose the
+   * directory of a dropped file.
+   */
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly shouldPrune: boolean;
   readonly shouldPull: boolean;
@@ -94,14 +97,16 @@ function throwMissingFile(path: string): never {
   throw new CliError(`${path.slice(1)} is missing: drop the file on this page`);
 }
 
-/** Credentials are sent only for images in the matching registry. */
+/**
+ * Returns the X-Registry-Auth header, but only if the image is in the registry for which the user entered credentials.
+ */
 function getRegistryAuthHeader({ registry, username, password }: Draft, image: string): string | undefined {
   const serveraddress = getRegistry(image);
   if (username === "" || serveraddress !== getRegistry(`${registry || "docker.io"}/image`)) return undefined;
   return toBase64(JSON.stringify({ username, password, serveraddress })).replaceAll("+", "-").replaceAll("/", "_");
 }
 
-/** Sorts dropped files into the compose file, its .env file and referenced files. */
+/** Classifies dropped files as the compose file, its .env file, or files that it references. */
 export async function addDroppedFiles(draft: Draft, dropped: readonly File[]): Promise<Partial<Draft>> {
   const large = dropped.find(({ size }) => size > fileBytesMax);
   if (large !== undefined) throw new Error(`${large.name} exceeds the 1 MiB limit for stack files.`);

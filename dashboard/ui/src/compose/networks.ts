@@ -6,7 +6,9 @@ import { getErrorMessage } from "../data/api.ts";
 import type { FetchState } from "../data/use-fetch.ts";
 import { createBrowserContext } from "./context.ts";
 
-/** Fetches the specs' networks, because compose files refer to them by name. */
+/**
+ * Fetches the networks that the specs use, because specs refer to networks by ID but compose files need their names.
+ */
 export function useNetworks(specs: readonly ServiceSpec[]): FetchState<readonly Network[]> {
   const [state, setState] = useState<FetchState<readonly Network[]>>({ data: undefined, error: "" });
   useEffect(() => {

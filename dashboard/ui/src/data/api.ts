@@ -29,7 +29,7 @@ const retryMs = 1_000;
  */
 export async function callApi<ResponseBody>(path: string, options: RequestOptions = {}): Promise<ResponseBody> {
   const { method = "GET", retryTimeoutMs = 30_000 } = options;
-  // Docker Engines do not support idempotency keys.
+  // Container and exec requests are forwarded to a Docker Engine, which does not support idempotency keys.
   const isKeyed = method !== "GET" && !/^\/(?:containers|exec)\//.test(path);
   const headers = { ...options.headers, ...(isKeyed && { "idempotency-key": crypto.randomUUID() }) };
   const deadline = performance.now() + (isKeyed || method === "GET" ? retryTimeoutMs : 0);

@@ -22,7 +22,7 @@ interface Listing {
   readonly isComplete: boolean;
 }
 
-/** `path` has symlinks resolved. */
+/** The content of a directory or file. In `path`, symlinks are resolved. */
 export type PathContent = { readonly path: string } & (
   | ({ readonly kind: "directory" } & Listing)
   | { readonly kind: "file"; readonly size: number; readonly text: string | undefined }
@@ -112,7 +112,7 @@ async function listWithExec(target: ContainerPath): Promise<Listing> {
   return { entries, isComplete: output.size < 2 ** 20 };
 }
 
-/** Keyed by the first hex digit of a file mode, and by tar entry type. */
+/** Maps a file type to an entry kind. The key is either the first hex digit of a file mode, or a tar entry type. */
 const kinds: Readonly<Record<string, Entry["kind"]>> = {
   4: "directory",
   a: "link",
@@ -120,7 +120,10 @@ const kinds: Readonly<Record<string, Entry["kind"]>> = {
   symlink: "link",
 };
 
-/** The archive contains the whole directory tree, so only its beginning is read. */
+/**
+ * Lists a directory by reading its tar archive. The archive contains the whole directory tree, so only its beginning is
+ * read.
+ */
 async function listWithArchive(target: ContainerPath): Promise<Listing> {
   const entries: Entry[] = [];
   const depth = target.path === "/" ? 1 : 2;
@@ -146,7 +149,8 @@ async function* streamFile(target: ContainerPath): AsyncGenerator<Uint8Array> {
 }
 
 async function* readTarEntries(target: ContainerPath): AsyncGenerator<ParsedTarEntry> {
-  // The engine holds the container's lock while an archive is being read.
+  // Abort the download as soon as the reader is done, because the engine holds the container's lock while an archive is
+  // being read.
   const done = new AbortController();
   try {
     const archive = await fetchArchive({ ...target, signal: AbortSignal.any([target.signal, done.signal]) });
@@ -173,14 +177,15 @@ async function send({ path, signal }: ContainerPath, route: string, request: Req
   throw new Error(`failed to read ${path}: ${await response.text()}`);
 }
 
-/** Safari cannot iterate over a stream. */
+/** Iterates over a stream with a reader, because Safari does not support async iteration of streams. */
 async function* iterateStream<Item>(stream: ReadableStream<Item> | null | undefined): AsyncGenerator<Item> {
   if (!stream) return;
   const reader = stream.getReader();
   try {
     for (let step = await reader.read(); !step.done; step = await reader.read()) yield step.value;
   } finally {
-    reader.cancel().catch(() => undefined); // The stream has failed, and the reader has already received the error.
+    // Cancelling fails only if the stream has failed, and the reader has then already received that error.
+    reader.cancel().catch(() => undefined);
   }
 }
 

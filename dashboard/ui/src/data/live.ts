@@ -14,7 +14,7 @@ export interface Cluster {
   readonly caller: Caller | undefined;
   readonly version: string;
   readonly managers: readonly LiveManager[];
-  /** Why the cluster is read-only, and when that was first reported. Undefined while there is a leader. */
+  /** The reason why the cluster has no leader, and when that was first reported. Undefined while there is a leader. */
   readonly leaderless: { readonly reason: string; readonly since: number } | undefined;
   /** True if the user is not signed in or their access was revoked. */
   readonly isSignedOut: boolean;

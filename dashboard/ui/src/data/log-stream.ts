@@ -6,7 +6,7 @@ export interface LogLine {
   readonly key: number;
   readonly task: string;
   readonly stream: "stdout" | "stderr";
-  /** RFC 3339. */
+  /** The timestamp in RFC 3339 format. */
   readonly at: string;
   readonly text: string;
   /** Whether the line is a warning from a manager. Its timestamp comes from the manager's clock. */
@@ -71,7 +71,7 @@ function createLineReader(): (chunk: Uint8Array) => readonly Frame[] {
 function splitLines(bytes: Uint8Array): Frames {
   const used = bytes.lastIndexOf(10) + 1;
   if (used === 0 && bytes.length > lineBytesMax) {
-    // Cuts before the last character, which may be incomplete.
+    // Cut before the last UTF-8 character, which may be incomplete.
     const end = Math.max(
       bytes.findLastIndex((byte) => byte >> 6 !== 0b10),
       lineBytesMax - 4,

@@ -13,7 +13,8 @@ export interface StackResource {
 }
 
 /**
- * Returns the stack's ports and networks, and its mounts. Each is placed near its services to minimize line crossings.
+ * Returns the stack's ports and networks, and its mounts. Each resource is placed near the services that use it, to
+ * minimize line crossings.
  */
 export function buildStackGraph(
   { tables }: Cluster,

@@ -18,7 +18,7 @@ class SharedClock {
   }
 
   readonly subscribe = (listener: () => void): (() => void) => {
-    // The clock was stopped while there were no subscribers.
+    // Update the time first, because the clock is stopped while there are no subscribers.
     if (this.#timer === undefined) this.#tick();
     this.#listeners.add(listener);
     this.#timer ??= setInterval(this.#tick, tickMs);
@@ -30,7 +30,10 @@ class SharedClock {
     };
   };
 
-  /** Returns the cluster's time, but never earlier than an `at` that falls just after the latest tick. */
+  /**
+   * Returns the cluster's time as of the latest tick. If `at` is less than one tick later, returns `at` instead, so
+   * that a recent event does not appear to be in the future.
+   */
   nowAtLeast(at: number): number {
     const now = this.#now + this.#offset;
     return at > now && at < now + tickMs ? at : now;

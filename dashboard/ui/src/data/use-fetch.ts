@@ -28,7 +28,8 @@ export function useFetch<Data>(path: string, version: unknown = ""): FetchState<
   }, [isConnected]);
   useEffect(() => {
     const isCurrent = done.path === path && Object.is(done.version, version);
-    if (isCurrent || pendingPath.current === path) return; // This effect runs again when the pending response arrives.
+    // Skipping is safe, because this effect runs again when the pending response arrives.
+    if (isCurrent || pendingPath.current === path) return;
     pendingPath.current = path;
     const finish = (result: Partial<FetchState<Data>>): void => {
       if (pendingPath.current !== path) return;

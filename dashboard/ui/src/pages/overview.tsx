@@ -36,7 +36,7 @@ export function OverviewPage(): ReactNode {
   );
 }
 
-/** This problem is created in the browser, because only a leader can report problems. */
+/** Returns the "no leader" problem. It is created in the browser, because only a leader can report problems. */
 function getNoLeaderProblems({ leaderless }: Cluster): readonly Problem[] {
   if (leaderless === undefined) return [];
   return [
@@ -54,7 +54,7 @@ function getNoLeaderProblems({ leaderless }: Cluster): readonly Problem[] {
 
 const problemsShownMax = 6;
 
-/** Limits the list, because one failed node can affect hundreds of services. */
+/** Shows only the first few problems by default, because one failed node can affect hundreds of services. */
 function Problems({ problems }: { readonly problems: readonly Problem[] }): ReactNode {
   const [showsAll, setShowsAll] = useState(false);
   const more = problems.length - problemsShownMax;

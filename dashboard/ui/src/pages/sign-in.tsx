@@ -2,7 +2,7 @@ import { type FormEvent, type ReactNode, useState } from "react";
 import { callApi } from "../data/api.ts";
 import { signIn } from "../data/session.ts";
 
-/** `skein dashboard` serves over local HTTP, where users sign in with its one-time link. */
+/** Whether the page is served by `skein dashboard`, which uses local HTTP and signs users in with a one-time link. */
 const isLocal = location.protocol === "http:";
 
 /** The sign-in form for browsers without a client certificate. Users enter a token issued by an admin. */

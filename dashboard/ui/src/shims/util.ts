@@ -1,4 +1,4 @@
-/** Supports only JSON and YAML values. */
+/** A browser replacement for isDeepStrictEqual of node:util. It supports only JSON and YAML values. */
 export function isDeepStrictEqual(left: unknown, right: unknown): boolean {
   if (typeof left !== "object" || typeof right !== "object" || left === null || right === null)
     return Object.is(left, right);

@@ -4,7 +4,7 @@ import type { Labels } from "../../../../model/cluster/meta.ts";
 
 /**
  * Adds a manager and one service per label set. Each service has a running task and a stopped task, attached to
- * `monitoring` and to a second network. Every object is in a failure state where it has one.
+ * `monitoring` and to a second network. Every object that can have a failure state is put into that state.
  */
 export function fillCluster(manager: FakeManager, services: Readonly<Record<string, Labels>>): void {
   const nodeId = asId<"node">("n1");

@@ -15,16 +15,17 @@ export function isUpdating({ update }: LiveService): boolean {
 }
 
 interface Step {
-  /** The slot's new task, or its old task until the new task exists. */
+  /** The replica's new task, or its old task if the new task does not exist yet. */
   readonly task: LiveTask;
   readonly tone: Tone;
   readonly label: string;
 }
 
-/** Shows the progress of an update or rollback for each slot. */
+/** Shows the progress of an update or rollback for each replica. */
 export function UpdateSteps({ row: { service, tasks } }: { readonly row: ServiceRow }): ReactNode {
   const { id, name, update, revision } = service;
-  // Tasks become outdated only when the spec changes, so the live state is enough between revisions.
+  // Fetch the outdated tasks only when the revision or update state changes, because tasks become outdated only through
+  // a spec change.
   const { data } = useFetch<readonly Task[]>(
     withFilters("/tasks", { service: id, "_up-to-date": "false" }),
     `${revision} ${update?.state}`,

@@ -14,7 +14,9 @@ import "./files.css";
 
 /** A file browser for a container, with downloads. The path is stored in the URL. */
 export function Files({ container }: { readonly container: string }): ReactNode {
-  useSearch(); // Called only to re-render, because its result is decoded twice, which breaks names that contain "%".
+  // Called only to trigger a re-render. Its result is decoded twice, which breaks names that contain "%", so the URL is
+  // read directly.
+  useSearch();
   const names = new URLSearchParams(location.search).get("path")?.match(/[^/]+/g) ?? [];
   const paths = names.map((_, at) => `/${names.slice(0, at + 1).join("/")}`);
   const path = paths.at(-1) ?? "/";
@@ -87,9 +89,7 @@ function DirectoryListing({
 }: PathContent & { readonly kind: "directory" }): ReactNode {
   if (entries.length === 0) return <p className="empty">This directory is empty.</p>;
   const rank = ({ kind }: Entry): number => (kind === "directory" ? 0 : 1);
-  const sorted = entries.toSorted(
-    (unmountSignal, right) => rank(unmountSignal) - rank(right) || unmountSignal.name.localeCompare(right.name),
-  );
+  const sorted = entries.toSorted((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
   const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
   return (
     <>
@@ -129,7 +129,7 @@ function save(content: Blob, name: string): void {
   URL.revokeObjectURL(href);
 }
 
-/** File names are untrusted, and users paste this command into a shell. */
+/** Quotes a shell argument, because file names are untrusted and users paste the command into a shell. */
 function shellWord(text: string): string {
   return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

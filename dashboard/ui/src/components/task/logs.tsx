@@ -22,11 +22,12 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     const controller = new AbortController();
     setLines([]);
     setProblem("");
-    // A reopened stream repeats lines that are already shown.
+    // The latest timestamp of each task. It is used to skip duplicates, because a reopened stream repeats lines that
+    // are already shown.
     const latest = new Map<string, string>();
     const read = async (signal: AbortSignal): Promise<void> => {
       const known = new Map(latest);
-      /** The unresolved warnings from managers, by node. Errors have no node. */
+      /** The unresolved warnings from managers, keyed by node. Errors belong to no node, and use an empty key. */
       const problems = new Map<string, string>();
       for await (const part of followLogs(path, signal)) {
         const more = part.filter(({ task, at, isWarning }) => !isWarning && at > (known.get(task) ?? ""));
@@ -53,8 +54,8 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     if (isFollowing) logRef.current?.scrollTo(0, logRef.current.scrollHeight);
   }, [shown, isFollowing]);
   const scrolledTo = useRef(0);
-  // Stop following when the user scrolls up. Dropping or filtering lines also scrolls up, but leaves the view at the
-  // end.
+  // Stop following when the user scrolls up. Dropping or filtering lines also reduces the scroll position, but the view
+  // then stays at the end of the log, so following continues.
   const handleScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void => {
     if (scrollTop < scrolledTo.current && scrollHeight - scrollTop - clientHeight > bottomThresholdPixels)
       setFollowing(false);

@@ -41,7 +41,8 @@ function Session({
       socket = new WebSocket(`${location.origin.replace("http", "ws")}/terminal/${Id}`, getWebSocketProtocols());
       socket.binaryType = "arraybuffer";
       const resize = (): void => {
-        callApi(`/exec/${Id}/resize?h=${terminal.rows}&w=${terminal.cols}`, { method: "POST" }).catch(() => undefined); // The session has ended.
+        // A failed resize means that the session has ended, so ignore it.
+        callApi(`/exec/${Id}/resize?h=${terminal.rows}&w=${terminal.cols}`, { method: "POST" }).catch(() => undefined);
       };
       socket.addEventListener("open", () => {
         resize();

@@ -26,8 +26,8 @@ interface TimelineEvent {
 }
 
 /**
- * Shows a task's timeline, newest first. It is derived from the task and its container, because an engine keeps only
- * its last 256 events, and health checks quickly displace them.
+ * Shows a task's timeline, newest first. The timeline is derived from the task and its container instead of engine
+ * events, because an engine keeps only its last 256 events, and health checks quickly displace the others.
  */
 export function TaskEvents({ task }: { readonly task: Task }): ReactNode {
   const container = task.Status.ContainerStatus?.ContainerID;

@@ -13,7 +13,10 @@ export interface ChartKind {
 
 const powersOfTwo = Array.from({ length: 56 }, (_, power) => 2 ** power);
 const fractionTicks = [0.001, 0.01, 0.1, 1, 10, 100, 1_000].flatMap((item) => [item, item * 2, item * 5]);
-/** The axis extends to at least `least`, so that tiny values do not fill the chart. */
+/**
+ * The formatting and scale of each unit. The y-axis extends to at least `least`, so that tiny values do not fill the
+ * chart.
+ */
 const units = {
   cores: { text: formatPercent, least: 0.01, ticks: fractionTicks },
   bytes: { text: formatBytes, least: 2 ** 20, ticks: powersOfTwo },
