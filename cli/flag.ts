@@ -96,7 +96,7 @@ export function parseFlags<FlagSet extends Flags>(
     position += 1;
     return argv[position - 1];
   };
-  const take = (name: string, displayName: string, inlineValue: string | undefined): void => {
+  const consumeFlag = (name: string, displayName: string, inlineValue: string | undefined): void => {
     const flag = flags[name] as Flag<unknown>; // The cast is safe, because callers have checked that the flag exists.
     if (flag.placeholder !== undefined && inlineValue === undefined && position >= argv.length) {
       throw new CliError(`flag needs an argument: ${displayName}`, 125);
@@ -107,8 +107,8 @@ export function parseFlags<FlagSet extends Flags>(
   const before: string[] = [];
   for (let arg = next(); arg !== undefined; arg = next()) {
     if (arg === "--") break;
-    if (arg.startsWith("--")) parseLongFlag(flags, arg, take);
-    else if (arg.startsWith("-") && arg !== "-") parseShortFlags(flags, arg, take);
+    if (arg.startsWith("--")) parseLongFlag(flags, arg, consumeFlag);
+    else if (arg.startsWith("-") && arg !== "-") parseShortFlags(flags, arg, consumeFlag);
     else {
       before.push(arg);
       if (stopAtArguments) break;
@@ -120,14 +120,14 @@ export function parseFlags<FlagSet extends Flags>(
 
 type FlagConsumer = (name: string, displayName: string, inlineValue: string | undefined) => void;
 
-function parseLongFlag(flags: Flags, arg: string, take: FlagConsumer): void {
+function parseLongFlag(flags: Flags, arg: string, consumeFlag: FlagConsumer): void {
   const [, name = "", inlineValue] = /^--([^=]*)(?:=([\s\S]*))?$/.exec(arg) ?? [];
   if (!Object.hasOwn(flags, name)) throw unknownFlagError(`unknown flag: --${name}`, name, flags);
-  take(name, `--${name}`, inlineValue);
+  consumeFlag(name, `--${name}`, inlineValue);
 }
 
 /** Parses a group of short flags. `-dq` is two boolean flags. `-eA=1` and `-e A=1` are each one flag with a value. */
-function parseShortFlags(flags: Flags, arg: string, take: FlagConsumer): void {
+function parseShortFlags(flags: Flags, arg: string, consumeFlag: FlagConsumer): void {
   let letters = arg.slice(1);
   while (letters !== "") {
     const letter = letters.slice(0, 1);
@@ -137,10 +137,10 @@ function parseShortFlags(flags: Flags, arg: string, take: FlagConsumer): void {
     letters = letters.slice(1);
     const inlineValue = letters === "" ? undefined : letters.replace(/^=/, "");
     if (flag.placeholder !== undefined || letters.startsWith("=")) {
-      take(name, `'${letter}' in ${arg}`, inlineValue);
+      consumeFlag(name, `'${letter}' in ${arg}`, inlineValue);
       return;
     }
-    take(name, `-${letter}`, undefined);
+    consumeFlag(name, `-${letter}`, undefined);
   }
 }
 

@@ -5,12 +5,12 @@ import { CliError } from "./error.ts";
 export async function forEachName(
   { terminal }: Context,
   names: readonly string[],
-  act: (name: string) => Promise<string>,
+  action: (name: string) => Promise<string>,
 ): Promise<number> {
   let exitCode = 0;
   for (const name of names) {
     try {
-      terminal.printLine(await act(name));
+      terminal.printLine(await action(name));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       terminal.warn(`${error.message}\n`);

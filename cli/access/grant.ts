@@ -82,12 +82,12 @@ async function buildGrantRequest(
   const permissions = parsePermissions(name, values);
   const hosts = values.host === undefined ? await findRemoteHosts(api) : ([values.host] as const);
   const expiresAt = values.expires === undefined ? undefined : now() + values.expires / nanosPerMs;
-  const until = expiresAt !== undefined && { ExpiresAt: new Date(expiresAt).toISOString() };
+  const expiryField = expiresAt !== undefined && { ExpiresAt: new Date(expiresAt).toISOString() };
   return {
     name,
     permissions,
     hosts,
     expiresAt,
-    summary: `${name} ${formatPermissions({ ...permissions, ...until })}.`,
+    summary: `${name} ${formatPermissions({ ...permissions, ...expiryField })}.`,
   };
 }

@@ -1,7 +1,7 @@
 import type { Path } from "./source-location.ts";
 
 /** Returns the value at a path of mapping keys, or undefined if there is none. */
-export function valueAt(value: unknown, path: Path): unknown {
+export function getValueAt(value: unknown, path: Path): unknown {
   return path.reduce((inner: unknown, key) => (isMapping(inner) ? inner[key] : undefined), value);
 }
 

@@ -42,8 +42,8 @@ export async function* followFrames(
       progress ??= new LogProgress(query, Date.parse(response.headers.date ?? "") || Date.now());
       if (!isConnected) terminal.warn("skein: warning: reconnected to the daemon; resuming logs\n");
       isConnected = true;
-      const framesIn = createFrameReader();
-      for await (const chunk of readChunks(response)) yield* progress.accept(framesIn(chunk));
+      const decodeFrames = createFrameReader();
+      for await (const chunk of readChunks(response)) yield* progress.accept(decodeFrames(chunk));
       return;
     } catch (error) {
       if (!(error instanceof UnavailableError) || progress === undefined || signal.aborted) throw error;
@@ -96,11 +96,11 @@ class LogProgress {
       }
       const { taskId, timestamp = "", details, text } = parseLogLine(frame.text, true);
       const isWarning = details.includes("skein.warning=true");
-      const fresh = isWarning ? text : this.#advance(taskId, { stream, timestamp, text: Buffer.from(text) });
-      if (fresh === undefined) continue;
+      const unprintedText = isWarning ? text : this.#advance(taskId, { stream, timestamp, text: Buffer.from(text) });
+      if (unprintedText === undefined) continue;
       const allDetails = frame.text.slice(timestamp.length + 1, frame.text.length - text.length);
       const prefix = `${"timestamps" in this.#query ? `${timestamp} ` : ""}${"details" in this.#query ? allDetails : ""}`;
-      yield { stream, text: prefix + fresh };
+      yield { stream, text: prefix + unprintedText };
     }
   }
 

@@ -185,8 +185,9 @@ function reportFailure({ terminal }: Context, view: Convergence): number {
 }
 
 function reportTimeout({ terminal }: Context, { views, states, outage }: PollResult, timeoutMs: number): number {
-  const late = views.filter((_, index) => states[index] !== "converged").map(describeUnconverged);
-  const reasons = outage === undefined ? late : [`the managers are unavailable: ${outage.message}`, ...late];
+  const unconverged = views.filter((_, index) => states[index] !== "converged").map(describeUnconverged);
+  const reasons =
+    outage === undefined ? unconverged : [`the managers are unavailable: ${outage.message}`, ...unconverged];
   terminal.warn(
     `not converged after ${timeoutMs / 1_000}s; the operation continues in the background:\n${reasons.join("\n")}\n`,
   );

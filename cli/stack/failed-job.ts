@@ -8,6 +8,6 @@ export async function hasFailedRun(api: Api, service: Service): Promise<boolean>
   if (service.JobStatus === undefined || service.Spec.Labels["skein.schedule"] !== undefined) return false;
   const tasks = await api.get<readonly Task[]>("/tasks", { filters: encodeFilters([], { service: [service.ID] }) });
   return computeConvergence({ target: { id: service.ID }, service, tasks, nodes: [] }).slots.some(
-    ({ hasFailedPermanently: isLost }) => isLost,
+    ({ hasFailedPermanently: hasFailed }) => hasFailed,
   );
 }

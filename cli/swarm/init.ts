@@ -62,8 +62,8 @@ export const init = command({
     terminal.print(
       "To add a manager to this swarm, run 'skein swarm join-token manager' and follow the instructions.\n",
     );
-    const line = autolock ? await fetchUnlockInstructions(api) : undefined;
-    if (line !== undefined) terminal.print(line.text);
+    const instructions = autolock ? await fetchUnlockInstructions(api) : undefined;
+    if (instructions !== undefined) terminal.print(instructions.text);
     return 0;
   },
 });

@@ -32,9 +32,9 @@ export const unlockKey = command({
       await api.post("/swarm/update", { query, body: swarm.Spec });
       if (values.quiet !== true) terminal.print("Successfully rotated manager unlock key.\n");
     }
-    const line = await fetchUnlockInstructions(api);
-    if (line === undefined) throw new CliError("no unlock key is set");
-    terminal.print(values.quiet === true ? `${line.key}\n` : line.text);
+    const instructions = await fetchUnlockInstructions(api);
+    if (instructions === undefined) throw new CliError("no unlock key is set");
+    terminal.print(values.quiet === true ? `${instructions.key}\n` : instructions.text);
     return 0;
   },
 });

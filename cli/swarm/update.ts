@@ -37,8 +37,8 @@ export const update = command({
     await api.post("/swarm/update", { query, body: { ...spec, EncryptionConfig: { AutoLockManagers: isAutolocked } } });
     terminal.print("Swarm updated.\n");
     const isEnablingAutolock = isAutolocked && swarm.Spec.EncryptionConfig?.AutoLockManagers !== true;
-    const line = isEnablingAutolock ? await fetchUnlockInstructions(api) : undefined;
-    if (line !== undefined) terminal.print(line.text);
+    const instructions = isEnablingAutolock ? await fetchUnlockInstructions(api) : undefined;
+    if (instructions !== undefined) terminal.print(instructions.text);
     return 0;
   },
 });

@@ -12,13 +12,13 @@ export function parseBytes(text: string): number {
 
 /** Parses a decimal CPU count to nano-CPUs: "0.5" becomes 500000000. */
 export function parseCpus(text: string): number {
-  const [, complete, fraction = ""] = /^(\d*)(?:\.(\d*))?$/.exec(text) ?? [];
-  if (complete === undefined || complete + fraction === "" || /[1-9]/.test(fraction.slice(9))) {
+  const [, integerPart, fraction = ""] = /^(\d*)(?:\.(\d*))?$/.exec(text) ?? [];
+  if (integerPart === undefined || integerPart + fraction === "" || /[1-9]/.test(fraction.slice(9))) {
     throw new CliError(
       `invalid number of CPUs "${text}": expected a value such as 0.5 or 2, with at most nine decimal places`,
     );
   }
-  return Number(complete + fraction.slice(0, 9).padEnd(9, "0"));
+  return Number(integerPart + fraction.slice(0, 9).padEnd(9, "0"));
 }
 
 /** Formats bytes with binary units: "3.832GiB". */

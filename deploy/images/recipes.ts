@@ -39,7 +39,7 @@ export function createRedisImage(base: Layer, directory: string): ImageRecipe {
       return { kind: "file", path: file.slice(directory.length + 1), content: readFileSync(file), mode: 0o755 };
     });
   const listen = ["--bind", "0.0.0.0", "-::", "--protected-mode", "no"];
-  const keep = ["--dir", "/data", "--appendonly", "yes", "--save", ""];
+  const persistenceFlags = ["--dir", "/data", "--appendonly", "yes", "--save", ""];
   return {
     name: "redis:7",
     layers: [
@@ -48,7 +48,7 @@ export function createRedisImage(base: Layer, directory: string): ImageRecipe {
     ],
     config: {
       Env: [`PATH=${path}`],
-      Cmd: ["redis-server", ...listen, ...keep],
+      Cmd: ["redis-server", ...listen, ...persistenceFlags],
       WorkingDir: "/data",
       ExposedPorts: { "6379/tcp": {} },
     },

@@ -55,18 +55,18 @@ export function getPriorityPrefix(): readonly string[] {
 
 /** Returns the skeind command line. This is the only place in the lab code that sets skeind flags. */
 function buildAgentCommand(host: HostPlan): readonly string[] {
-  const any = hasIpv4(host) ? "0.0.0.0" : "[::]";
+  const wildcardAddress = hasIpv4(host) ? "0.0.0.0" : "[::]";
   return [
     ...getPriorityPrefix(),
     // Uses environment variables, because older versions reject unknown flags.
-    ...["env", `SKEIND_HOST=tcp://${any}:2376`, "SKEIND_TLSVERIFY=1", ...(host.agentEnvironment ?? [])],
+    ...["env", `SKEIND_HOST=tcp://${wildcardAddress}:2376`, "SKEIND_TLSVERIFY=1", ...(host.agentEnvironment ?? [])],
     process.env["SKEIN_LAB_SKEIND"] ?? `${repositoryRoot}/bin/skeind`,
     ...["--state-dir", `${host.stateDirectory}/skein`],
     ...["--socket", host.skeinSocket],
     ...["--engine-socket", host.engineSocket],
     ...["--advertise-addr", host.address],
     ...["--plugin-dir", "/run/docker/plugins"],
-    ...["--metrics-addr", `${any}:9324`],
+    ...["--metrics-addr", `${wildcardAddress}:9324`],
   ];
 }
 
@@ -108,12 +108,12 @@ async function waitForDaemon(
 ): Promise<void> {
   const description = `the ${daemon} on ${host.name} (log: ${log})`;
   let missedChecks = 0;
-  let work = 0;
-  await until({ what: description, timeoutMs, progress: () => Math.floor(work / cpuProgressStep) }, async () => {
+  let cpuTime = 0;
+  await until({ what: description, timeoutMs, progress: () => Math.floor(cpuTime / cpuProgressStep) }, async () => {
     if (await respondsToPing(socket)) return true;
     reportProgress(`waiting for the ${daemon} on ${host.name}`);
     const found = findHostProcesses(readProcesses(), host)[daemon];
-    work = found === undefined ? work : readCpuTime(found.pid);
+    cpuTime = found === undefined ? cpuTime : readCpuTime(found.pid);
     missedChecks = found === undefined ? missedChecks + 1 : 0;
     // Several misses are tolerated because the shell that starts the daemon may not have called exec yet.
     if (missedChecks < missedChecksMax) return false;

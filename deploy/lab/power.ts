@@ -43,12 +43,14 @@ export async function powerOff(host: HostPlan): Promise<void> {
  * removed while the host is running.
  */
 async function isReachable(host: HostPlan, init: ProcessInfo): Promise<boolean> {
-  const same = (outside: string, inside: string): boolean =>
+  const isSameFile = (outside: string, inside: string): boolean =>
     existsSync(outside) && existsSync(inside) && statSync(outside).ino === statSync(inside).ino;
   const { runDirectory, netns } = host;
   const root = `/proc/${init.pid}/root`;
   if ((await readCable(host)).cable === "absent") return false;
-  return same(runDirectory, `${root}${runDirectory}`) && same(`/run/netns/${netns}`, `/proc/${init.pid}/ns/net`);
+  return (
+    isSameFile(runDirectory, `${root}${runDirectory}`) && isSameFile(`/run/netns/${netns}`, `/proc/${init.pid}/ns/net`)
+  );
 }
 
 /** Returns the command line that runs `argv` in the host's namespaces and environment. Throws if the host is off. */

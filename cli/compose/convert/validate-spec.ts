@@ -5,7 +5,7 @@ import { validateSchedulingSettings } from "../../../model/service/scheduling-ch
 import { parseConstraints } from "../../../scheduler/constraint.ts";
 import type { ServiceSpec } from "../../api/service-spec.ts";
 import type { Path } from "../source-location.ts";
-import { valueAt, withoutValueAt } from "../tree.ts";
+import { getValueAt, withoutValueAt } from "../tree.ts";
 
 interface SpecError {
   readonly reason: string;
@@ -45,7 +45,7 @@ function locateError(spec: ServiceSpec, reason: string): Path {
   if (validate(withValidImage) !== reason) return ["image"];
   for (const [key, ...fields] of specFieldsByKey) {
     const paths = fields.map((field) => field.split("."));
-    if (paths.every((path) => valueAt(spec, path) === undefined)) continue;
+    if (paths.every((path) => getValueAt(spec, path) === undefined)) continue;
     if (validate(paths.reduce(withoutValueAt<ServiceSpec>, spec)) !== reason) return key.split(".");
   }
   return [];

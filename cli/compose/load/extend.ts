@@ -2,7 +2,7 @@ import { dirname, resolve } from "node:path/posix";
 import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../schema/compose-file.ts";
 import { attempt, childLocation, fail, type Path, type SourceLocation } from "../source-location.ts";
-import { valueAt, withValueAt } from "../tree.ts";
+import { getValueAt, withValueAt } from "../tree.ts";
 import { mergeService, withoutReplaced } from "./merge.ts";
 import { consumeBudget } from "./parse-budget.ts";
 import { openReferencedFile, readService } from "./read-file.ts";
@@ -67,7 +67,7 @@ const setPaths: readonly Path[] = [
  */
 function removeDuplicates(service: Service): Service {
   return setPaths.reduce((resolved: Service, path) => {
-    const items = valueAt(resolved, path);
+    const items = getValueAt(resolved, path);
     if (!Array.isArray(items)) return resolved;
     const unique = items.filter((item, index) => items.findIndex((other) => isDeepStrictEqual(other, item)) === index);
     return withValueAt(resolved, path, unique);

@@ -50,8 +50,8 @@ export function openReferencedFile(
 }
 
 /** Returns the name to show for `path` in messages, based on the displayed name of the referencing file. */
-export function getDisplayName({ file, path: local }: SourceFile, path: string): string {
-  return join(dirname(file), relative(dirname(local), path));
+export function getDisplayName({ file, path: referencingPath }: SourceFile, path: string): string {
+  return join(dirname(file), relative(dirname(referencingPath), path));
 }
 
 function interpolateSections({ value, source }: ParsedFile): unknown {

@@ -49,14 +49,14 @@ export type Service = ReturnType<typeof supportedRecord>;
 export type VolumeObject = ParserOutput<typeof volumeObject>;
 export type Compose = ParserOutput<typeof compose>;
 
-const owner: Parser<string> = (value, location) => {
+const numericOwnerId: Parser<string> = (value, location) => {
   const id = stringOrNumber(value, location);
   return /^\d*$/.test(id)
     ? id
     : fail(location, `must be a numeric ID, not "${id}": names can only be resolved inside the image`);
 };
 
-const longFile = record({ source: text, target: objectName, uid: owner, gid: owner, mode: fileMode });
+const longFile = record({ source: text, target: objectName, uid: numericOwnerId, gid: numericOwnerId, mode: fileMode });
 const fileReference: Parser<FileReference> = (value, location) => {
   const use = typeof value === "string" ? { source: value } : longFile(value, location);
   return use.source === undefined ? fail(location, "source is required") : use;

@@ -1,5 +1,5 @@
 import { attempt, childLocation, fail, formatLocation, type Path, type SourceLocation } from "../source-location.ts";
-import { valueAt, withValueAt } from "../tree.ts";
+import { getValueAt, withValueAt } from "../tree.ts";
 import { count } from "./parsers.ts";
 import { cpus, memory, pids } from "./quantity.ts";
 
@@ -32,7 +32,7 @@ export function expandShorthandKeys(service: object, location: SourceLocation): 
   let expanded: object = Object.fromEntries(input.filter(([key]) => !isShort(key)));
   for (const [key, value] of input.filter(([key]) => isShort(key))) {
     const path = getCanonicalPath([key]);
-    const other = valueAt(expanded, path);
+    const other = getValueAt(expanded, path);
     if (other === undefined) expanded = withValueAt(expanded, path, value);
     else if (Number(other) !== Number(value)) attempt(location, () => failOnConflict(key, path, location));
   }

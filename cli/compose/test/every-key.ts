@@ -7,7 +7,7 @@ import type { StackPlan } from "../convert/stack-plan.ts";
 import { checkStack } from "../convert/validate-stack.ts";
 import { loadCompose } from "../load/loader.ts";
 import { getStartOrder } from "../schema/depends-on.ts";
-import { valueAt, withValueAt } from "../tree.ts";
+import { getValueAt, withValueAt } from "../tree.ts";
 
 /*
  * Builds compose files that add one Compose Specification key to a minimal base file. keys.yml lists the keys and their
@@ -105,7 +105,7 @@ export function buildDocumentWithKey(section: string, key: string, value: unknow
   const local =
     /^(?:external|environment|content|file)/.test(key) && /^(?:secrets|configs)/.test(section)
       ? {}
-      : valueAt(document, path);
+      : getValueAt(document, path);
   // The cast is safe, because every section is a mapping.
   const changed = withKey(local as object, key.split("."), value);
   return path.length === 0 ? changed : withValueAt(document, path, changed);

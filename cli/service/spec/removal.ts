@@ -33,13 +33,13 @@ export function applyRemovals<Item>(
   const findMatches = (value: string): readonly Item[] =>
     predicates.map((predicate) => current.filter((item) => predicate(item, value))).find((found) => found.length > 0) ??
     [];
-  const take = (value: string): void => {
+  const removeMatches = (value: string): void => {
     const found = findMatches(value);
     if (found.length === 0) warn(formatUnmatched(flag, value, current.map(text)));
     for (const item of found) removed.add(item);
   };
   for (const value of values[flag])
-    for (const single of findMatches(value).length > 0 ? [value] : splitRemovalValue(value)) take(single);
+    for (const single of findMatches(value).length > 0 ? [value] : splitRemovalValue(value)) removeMatches(single);
   return current.filter((item) => !removed.has(item));
 }
 

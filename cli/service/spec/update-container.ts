@@ -246,7 +246,7 @@ const idLengthMin = 12;
 type FileReference = SecretReference | ConfigReference;
 
 /** Matches a secret or config by name, ID or target path. Relative targets are resolved against the given directory. */
-function createFileMatcher(folder: string) {
+function createFileMatcher(directory: string) {
   const getId = (file: FileReference): string => ("SecretID" in file ? file.SecretID : file.ConfigID);
   const getName = (file: FileReference): string => ("SecretName" in file ? file.SecretName : file.ConfigName);
   return {
@@ -255,7 +255,7 @@ function createFileMatcher(folder: string) {
       (file: FileReference, value: string): boolean => getId(file) === value,
       (file: FileReference, value: string): boolean => value.length >= idLengthMin && getId(file).startsWith(value),
       (file: FileReference, value: string): boolean =>
-        file.File !== undefined && posix.resolve(folder, file.File.Name) === posix.resolve(folder, value),
+        file.File !== undefined && posix.resolve(directory, file.File.Name) === posix.resolve(directory, value),
       (file: FileReference, value: string): boolean =>
         matchesSourceAndTarget(value, { source: getName(file), target: file.File?.Name ?? "" }),
     ],

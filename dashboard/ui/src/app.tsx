@@ -24,7 +24,7 @@ import { TaskPage } from "./pages/task.tsx";
 export function App(): ReactNode {
   const [path] = useLocation();
   const caller = useClusterSelector((cluster) => cluster.caller);
-  const isStranger = useClusterSelector((cluster) => cluster.isSignedOut);
+  const isSignedOut = useClusterSelector((cluster) => cluster.isSignedOut);
   const isLoaded = useClusterSelector((cluster) => cluster.isLoaded);
   const failure = useClusterSelector((cluster) => cluster.failure);
   const mayDeploy = useRole("deploy");
@@ -38,7 +38,7 @@ export function App(): ReactNode {
     main.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [page]);
-  if (isStranger) return <SignInPage />;
+  if (isSignedOut) return <SignInPage />;
   return (
     <>
       <a className="skip" href="#main">
@@ -122,18 +122,18 @@ function isActiveLink(path: string, href: string): boolean {
 
 /** Shows a banner when the data is stale or the cluster has no leader. */
 function ConnectionBanner(): ReactNode {
-  const lostSince = useClusterSelector((cluster) => cluster.disconnectedSince);
+  const disconnectedSince = useClusterSelector((cluster) => cluster.disconnectedSince);
   const leaderless = useClusterSelector((cluster) => cluster.leaderless?.reason);
   const [now, setNow] = useState(Date.now);
   useEffect(() => {
-    if (lostSince === undefined) return;
+    if (disconnectedSince === undefined) return;
     const timer = setInterval(() => setNow(Date.now()), 1_000);
     return () => clearInterval(timer);
-  }, [lostSince]);
-  if (lostSince !== undefined) {
+  }, [disconnectedSince]);
+  if (disconnectedSince !== undefined) {
     return (
       <p className="notice" role="status">
-        Connection lost. Last updated {formatTimeSpan(Math.max(0, now - lostSince))} ago. Reconnecting…
+        Connection lost. Last updated {formatTimeSpan(Math.max(0, now - disconnectedSince))} ago. Reconnecting…
       </p>
     );
   }

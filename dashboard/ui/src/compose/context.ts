@@ -37,10 +37,10 @@ async function call<ResponseBody>(
   query: Parameters<Api["get"]>[1],
   options: RequestOptions,
 ): Promise<ResponseBody> {
-  const given = Object.entries(query ?? {}).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
+  const parameters = Object.entries(query ?? {}).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
   try {
     return await callApi<ResponseBody>(
-      given.length === 0 ? path : `${path}?${new URLSearchParams(given).toString()}`,
+      parameters.length === 0 ? path : `${path}?${new URLSearchParams(parameters).toString()}`,
       options,
     );
   } catch (error) {

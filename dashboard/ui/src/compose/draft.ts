@@ -133,6 +133,11 @@ export function formatDeployCommand({ stack, shouldPrune, shouldPull, username }
     "--resolve-image changed": !shouldPull,
     "--with-registry-auth": username !== "",
   };
-  const given = Object.entries(flags).flatMap(([flag, isSet]) => (isSet ? [flag] : []));
-  return ["skein stack deploy -c", fileName, ...given, ...(stack === "" ? [] : [quoteShellArgument(stack)])].join(" ");
+  const enabledFlags = Object.entries(flags).flatMap(([flag, isSet]) => (isSet ? [flag] : []));
+  return [
+    "skein stack deploy -c",
+    fileName,
+    ...enabledFlags,
+    ...(stack === "" ? [] : [quoteShellArgument(stack)]),
+  ].join(" ");
 }

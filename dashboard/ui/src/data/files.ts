@@ -65,7 +65,7 @@ export async function downloadPath(target: ContainerPath, kind: PathContent["kin
 async function statPath(
   target: ContainerPath,
 ): Promise<{ readonly mode: number; readonly size: number; readonly linkTarget: string }> {
-  const { headers } = await send(target, archivePath(target), { method: "HEAD" });
+  const { headers } = await send(target, getArchiveRoute(target), { method: "HEAD" });
   const json = Uint8Array.from(atob(headers.get("x-docker-container-path-stat") ?? ""), (item) => item.charCodeAt(0));
   return JSON.parse(new TextDecoder().decode(json));
 }
@@ -161,10 +161,10 @@ async function* readTarEntries(target: ContainerPath): AsyncGenerator<ParsedTarE
 }
 
 async function fetchArchive(target: ContainerPath): Promise<ReadableStream<Uint8Array> | null> {
-  return (await send(target, archivePath(target), {})).body;
+  return (await send(target, getArchiveRoute(target), {})).body;
 }
 
-function archivePath({ container, path }: ContainerPath): string {
+function getArchiveRoute({ container, path }: ContainerPath): string {
   return `/containers/${container}/archive?path=${encodeURIComponent(path)}`;
 }
 

@@ -11,7 +11,7 @@ import { OutageImpact } from "./outage.tsx";
 export function NodeActions({ node }: { readonly node: LiveNode }): ReactNode {
   const { id, name, availability } = node;
   const availabilityProps = (Availability: NodeSpec["Availability"]) => ({
-    command: `skein node update --availability ${Availability} ${nodeArgument(node)}`,
+    command: `skein node update --availability ${Availability} ${formatNodeArgument(node)}`,
     run: () => updateNode(id, () => ({ Availability })),
   });
   return (
@@ -43,7 +43,7 @@ export function NodeActions({ node }: { readonly node: LiveNode }): ReactNode {
  * Returns the node's name for a CLI command. Uses the ID for a node that is down, because its hostname may refer to a
  * newer entry of the same host.
  */
-function nodeArgument({ id, name, state }: LiveNode): string {
+function formatNodeArgument({ id, name, state }: LiveNode): string {
   return state === "down" ? id : quoteShellArgument(name);
 }
 
@@ -65,7 +65,7 @@ function LabelAction({ node }: { readonly node: LiveNode }): ReactNode {
       requiresAdmin
       label="Edit labels"
       description="Adds, updates or removes a label. Tasks whose constraints no longer match are moved off the node."
-      command={`skein node update ${flag} ${nodeArgument(node)}`}
+      command={`skein node update ${flag} ${formatNodeArgument(node)}`}
       run={run}
       onOpen={() => setMarkedForRemoval(false)}
     >

@@ -71,7 +71,7 @@ function Content({ container, path }: { readonly container: string; readonly pat
   return (
     <>
       <div className="download">
-        <CommandLine text={`docker cp ${shellWord(`${container.slice(0, 12)}:${found.path}`)} .`} />
+        <CommandLine text={`docker cp ${quoteShellWord(`${container.slice(0, 12)}:${found.path}`)} .`} />
         <button type="button" disabled={isSaving} onClick={download}>
           {isSaving ? "Downloading…" : `Download (${isDirectory ? "tar" : formatBytes(found.size)})`}
         </button>
@@ -85,7 +85,7 @@ function Content({ container, path }: { readonly container: string; readonly pat
 function DirectoryListing({
   path,
   entries,
-  isComplete: isWhole,
+  isComplete: isListingComplete,
 }: PathContent & { readonly kind: "directory" }): ReactNode {
   if (entries.length === 0) return <p className="empty">This directory is empty.</p>;
   const rank = ({ kind }: Entry): number => (kind === "directory" ? 0 : 1);
@@ -93,7 +93,7 @@ function DirectoryListing({
   const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
   return (
     <>
-      {!isWhole && (
+      {!isListingComplete && (
         <p className="soft">
           This directory is too large to list completely. To open a specific path, enter it in the URL.
         </p>
@@ -130,6 +130,6 @@ function save(content: Blob, name: string): void {
 }
 
 /** Quotes a shell argument, because file names are untrusted and users paste the command into a shell. */
-function shellWord(text: string): string {
+function quoteShellWord(text: string): string {
   return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -61,7 +61,7 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
       setFollowing(false);
     scrolledTo.current = scrollTop;
   };
-  const nameOf = (id: string): string => {
+  const getTaskLabel = (id: string): string => {
     const task = tables.task.get(id);
     return task === undefined ? id.slice(0, 6) : `${task.slot || tables.node.get(task.node ?? "")?.name}`;
   };
@@ -97,7 +97,7 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
         onScroll={({ currentTarget }) => handleScroll(currentTarget)}
       >
         {shown.map((line) => (
-          <Line key={line.key} line={line} name={nameOf(line.task)} hue={getTaskHue(hues, line.task)} />
+          <Line key={line.key} line={line} name={getTaskLabel(line.task)} hue={getTaskHue(hues, line.task)} />
         ))}
       </div>
     </section>
