@@ -9,8 +9,8 @@ import type { Task } from "../../model/task/task.ts";
 import { findByIdOrName } from "./find.ts";
 
 /*
- * Lookups of client-visible rows by name or ID. Rows marked for removal (removedAt) are hidden. The full ID is tried
- * first, because scanning 100,000 tasks on every call would be slow.
+ * Looks up objects that are visible to clients by name or ID. Objects that are being removed (`removedAt`) are hidden.
+ * The full ID is tried first, because scanning 100,000 tasks on every call would be slow.
  */
 
 export function findService(view: View, key: string): Service {
@@ -57,7 +57,7 @@ export function findContainer(view: View, key: string): Task {
   );
   if (best !== undefined) return best;
   const rows = /^[0-9a-f]+$/.test(key) ? view.tasks() : [];
-  // Standalone containers are reached through their own node only.
+  // Exclude standalone containers, which are accessible only through the API of their own node.
   const id = ({ spec, status }: Task): string => (spec.Runtime === "attachment" ? "" : (status.containerId ?? ""));
   return findByIdOrName(key, { kind: "container", rows, id, name: () => undefined });
 }
@@ -70,7 +70,7 @@ function isRunning({ status }: Task): boolean {
   return status.state === "running";
 }
 
-/** If a host has left and joined again, its hostname refers to the new entry. */
+/** Finds a node by ID or hostname. If a host has left and joined again, its hostname refers to the newer node. */
 export function findNode(view: View, key: string): Node {
   const direct = view.node(asId(key));
   if (direct !== undefined) return direct;

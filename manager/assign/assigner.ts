@@ -19,20 +19,20 @@ import { assignedTasks, buildNodeItems, ItemCache } from "./node-items.ts";
 import { endpointItem, ingressItems, networkItem, peerItem, serviceItem } from "./shared-items.ts";
 import { SharedPart } from "./shared-part.ts";
 
-/** The nodes whose assignments an entry may have changed. */
+/** The nodes whose assignments may have been changed by a Raft entry. */
 export interface AffectedNodes {
   /** Nodes affected by a change that does not apply to all nodes. */
   readonly nodes: ReadonlySet<NodeId>;
   /**
-   * The subset of `nodes` whose update can be deferred: a service that already has backends gained more, or a task that
-   * no longer received traffic was removed.
+   * The subset of `nodes` whose update can be delayed. This applies when a service that already has backends gains
+   * more, or when a task that no longer received traffic is removed.
    */
   readonly deferrable: ReadonlySet<NodeId>;
   /** True if an item that is assigned to all nodes has changed. */
   readonly affectsAll: boolean;
   /**
-   * True if the cluster-wide change only updates node addresses, so it can be deferred. Traffic to a new node starts
-   * only after a later, urgent change.
+   * True if the change for all nodes only updates node addresses, so it can be delayed. That is safe because traffic to
+   * a new node starts only after a later change, which is sent immediately.
    */
   readonly canWait: boolean;
 }
@@ -178,7 +178,10 @@ export class Assigner {
     return own;
   }
 
-  /** A network that is being removed stays assigned until the last task on this node has left it. */
+  /**
+   * Builds the node-specific assignments. A network that is being removed stays assigned until the last task on this
+   * node has left it.
+   */
   #buildNodeItems(nodeId: NodeId): NodeItems | undefined {
     const view = this.#view();
     const node = view.node(nodeId);
@@ -215,8 +218,8 @@ export class Assigner {
   }
 
   /**
-   * A single entry can move a port from one service to another. Ports in use are written last, so that they are not
-   * dropped.
+   * Updates the ingress port assignments. A single Raft entry can move a port from one service to another, so removed
+   * ports are dropped first and ports in use are written last.
    */
   #refreshPorts(view: IndexedView, affected: AssignmentChanges): void {
     const items = [...affected.services.keys()].flatMap((id) => {
@@ -275,8 +278,8 @@ export class Assigner {
   }
 
   /**
-   * Evicts a network that has been deleted and is no longer assigned to any node. Called after both events, because
-   * they can happen in either order.
+   * Evicts a network from the cache once it is both deleted and no longer assigned to any node. Called after each of
+   * these two events, because they can happen in either order.
    */
   #evictIfUnused(id: NetworkId): void {
     const isRead = (this.#networks.get(id)?.readers.size ?? 0) > 0;

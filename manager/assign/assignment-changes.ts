@@ -20,9 +20,7 @@ import { getPublishOptions, ingressPorts, isBackend } from "./shared-items.ts";
 export class AssignmentChanges {
   /** True if a cluster setting that is sent to every node has changed. */
   isForAll = false;
-  /**
-   * True if a node has rotated its WireGuard key. That node holds back its packets until its peers have the new key.
-   */
+  /** True if a node has rotated its WireGuard key. That node delays its packets until its peers have the new key. */
   hasNewKey = false;
   /** Nodes whose node-specific items may have changed. */
   readonly own = new Set<NodeId>();
@@ -72,7 +70,7 @@ export class AssignmentChanges {
         this.networks.add(asId(pair.id));
         return;
       default:
-        return; // The assigned content of a secret or config never changes while a task uses it.
+        return; // Secrets and configs need no handling, because their content never changes while a task uses them.
     }
   }
 
@@ -98,7 +96,7 @@ export class AssignmentChanges {
     }
     const kept = new Set(getIngressKeys(row));
     for (const key of getIngressKeys(before)) if (!kept.has(key)) this.removedPorts.add(key);
-    // Host-mode ports are node-specific items.
+    // Host-mode ports are node-specific assignments, so changed publish options affect the nodes that run the tasks.
     const hasSamePublishOptions = JSON.stringify(getPublishOptions(row)) === JSON.stringify(getPublishOptions(before));
     if (row === undefined || (row.registryAuth === before?.registryAuth && hasSamePublishOptions)) return;
     for (const { nodeId } of this.#view.tasksOfService(row.id)) if (nodeId !== undefined) this.own.add(nodeId);
@@ -156,7 +154,9 @@ function nodeFingerprint(node: Node | undefined): string {
   return node === undefined ? "" : `${node.slice} ${node.dataPathAddress}`;
 }
 
-/** The other fields of a node's peer item, apart from its key. */
+/**
+ * A fingerprint of the remaining node fields that are sent to peers: path MTU, manager status and NAT source addresses.
+ */
 function underlayFingerprint(node: Node): string {
   return `${getPathMtu(node)} ${node.manager !== undefined} ${getNatSourceAddresses(node).join()}`;
 }
@@ -178,7 +178,7 @@ function getIngressKeys(service: Service | undefined): readonly string[] {
   return ports.map((port) => `port/${port.Protocol}/${port.PublishedPort ?? 0}`);
 }
 
-/** The task's contribution to its service's load balancer backends and DNS records. */
+/** A fingerprint of what the task contributes to its service's load balancer backends and DNS records. */
 function recordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
   if (task === undefined || !(isBackend(task) || isAwaitingPorts(task))) return "";

@@ -13,7 +13,8 @@ import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { Assigner } from "./assigner.ts";
 
 /*
- * Covers the path from a report by w1, through the planner and the incremental assignments, to the DNS responses on m1.
+ * These tests cover the whole sequence: worker w1 reports a task, the planner and the assigner process the report, and
+ * manager m1 responds to DNS queries.
  */
 
 const containerId = "0123456789ab".padEnd(64, "f");
@@ -53,7 +54,7 @@ describe("a task that has started but not opened its ports", () => {
 });
 
 describe("a task whose start has not been reported to the leader yet", () => {
-  test("finds its own address in the DNS records of its service's tasks", () => {
+  test("finds its own address when it resolves the tasks of its service", () => {
     run("rm client", "work", "create pg network=app endpoint=dnsrr constraint=node.hostname==m1");
     const own = [getAddress(assertPresent(script.world.state.tasksOfNode(asId("m1"))[0], "the task"))];
     expect(["tasks.pg", "pg", "tasks.pg.app"].map(resolve)).toEqual([own, own, own]);

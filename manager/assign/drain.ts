@@ -23,8 +23,8 @@ export function isStopping(task: Task): boolean {
 }
 
 /**
- * Groups the tasks by service. Omits tasks that receive no traffic from other nodes, and tasks of removed services,
- * which have no successors.
+ * Groups the stopping tasks into one connection drain per service. Omits tasks that receive no traffic from other
+ * nodes, and tasks of removed services, whose traffic has nowhere else to go.
  */
 export function planDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
   const nodesByNetwork = new Map<NetworkId, readonly NodeId[]>();
@@ -39,7 +39,7 @@ export function planDrains(view: IndexedView, stopping: readonly Task[]): readon
     const networks = new Set(tasks.flatMap(({ attachments }) => attachments.map(({ networkId }) => networkId)));
     const isPublished = ingressPorts(service).length > 0;
     const callers = new Set(isPublished ? [...view.nodes()].map(({ id }) => id) : [...networks].flatMap(nodesOn));
-    // A worker always waits for its own data plane, so local traffic needs no drain.
+    // A worker always updates its own load balancers before it stops a task, so purely local traffic needs no drain.
     const isLocal = [...callers].every((node) => tasks.every(({ nodeId }) => nodeId === node));
     return isLocal ? [] : { tasks, callers };
   });

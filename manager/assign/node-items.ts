@@ -90,14 +90,14 @@ export function hasSameAssignment(row: Task, before: Task): boolean {
 }
 
 function isStatusOnlyChange(row: Task, before: Task): boolean {
-  const fields = Object.keys({ ...before, ...row }) as (keyof Task)[]; // Rows have no other fields.
+  const fields = Object.keys({ ...before, ...row }) as (keyof Task)[]; // The cast is safe because task rows have no other fields.
   return fields.every((field) => field === "status" || field === "meta" || row[field] === before[field]);
 }
 
 function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
   const cluster = assertPresent(view.cluster(), "the cluster object");
   const { meshPool, dataPathPort, rootMoveMs } = cluster;
-  // An older version would write the secret to disk.
+  // Withhold the encryption secret from a node with an older version, which would write it to disk.
   const { encryption } = node.description?.encryption === undefined ? withoutSecret(cluster) : cluster;
   const { id, slice, dataPathAddress, role } = node;
   const hostname = getHostname(node);
@@ -140,8 +140,8 @@ function taskItem(task: Task, registryAuth: string | undefined): TaskItem {
 }
 
 /**
- * Returns one item per port. A task that is being prepared uses the same port as its predecessor, which is still
- * serving.
+ * Returns one assignment per host-mode port. Two tasks can have the same port, because a task that is being prepared
+ * shares it with its predecessor, which is still serving.
  */
 function hostPortItems(view: IndexedView, activeTasks: readonly Task[], guard: FaultGuard): readonly PortItem[] {
   const items = activeTasks.flatMap((task) => guard.make(task, () => getHostPorts(view, task)) ?? []);

@@ -14,8 +14,8 @@ export function hasIpv6(view: View, { attachments }: Task): boolean {
 }
 
 /**
- * Returns whether the kernel routes the service's ports to its tasks over IPv6. Checks the spec as well as the tasks,
- * so that nodes keep routing open connections while no task is ready.
+ * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. Checks the spec as well as
+ * the tasks, so that nodes keep routing open connections while no task is ready.
  */
 export function directIpv6(view: View, service: Service | undefined, tasks: readonly Task[]): Pick<PortItem, "ipv6"> {
   const isRequested =
@@ -28,8 +28,8 @@ export function directIpv6(view: View, service: Service | undefined, tasks: read
 }
 
 /**
- * If the task is also on a network of a Docker Engine driver, that network has the default route, so replies would
- * bypass the routing mesh.
+ * Whether a task on these networks can be routed over IPv6. It cannot if it is also on a network with a Docker Engine
+ * driver, because that network has the default route, so replies would bypass the routing mesh.
  */
 function isRouted(view: View, networkIds: readonly string[]): boolean {
   const open = networkIds.flatMap((id) => view.network(asId(id)) ?? []).filter(({ spec }) => !spec.Internal);

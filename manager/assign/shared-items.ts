@@ -23,8 +23,9 @@ import { peerEncryption } from "./peer-encryption.ts";
 import { directIpv6, hasIpv6 } from "./port-ipv6.ts";
 
 /**
- * Whether the task receives load-balanced traffic. Job tasks can be backends too. Tasks on a down node are excluded,
- * because the planner abandons them or marks them `away` in the same planning cycle.
+ * Whether the task receives load-balanced traffic. Job tasks can be backends too. Tasks on a down node are excluded
+ * without checking the node, because the planner stops them or marks them `away` in the cycle in which the node goes
+ * down.
  */
 export function isBackend(task: Task): boolean {
   return (
@@ -52,7 +53,7 @@ export function peerItem(peer: Node): PeerItem | undefined {
   };
 }
 
-/** Builds the item for the nodes that run a task on the network. */
+/** Builds the assignment that describes a network. It is sent to the nodes that run a task on that network. */
 export function networkItem({ id, kind, spec, vni, subnet, gateway, ...rest }: Network): NetworkItem {
   const { Name: name, Internal: internal, Labels: labels, Options: options } = spec;
   const local = { driver: spec.Driver, ...(spec.ConfigFrom && { configFrom: spec.ConfigFrom.Network }) };

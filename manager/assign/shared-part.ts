@@ -12,7 +12,9 @@ const encoder = new TextEncoder();
 /** The length of the change history. A node that is further behind needs a full resync. */
 const changesMax = 10_000;
 
-/** Items shared by many nodes, with a change history so that each node can be sent only a delta. */
+/**
+ * A set of assignments that many nodes share. It keeps a change history, so that each node can be sent only a delta.
+ */
 export class SharedPart {
   readonly #items = new Map<string, SharedItem>();
   /** The most recently written keys. Each write increments the version. */

@@ -45,8 +45,8 @@ const expectedRules: Readonly<Record<string, CallerRule>> = {
 };
 
 /**
- * The caller kinds that each rule denies. A "neighbour" has a certificate from our root CA for another cluster. That
- * cannot happen in practice, but the code checks for it.
+ * The caller kinds that each rule denies. A "neighbour" has a certificate that our root CA signed but that names
+ * another cluster. That cannot happen in practice, but the code checks for it.
  */
 const deniedCallers: Readonly<Record<string, readonly CallerKind[]>> = {
   anybody: ["removed"],
@@ -78,7 +78,7 @@ describe("RPC authorization", () => {
     const status = await callAndGetStatus(method, callerKinds[kind]());
     const rule = expectedRules[path] ?? "";
     const isSessionRpc = /Dispatcher\/(Session|PublishLog|Tunnel)$/.test(path);
-    // For all other RPCs, a locked manager is an unauthenticated peer.
+    // For all RPCs other than the session RPCs, a locked manager is treated as unauthenticated.
     const asLocked = isSessionRpc ? ({ locked: "worker", lockedAndRemoved: "removed" } as const) : undefined;
     const treatedAs = kind === "locked" || kind === "lockedAndRemoved" ? (asLocked?.[kind] ?? "nobody") : kind;
     const isDenied = deniedCallers[rule]?.includes(treatedAs) === true;

@@ -10,8 +10,8 @@ import { isRemoved } from "../ca/issue.ts";
 import { formatClockTime, getSigningTime } from "../ca/renewal.ts";
 
 /**
- * The callers that an RPC allows. `node` is any node of this cluster. `peer` is like `manager`, except that Raft itself
- * rejects a demoted manager.
+ * The callers that an RPC allows. `node` is any node of this cluster. `peer` is like `manager`, but lets a demoted
+ * manager through, so that Raft can respond that it was removed.
  */
 export type CallerRule = "anybody" | "node" | "manager" | "peer";
 

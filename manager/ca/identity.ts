@@ -38,15 +38,15 @@ export function getOrganizationalUnit(role: CertificateRole): string {
 }
 
 /**
- * Parses the identity in a certificate's subject. Returns undefined if it is not a node certificate. A locked manager's
- * certificate is excluded, so that no version lets it be renewed or exchanged for a manager certificate.
+ * Parses the identity in a certificate's subject. Returns undefined if it is not a node certificate. The certificate of
+ * a locked manager is not accepted either, so that it can never be renewed or exchanged for a manager certificate.
  */
 export function parseIdentity(subject: Subject): Identity | undefined {
   const identity = parseWorkerIdentity(subject);
   return identity === undefined || identity.role === "locked" ? undefined : { ...identity, role: identity.role };
 }
 
-/** Like identityOf, but also accepts a locked manager's certificate. */
+/** Like parseIdentity, but also accepts a locked manager's certificate. */
 export function parseWorkerIdentity(subject: Subject): WorkerIdentity | undefined {
   const { CN, OU, O } = subject;
   if (typeof CN !== "string" || typeof O !== "string" || CN === "" || O === "") return undefined;

@@ -13,7 +13,7 @@ const tokens = {
   manager: createJoinToken("root", new Uint8Array(16).fill(1)),
 };
 const removed = [{ id: asId<"node">("gone"), until: now + dayMs }];
-// The decision uses only these fields.
+// The code under test reads only these fields.
 const cluster = { joinTokens: tokens, removedNodes: removed } as unknown as Cluster;
 const row = (id: string, requested: Role): Node => ({ id, spec: { Role: requested } }) as unknown as Node;
 const caller = (id: string, role: Role) => ({ nodeId: asId<"node">(id), role, clusterId: asId<"cluster">("c") });
@@ -39,7 +39,7 @@ describe("certificate issuance", () => {
     expect(() => requireNotRemoved(cluster, asId("gone"), now + dayMs)).not.toThrow();
   });
 
-  test("rejects a renewal when the node's row is missing or belongs to another node", () => {
+  test("rejects a renewal when the caller's node does not exist or does not match its certificate", () => {
     expect(() => request({ caller: caller("n1", "worker") })).toThrow("is not part of this swarm");
     expect(() => request({ caller: caller("n1", "worker"), node: row("n2", "manager") })).toThrow(
       "is not part of this swarm",

@@ -32,7 +32,9 @@ export function hashRoot(root: string): string {
   return createHash("sha256").update(root).digest("hex");
 }
 
-/** The role that a token grants in a cluster with these tokens. Throws SkeinError INVALID for any other text. */
+/**
+ * Returns the role that a join token grants. Throws SkeinError INVALID if it matches neither of the cluster's tokens.
+ */
 export function getTokenRole(token: string, tokens: { readonly worker: string; readonly manager: string }): Role {
   if (isEqualConstantTime(token.trim(), tokens.manager)) return "manager";
   if (isEqualConstantTime(token.trim(), tokens.worker)) return "worker";

@@ -23,8 +23,8 @@ export function requireRow<Name extends Exclude<TableName, "cluster">>(
 }
 
 /**
- * Whether the caller's version includes the latest spec. A spec written earlier in the same planning cycle counts as
- * unseen. The managers' own changes to the row are ignored.
+ * Whether the caller has seen the latest spec, judging by the object version that it sent. A spec written earlier in
+ * the same planning cycle counts as unseen. Status changes made by the managers are ignored.
  */
 export function isInSequence(draft: Draft, table: TableName, { id, meta }: Rows[TableName], version: number): boolean {
   const { specIndex = draft.touched(table, id) ? 0 : meta.version } = meta;
@@ -60,7 +60,10 @@ export function listHostNetworks(draft: Draft): readonly string[] {
   return [...new Set([...draft.nodes()].flatMap(getHostSubnets))].filter(isSubnet);
 }
 
-/** One row with an invalid subnet must not block the choice of subnets for all other networks. */
+/**
+ * Whether the text is a valid subnet. Invalid subnets are skipped, so that one corrupt network cannot block subnet
+ * allocation for all other networks.
+ */
 function isSubnet(text: string): boolean {
   try {
     parseSubnet(text);

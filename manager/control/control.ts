@@ -23,7 +23,10 @@ import { restartService, stopService } from "./service/stop.ts";
 import { enforceSizeLimits } from "./size-limits.ts";
 import { forgetVolume, rejectRemovalWithData, reportVolumes, useVolume } from "./volume.ts";
 
-/** Writes the result of a command to the draft. If it throws SkeinError, the draft must be discarded, so callers pass a sub-draft. */
+/**
+ * Executes a command and writes its changes to `draft`. If it throws SkeinError, the draft must be discarded, so
+ * callers pass a nested draft.
+ */
 export function execute(draft: Draft, command: Command, context: Context): CommandResult {
   const { key } = command;
   // A denial is not stored under the idempotency key, because the same request may succeed later.

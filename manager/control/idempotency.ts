@@ -7,8 +7,8 @@ import type { Draft } from "../store/draft.ts";
 
 /**
  * Applies a change with an idempotency key once, and returns the stored result for retries. The change and its result
- * share a draft, so the Raft entry contains both or neither. Errors are not stored, because nothing changed and a retry
- * is evaluated again.
+ * are written in the same transaction, so the Raft entry contains both or neither. Errors are not stored: nothing
+ * changed, so a retry is evaluated again.
  */
 export function applyOnce(draft: Draft, key: IdempotencyKey, now: Instant, change: () => CommandResult): CommandResult {
   const stored = getStoredResult(key, draft.keyedChange(key.id));

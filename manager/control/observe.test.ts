@@ -48,7 +48,7 @@ test.each([
   expect(draft.empty).toBe(true);
 });
 
-test("records once why a task cannot be stopped", () => {
+test("records the error of a task that cannot be stopped only once", () => {
   const draft = draftWith("running");
   const say = (error: string) => {
     const candidate = { taskId: asId<"task">("t"), state: "running", timestamp: 1, message: "m", error } as const;

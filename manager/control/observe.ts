@@ -42,7 +42,7 @@ function observeStatus(draft: Draft, node: Node, observed: Observation & { kind:
 function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: Instant): void {
   const task = draft.task(report.taskId);
   if (task === undefined || task.nodeId !== nodeId) return;
-  const { away, ...present } = task; // A report about the task means that its node is back.
+  const { away, ...present } = task; // A report about the task means that its node is back, so `away` is cleared.
   if (isForward(task, report)) {
     const status = withPullStatus(withReportedNames(buildStatus(task, report, now), report), report);
     // A task that exited while its node was down keeps `away`, because the node was at fault rather than the task.
@@ -60,17 +60,23 @@ function hasNewError(task: Task, report: TaskReport): report is TaskReport & { r
   return !isTerminal(task) && report.error !== undefined && report.error !== task.status.error;
 }
 
-/** Workers report the states from `accepted` to `rejected`. Earlier and later states are set by managers. */
+/**
+ * Whether the report advances the task's state. Workers may report only the states from `accepted` to `rejected`. All
+ * other states are set by managers.
+ */
 function isForward(task: Task, { state }: TaskReport): boolean {
   if (compareStates(state, "accepted") < 0 || compareStates(state, "rejected") > 0) return false;
   return compareStates(state, task.status.state) > 0;
 }
 
-/** Uses the leader's clock instead of the worker's, because delays and time windows must be computed from times of one clock. */
+/**
+ * Builds the task's new status. It uses the leader's clock instead of the worker's, because delays and time windows
+ * must all be computed from the same clock.
+ */
 function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
   const { state, message, error, containerId, pid, exitCode, hostPorts = [] } = report;
   const { error: _, ...kept } = task.status;
-  // There is at most one host port for each port of the task, so that a node cannot make the row larger than the user did.
+  // Accept at most one host port for each port in the task's spec, so that a node cannot inflate the stored task.
   const bound = hostPorts.slice(0, task.ports.length);
   return {
     ...kept,
@@ -87,8 +93,8 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
 }
 
 /**
- * Returns the status with the pull's progress message and warning, which change while the state stays the same. Returns
- * the same object if nothing changes, so that a repeated report writes nothing.
+ * Returns the status updated with the progress message and warning of the image pull, which can change while the task
+ * state stays the same. Returns the same object if nothing changed, so that a repeated report writes nothing.
  */
 function withPullStatus(status: TaskStatus, report: TaskReport): TaskStatus {
   const { imageWarning: previousWarning, ...rest } = status;

@@ -12,9 +12,9 @@ import { isPortTaken } from "../store/published-ports.ts";
 import { precondition } from "./check.ts";
 
 /**
- * Enforces object size limits (docs/reference/limits.md). It is not enough that the command's own Raft entry fits,
- * because later entries contain the object several times or together with many others. Call it after the command has
- * written to the draft.
+ * Enforces object size limits (docs/reference/limits.md). It is not enough for the command's own Raft entry to fit,
+ * because later entries may contain the object several times or together with many other objects. Call this after the
+ * command has made its changes.
  */
 export function enforceSizeLimits(draft: Draft, command: Command): void {
   if (!checkedCommands.has(command.kind) || (command.kind === "updateService" && command.rollback)) return;
@@ -88,7 +88,10 @@ function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service |
   requireDynamicPorts(draft, spec, stored);
 }
 
-/** An object that an older version stored beyond a limit can still be changed, for example to scale it down or to drain it. */
+/**
+ * Whether this change takes the object over the limit. An object that an older version stored above the limit can still
+ * be changed, for example to scale it down or to drain it.
+ */
 function newlyExceeds(bytesMax: number, bytes: number, storedBytes: number): boolean {
   return bytes > bytesMax && storedBytes <= bytesMax;
 }
@@ -103,7 +106,10 @@ function measureSecretsAndConfigs({ TaskTemplate }: ServiceSpec, draft: Draft): 
   return sum(rows.map((row) => Buffer.byteLength(row?.spec.Data ?? "", "base64")));
 }
 
-/** Each task's row has a copy of the ports and attachments, and each port's assignment lists every task. */
+/**
+ * Measures the ports and network attachments of all tasks. The size is multiplied by the task count, because every task
+ * stores its own copy, and the assignment for each port lists every task.
+ */
 function measureEndpoints(spec: ServiceSpec, draft: Draft): number {
   const mode = getMode(spec.Mode);
   const bytes = jsonBytes(spec.EndpointSpec?.Ports) + jsonBytes(getNetworks({ spec }));

@@ -23,7 +23,10 @@ import { VolumeLocator } from "../volume/locator.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 
-/** Stores a node's inventory. Writes only the rows that differ, so that a repeated report causes no Raft entry. */
+/**
+ * Stores the list of volumes that a node reported. Writes only the rows that differ, so that a repeated report causes
+ * no Raft entry.
+ */
 export function reportVolumes(
   draft: Draft,
   command: Command & { kind: "reportVolumes" },
@@ -38,7 +41,8 @@ export function reportVolumes(
   const reported = new Set(volumes.map(({ name }) => name));
   for (const copy of draft.find("volume", "node", node.id)) {
     if (reported.has(copy.name) || copy.isChosen === true) continue;
-    // A volume that is missing from a different store or from a partial list may still have its data.
+    // An unreported volume may still have its data if the node now uses a different volume store, or if the list is
+    // incomplete.
     const isUnknown = isOfOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
     if (!isUnknown || !holdsData(copy)) draft.drop("volume", copy.id);
   }
@@ -69,7 +73,7 @@ function mergeReported(
   return isEmpty && holdsData(before) ? before : { ...omit(before, ["stack"]), ...volume, ...place };
 }
 
-/** Makes one node's copy the valid copy, and abandons the other copies. */
+/** Selects the copy of a volume on one node as the copy to use, and abandons the copies on all other nodes. */
 export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }, { now }: Context): CommandResult {
   const { name, allowEmpty } = command;
   const node = requireRow(draft, "node", command.nodeId);
@@ -96,7 +100,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   return { id: chosen.id, warnings };
 }
 
-/** Abandons one node's copy, so that no task waits for it. */
+/** Abandons the copy of a volume on one node, so that no task waits for it. */
 export function forgetVolume(
   draft: Draft,
   command: Command & { kind: "forgetVolume" },
@@ -114,7 +118,7 @@ function requireCopies(draft: Draft, name: string, now: Instant): readonly Volum
   return copies;
 }
 
-/** Returns a warning if the copy has data. Deletes nothing on the node. */
+/** Abandons a volume copy, without deleting anything on the node. Returns a warning if the copy has data. */
 function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[] {
   const { name, hostname } = copy;
   for (const task of tasksMounting(draft, copy).filter(isDesiredAlive)) {
@@ -124,7 +128,7 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
       const fix = `stop the service first with "skein service stop ${service.spec.Name}"`;
       throw precondition(`volume ${name} on ${hostname} is in use by service ${service.spec.Name}: ${fix}`);
     }
-    // If the task were still wanted when its node returns, it would displace its replacement.
+    // Stop the task now. Otherwise it would displace its replacement when its node returns.
     const neverStarted = task.desiredState === "ready" && { neverStarted: true };
     draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
   }
@@ -135,7 +139,10 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
   return [`the data of volume ${name} on ${hostname} is abandoned: tasks no longer follow it; no files were deleted`];
 }
 
-/** The docker CLI prints no warnings for `node rm`, so the removal of data that services need requires --force. */
+/**
+ * Requires --force to remove a node with volume data that services need. A warning would not be enough, because the
+ * docker CLI prints none for `node rm`.
+ */
 export function rejectRemovalWithData(
   draft: Draft,
   { id, force }: Command & { kind: "removeNode" },

@@ -32,7 +32,10 @@ export function releaseStandaloneContainers(
   return true;
 }
 
-/** Returns the host's previous node IDs, if this change is the first to store the node's hostname and address. */
+/**
+ * If this change is the first to store the node's hostname and address, returns the node IDs that the same host had
+ * before it rejoined.
+ */
 export function findReplacedIds(draft: Draft, { id, row }: Change & { table: "node" }): readonly NodeId[] {
   if (row === undefined) return [];
   const before = draft.before("node", id);

@@ -63,7 +63,10 @@ function trackTask(draft: Draft, task: Task, now: Instant): void {
   }
 }
 
-/** Stores the inferred copies on nodes that do not report volumes, before the rows that imply them are deleted. */
+/**
+ * For nodes that do not report volumes, stores the volume copies that are inferred from tasks and services, before
+ * those tasks and services are deleted.
+ */
 function rememberHomes(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
   const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
   for (const service of services) {
@@ -84,7 +87,8 @@ function trackReport(draft: Draft, id: NodeId, now: Instant): void {
   const node = draft.node(id);
   if (node === undefined) return;
   bindTasks(draft, id);
-  // The same host may have left the swarm with a version that reported no volumes.
+  // The same host may have been in the swarm before, under another node ID and with a version that did not report
+  // volumes.
   for (const previous of [...draft.nodes()]) {
     if (previous.status.state !== "down" || getHostname(previous) !== getHostname(node)) continue;
     if (draft.volumeReport(previous.id) === undefined) rememberHomes(draft, draft.services(), now, previous);
@@ -93,13 +97,16 @@ function trackReport(draft: Draft, id: NodeId, now: Instant): void {
 }
 
 function trackCopy(draft: Draft, copy: Volume, now: Instant): void {
-  // A node's first report is handled as a whole.
+  // If the node's report row was also written in this cycle, `trackReport` handles all of its volumes together.
   if (draft.before("volume", copy.id) === undefined && !draft.touched("volumeReport", copy.nodeId)) {
     followRejoin(draft, copy, now);
   }
 }
 
-/** Merges the rows that describe the same copy under a previous and a current node ID. */
+/**
+ * After a host has rejoined with a new node ID, merges the two rows that describe the same volume under the old and the
+ * new ID.
+ */
 function followRejoin(draft: Draft, { id, name, hostname }: Volume, now: Instant): void {
   if (draft.volume(id) === undefined) return;
   const onHost = draft.find("volume", "host", `${hostname}/${name}`);
@@ -127,14 +134,14 @@ function followRejoin(draft: Draft, { id, name, hostname }: Volume, now: Instant
 const formerNodeIdsMax = 8;
 
 /**
- * Both copies have the same name and hostname. Without a store ID, only the presence of data shows that the host is the
- * same.
+ * Whether two rows with the same volume name and hostname describe the same copy. Without a store ID, the presence of
+ * data is the only evidence that the host is the same.
  */
 function isSameCopy(previous: Volume, current: Volume): boolean {
   return previous.storeId === undefined ? current.content === "data" : previous.storeId === current.storeId;
 }
 
-/** Keeps only the copies of a removed node that a task might have to wait for. */
+/** Deletes the volume rows of a removed node, except for copies that a task might have to wait for. */
 function dropUnneeded(draft: Draft, nodeId: NodeId): void {
   if (draft.volumeReport(nodeId) !== undefined) draft.drop("volumeReport", nodeId);
   const copies = draft.find("volume", "node", nodeId);

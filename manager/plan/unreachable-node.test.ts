@@ -55,7 +55,7 @@ test.each([
   ["overlay", { meshReach: "probing", localAddress: "172.31.0.5" }, undefined, false],
   ["overlay", {}, behindRouter, true],
 ] as const)(
-  "decides placement of a task with %s on a node that reports %j from %s: %s",
+  "for a task with %s on a node that reports %j from %s, allows placement: %s",
   (uses, part, address, expected) => {
     const world = withWorker();
     report(world, part, address);
@@ -64,7 +64,7 @@ test.each([
   },
 );
 
-test("places a pending task as soon as a manager responds to the node", () => {
+test("places a pending task as soon as its node can reach a manager again", () => {
   const world = withWorker();
   report(world, { meshReach: "none" });
   createService(world, "overlay");
@@ -82,7 +82,7 @@ test("sends a node's NAT source addresses to its peers", () => {
   ]);
 });
 
-test("keeps unencrypted networks off a node behind a router when only the mesh is encrypted", () => {
+test("does not place tasks with unencrypted networks on a node behind a router, even if the routing mesh is encrypted", () => {
   const world = withWorker();
   createService(world, "overlay");
   report(world, { meshReach: "managers" }, behindRouter);

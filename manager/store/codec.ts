@@ -79,13 +79,18 @@ export class Packer {
 interface Part {
   readonly text: string;
   readonly labels?: Task["serviceLabels"];
-  /** A 1-based position. 0 if nothing is shared, and undefined if the part is not in the entry yet. */
+  /**
+   * The 1-based position in the entry's list of shared fields. 0 if the row shares nothing, and undefined if the fields
+   * are not in the entry yet.
+   */
   position: number | undefined;
 }
 
 const nothingShared: Part = { text: "", position: 0 };
 
-/** Returns the row as JSON, without its shared fields. */
+/**
+ * Returns the row as JSON. For a task, the spec and service labels are omitted, because they are encoded separately.
+ */
 export function serializeRow({ table, row }: Change): string {
   if (table !== "task" || row === undefined) return JSON.stringify(row);
   return JSON.stringify({ ...row, spec: undefined, serviceLabels: undefined });
@@ -113,7 +118,7 @@ export function decodeShared(bytes: Uint8Array): SharedTaskFields {
 
 export function decodeChange({ table, id, row, shared }: WireChange, parts: readonly SharedTaskFields[]): Change {
   if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // The cast is safe because Skein encoded these bytes.
-  const own = JSON.parse(decoder.decode(row)) as object; // See above.
+  const own = JSON.parse(decoder.decode(row)) as object; // The cast is safe because Skein encoded these bytes.
   const part = shared ? assertPresent(parts[shared - 1], "the shared part that a row refers to") : undefined;
-  return { table, id, row: part === undefined ? own : Object.assign(own, part) } as Change; // See above.
+  return { table, id, row: part === undefined ? own : Object.assign(own, part) } as Change; // The cast is safe because Skein encoded these bytes.
 }

@@ -3,7 +3,10 @@ import type { Change, Rows, TableName } from "../../model/cluster/view.ts";
 import { type IndexName, tableNames } from "./index.ts";
 import { BaseView, emptyTables, type IndexedView, type IsHidden } from "./reads.ts";
 
-/** A set of uncommitted writes on top of a view. The writes are invisible elsewhere until Raft commits them. */
+/**
+ * A transaction: a set of uncommitted writes on top of a view of the cluster state. The writes are invisible elsewhere
+ * until Raft commits them.
+ */
 export interface Draft extends IndexedView {
   put<Name extends TableName>(table: Name, row: Rows[Name]): void;
   /** Like `put`, but skips the lookup for callers that already have the current row. */
@@ -44,7 +47,7 @@ export function createDraft(base: IndexedView): Draft {
   return new Overlay(base);
 }
 
-/** Writes a sub-draft's changes to `draft`. */
+/** Copies the changes of the nested draft `sub` into its parent `draft`. */
 export function mergeDraft(draft: Draft, sub: Draft): void {
   for (const change of sub.changes()) {
     if (change.row === undefined) draft.drop(change.table, change.id);
@@ -53,8 +56,8 @@ export function mergeDraft(draft: Draft, sub: Draft): void {
 }
 
 /**
- * Records the version at which the row's spec last changed. Managers also write to these rows, but only another user's
- * change should cause a version conflict.
+ * Records the version at which the spec of a node or service last changed. The managers also write status to these
+ * rows, but only a spec change by another user should cause a version conflict.
  */
 function withSpecIndex<Row extends { readonly meta: Meta; readonly spec?: unknown }>(
   before: Row | undefined,

@@ -11,7 +11,7 @@ export type SizedTask = Pick<Task, "spec" | "ports"> & {
  */
 export class EntrySize {
   #bytes = 0;
-  /** An entry holds each pair of spec and labels once, however many tasks have the pair. */
+  /** A Raft entry stores each combination of spec and service labels only once, however many tasks share it. */
   readonly #shared = new Map<Task["spec"], SizedTask["serviceLabels"]>();
 
   get bytes(): number {

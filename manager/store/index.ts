@@ -13,7 +13,7 @@ export const indexes = {
   cluster: {},
   node: {
     slice: (node: Node) => `${node.slice}`,
-    /** The block of 256 node indexes that contains this node's index. */
+    /** Node indexes are grouped into blocks of 256. This key is the number of the node's block. */
     block: (node: Node) => `${node.slice >>> 8}`,
   },
   service: {
@@ -34,7 +34,10 @@ export const indexes = {
   task: {
     service: (task: Task) => task.serviceId,
     node: (task: Task) => task.nodeId,
-    /** Tasks of standalone containers, by node. A corrupt row without a spec must still be applied. */
+    /**
+     * Tasks of standalone containers, by node. The spec is treated as optional, so that a corrupt row cannot prevent an
+     * entry from being applied.
+     */
     standalone: ({ spec, nodeId }: Partial<Task>) => (spec?.Runtime === "attachment" ? nodeId : undefined),
     network: ({ attachments }: Task) =>
       attachments.length === 0 ? undefined : attachments.map(({ networkId }) => networkId),
@@ -93,7 +96,10 @@ function publishedPorts(service: Service): readonly PortConfig[] {
   return [...requested, ...service.endpoint.ports].filter((port) => (port.PublishedPort ?? 0) > 0);
 }
 
-/** Service categories that must be found quickly when a node changes, or that affect every node. */
+/**
+ * Returns the index keys for service categories that need fast lookup: global services ("everywhere"), automatically
+ * rebalanced services, services with ingress ports, and removed services.
+ */
 function getTraits(service: Service): readonly ("everywhere" | "balanced" | "ingress" | "removed")[] {
   if (service.removedAt !== undefined) return ["removed"];
   const { Global, GlobalJob } = service.spec.Mode;
@@ -105,7 +111,10 @@ function getTraits(service: Service): readonly ("everywhere" | "balanced" | "ing
   ];
 }
 
-/** An older version may have stored an invalid spec, which must not prevent an entry from being applied. */
+/**
+ * Builds an index from the task template, ignoring errors. An older version may have stored an invalid spec, which must
+ * not prevent an entry from being applied.
+ */
 function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): Keys<Service> {
   return ({ removedAt, spec }) => {
     try {

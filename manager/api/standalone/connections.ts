@@ -41,7 +41,8 @@ export function parseContainer(inspected: unknown, networks: readonly unknown[])
         network: name,
         endpoint: asObject(endpoint),
         swarmId: getSwarmId(network),
-        // A stopped container stays connected to a network that was removed.
+        // A stopped container can still be connected to a removed network, so fall back to checking the endpoint's
+        // options.
         isSkeins:
           network === undefined ? hasSkeinOptions(endpoint) : isSwarmNetwork(network) || isPrivateGateway(network),
         isInternal: getField(network, "Internal") === true,
@@ -55,8 +56,8 @@ function hasSkeinOptions(endpoint: unknown): boolean {
 }
 
 /**
- * Returns the connects and disconnects that make a container match its attachment. A driver can set routes only while
- * connecting, so a connection that gains or loses the default route is recreated.
+ * Returns the networks to connect and disconnect so that a container matches its swarm attachment. A network driver can
+ * set routes only while connecting, so a connection that gains or loses the default route is recreated.
  */
 export function diffConnections(
   container: Container,

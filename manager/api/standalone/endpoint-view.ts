@@ -27,7 +27,7 @@ function withRequest(endpoint: Document, isRunning: boolean): Document {
     ...endpoint,
     ...withAliases("Aliases"),
     ...(isRunning && withAliases("DNSNames")),
-    // A stopped container may lose an address that was allocated for it.
+    // Show only a requested static address, because a stopped container may lose an automatically allocated address.
     ...(!isRunning && { IPAMConfig: { IPv4Address: request["Address"], IPv6Address: request["IPv6Address"] } }),
   };
 }

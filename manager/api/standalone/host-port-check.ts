@@ -5,8 +5,9 @@ import { SkeinError } from "../../../base/error.ts";
 import type { PortBinding } from "../../../model/task/standalone.ts";
 
 /**
- * Throws Docker's error if a process on this host uses one of the ports, or if the host lacks the address. Skein publishes ports with NAT rules,
- * which would silently take the connections of that process. Only IPv4 is checked, because Skein's own relay may still listen on IPv6.
+ * Throws Docker's error if a process on this host uses one of the ports, or if the host does not have the requested
+ * address. Skein publishes ports with NAT rules, which would silently divert the connections of that process. Only IPv4
+ * is checked, because Skein's own relay may still be listening on IPv6.
  */
 export async function checkHostPorts(bindings: readonly PortBinding[]): Promise<void> {
   for (const { Protocol, PublishedPort, LastPublishedPort, HostIps = ["0.0.0.0"] } of bindings) {
@@ -26,7 +27,7 @@ const bindErrors: ReadonlyMap<string | undefined, string> = new Map([
   ["EADDRNOTAVAIL", "cannot assign requested address"],
 ]);
 
-/** Returns the error code, if there is one. */
+/** Binds the port briefly. Returns the error code if that fails. */
 async function tryBind(protocol: "tcp" | "udp", address: string, port: number): Promise<string | undefined> {
   const socket =
     protocol === "udp"

@@ -5,7 +5,10 @@ import type { PortBinding } from "../../../model/task/standalone.ts";
 import type { Document } from "../engine/container-endpoints.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
 
-/** Label on a container whose ports Skein publishes instead of the engine: `PortBindings` and `PublishAllPorts` of its HostConfig, as JSON. */
+/**
+ * The label on a container whose ports are published by Skein instead of Docker Engine. Its value is the `PortBindings`
+ * and `PublishAllPorts` of the container's HostConfig, as JSON.
+ */
 export const portsLabel = "skein.ports";
 
 /** The value of `portsLabel`, or undefined for a container that publishes no port. */
@@ -20,7 +23,7 @@ export function parsePortsLabel(labels: Document): Document | undefined {
   return value && { PortBindings: asObject(value["PortBindings"]), PublishAllPorts: value["PublishAllPorts"] === true };
 }
 
-/** Users can set any label or driver option, so the text may not be JSON. */
+/** Parses a JSON label. Returns undefined if it is invalid, because users can set any label or driver option. */
 export function parseLabel(text: unknown): Document | undefined {
   try {
     return asObject(JSON.parse(asString(text)));
@@ -29,7 +32,7 @@ export function parseLabel(text: unknown): Document | undefined {
   }
 }
 
-/** The ports of `-p` and `-P`. Throws BAD_REQUEST. */
+/** Parses the port bindings that `-p` and `-P` request. Throws BAD_REQUEST. */
 export function parseBindings(
   { PortBindings, PublishAllPorts }: Document,
   exposedPorts?: unknown,
@@ -66,7 +69,7 @@ function toBinding(containerPort: string, hostPort: string, hostIps: readonly st
   };
 }
 
-/** Throws BAD_REQUEST. */
+/** Validates a port binding. Throws BAD_REQUEST. */
 export function checkBinding({
   TargetPort,
   PublishedPort,

@@ -12,7 +12,8 @@ beforeEach(async () => {
   endpoint = await FakeEndpoint.start();
   endpoint.node.hostPorts = () =>
     new Map([["overlay", [{ Protocol: "tcp", TargetPort: 80, PublishedPort: 8080, PublishMode: "host" }]]]);
-  // The engine would drop the container on the overlay, so it must get neither the filter nor the limit.
+  // Docker Engine does not know the ports of the overlay container and would filter it out, so neither the filter nor
+  // the limit may be passed to the engine.
   endpoint.engine.replyTo = (path) =>
     /publish|expose|limit/.test(path)
       ? { status: 400, value: { message: "from the engine" } }
@@ -29,14 +30,14 @@ test.each([
   [{ publish: ["8000-8100/udp"] }, ["bridge"]],
   [{ expose: ["80/tcp"] }, ["exposing", "overlay"]],
   [{ publish: ["8080"], expose: ["53/udp"] }, ["overlay", "bridge"]],
-])("the filter %j matches the ports of Skein and of the engine", async (filters, ids) => {
+])("applies the filter %j to ports published by Skein and by Docker Engine", async (filters, ids) => {
   expect((await list(filters)).value).toMatchObject(ids.map((Id) => ({ Id })));
 });
 
-test("the limit applies after a port filter", async () => {
+test("applies the limit after the port filter", async () => {
   expect((await list({ publish: ["8080", "8053/udp"] }, "&limit=1")).value).toMatchObject([{ Id: "overlay" }]);
 });
 
-test.each(["8080:80", "http", "90-80", "70000"])("the engine reports the invalid port %s", async (port) => {
+test.each(["8080:80", "http", "90-80", "70000"])("lets Docker Engine report the invalid port %s", async (port) => {
   expect(await list({ publish: [port] })).toMatchObject({ status: 400, value: { message: "from the engine" } });
 });

@@ -4,8 +4,8 @@ import { asArray, asObject, asString, getField } from "../json.ts";
 import { parsePortsLabel } from "./port-bindings.ts";
 
 /*
- * The ports that Skein publishes, by container ID. The engine is unaware of them, so this module adds them for `docker
- * ps`, `port` and `inspect`.
+ * The ports that Skein publishes, by container ID. Docker Engine has no record of them, so this module adds them to the
+ * responses for `docker ps`, `port` and `inspect`.
  */
 
 export type HostPorts = ReadonlyMap<string, readonly PortConfig[]>;
@@ -21,7 +21,8 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
     key,
     ports.map(({ IP, PublicPort }) => ({ HostIp: IP, HostPort: `${PublicPort}` })),
   ]);
-  // A container that a tool recreated on an engine network still has the label.
+  // Ignore the label if Docker Engine publishes the ports itself. A container that a tool recreated on an engine
+  // network still has the old label.
   const isEnginePublishing = Object.keys(asObject(host["PortBindings"])).length > 0;
   const requested = isEnginePublishing
     ? undefined
@@ -35,7 +36,10 @@ export function withInspectedPorts(container: Document, hostPorts: HostPorts): D
   };
 }
 
-/** The container of a task has no label with its ports. Swarm binds each host-mode port to all addresses. */
+/**
+ * Derives the port bindings of a task's container, which has no `skein.ports` label. As in Swarm, each host-mode port
+ * is bound to all addresses.
+ */
 function getTaskBindings(published: ReadonlyMap<string, readonly ListedPort[]>): Document | undefined {
   if (published.size === 0) return undefined;
   const bindings = [...published].map(([key, ports]) => [

@@ -158,7 +158,7 @@ describe("a caller limited to one stack", () => {
     expect(create(shopDeployer, spec)).toThrow(`ci (role deploy) lacks ${expected}`);
   });
 
-  test('gets "not found" for another stack\'s objects', () => {
+  test('gets "not found" for objects of another stack', () => {
     expect(create(shopDeployer, onNetwork("othernet"))).toThrow("network othernet not found");
     expect(create(shopDeployer, onNetwork("shop_admin_net"))).toThrow("network shop_admin_net not found");
     const File = { Name: "key", UID: "0", GID: "0", Mode: 0o400 };
@@ -204,7 +204,7 @@ describe("a privileged service created by an admin", () => {
     expect(update(fixed, { ...fixed, TaskTemplate: { ...TaskTemplate, ContainerSpec } })).toThrow("/srv from the host");
   });
 
-  test("keeps its name and its affinity to other stacks' services", () => {
+  test("can keep its name and its affinity rules for services of other stacks", () => {
     const Labels = { ...shopLabels, "skein.affinity": "service==shop_admin_db" };
     const withAffinity = { ...fixed, Name: "frontend", Labels };
     expect(update(withAffinity, { ...withAffinity, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();

@@ -16,8 +16,8 @@ import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks }
 import { isOfOwnStack, VisibleView } from "./visible-view.ts";
 
 /**
- * Throws FORBIDDEN with the missing permission if the caller may not make this change. `all` has the rows of all
- * stacks.
+ * Throws FORBIDDEN, naming the missing permission, if the caller may not make this change. `all` is the unfiltered
+ * cluster state, including all stacks.
  */
 export function authorizeCommand(caller: Caller, command: Command, all: View): void {
   if (caller.role === "admin") return;
@@ -106,8 +106,8 @@ interface NamedObject {
 }
 
 /**
- * A new object must be named after one of the caller's stacks, and belong to that stack. Otherwise a name conflict would reveal the objects
- * of other stacks.
+ * Throws unless a new object belongs to one of the caller's stacks and its name starts with that stack's name.
+ * Otherwise the caller could discover objects of other stacks through name conflicts.
  */
 function requireOwnStack(caller: Caller, kind: string, object: NamedObject, all: View): void {
   if (caller.stacks === undefined) return;
@@ -196,7 +196,10 @@ function requireOwnAffinityTargets(caller: Caller, spec: ServiceSpec, { all, vis
   }
 }
 
-/** Whether the name has the form STACK_SERVICE for another stack. It is denied whether or not it exists, so the error reveals nothing. */
+/**
+ * Whether the name has the form STACK_SERVICE for another stack. Such a name is denied whether or not the service
+ * exists, so that the error reveals nothing.
+ */
 function mayBeOfOtherStack(caller: Caller, name: string): boolean {
   return name.includes("_") && findStackByPrefix(caller, name) === undefined;
 }
@@ -209,7 +212,8 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
   ];
   const stack = spec.Labels[stackLabel] ?? "";
   const [hostname, previousHostname] = [getSampleHostname(spec), before && getSampleHostname(before)];
-  // `stack deploy` adds the name in the compose file as an alias, and existing services keep their aliases and hostname.
+  // These names are always expected: `stack deploy` adds the service's short name from the compose file as an alias,
+  // and an existing service keeps its aliases and hostname.
   const expected = new Set([
     spec.Name.slice(stack.length + 1),
     ...attachmentsOf(before).flatMap(({ Aliases = [] }) => Aliases),
@@ -271,21 +275,27 @@ function requireOwnContainers(caller: Caller, spec: ServiceSpec, rows: SpecConte
   requireOwnAliases(caller, spec, rows);
 }
 
-/** Objects without a stack label are allowed. */
+/** Throws if the labels name a stack that the caller may not use. Objects without a stack label are allowed. */
 function requireOwnStackLabel(caller: Caller, subject: string, labels: Labels): void {
   if (labels[stackLabel] === undefined || isOfOwnStack(caller, labels)) return;
   throw permissionError(caller, `permission to label ${subject} for stack ${labels[stackLabel]}`);
 }
 
-/** A template can expand to anything, so the literal prefix alone must identify the stack. */
+/**
+ * Whether the volume name belongs to the stack. A template can expand to anything, so the text before the first
+ * template must identify the stack on its own.
+ */
 function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>): boolean {
   const [before = "", ...templates] = source.split("{{");
-  const fixed = before.trimEnd(); // "{{- " trims the whitespace before it.
+  const fixed = before.trimEnd(); // Trailing whitespace is ignored, because a template that starts with "{{- " removes it.
   if (!isNamedAfter(stack, fixed, stacks)) return false;
   return templates.length === 0 || (fixed !== stack && ![...stacks].some((other) => other.startsWith(fixed)));
 }
 
-/** Reports hidden objects with the same errors as nonexistent objects. */
+/**
+ * Throws if the spec refers to objects that the caller cannot see. The errors are the same as for objects that do not
+ * exist.
+ */
 function requireVisible(spec: ServiceSpec, visible: View): void {
   const { Secrets = [], Configs = [] } = spec.TaskTemplate.ContainerSpec;
   for (const { SecretID, SecretName } of Secrets) {
@@ -300,7 +310,10 @@ function requireVisible(spec: ServiceSpec, visible: View): void {
   }
 }
 
-/** Only admins may manage engine-driver networks, because those change the hosts' interfaces and routes. */
+/**
+ * Only admins may manage networks with a Docker Engine driver such as macvlan, because those change the hosts'
+ * interfaces and routes.
+ */
 function requireOverlay(caller: Caller, { Ingress, Driver }: NetworkSpec): void {
   if (Ingress) throw permissionError(caller, "the admin role, which is required for the ingress network");
   if (localDrivers.includes(Driver))

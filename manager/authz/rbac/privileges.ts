@@ -51,8 +51,8 @@ export function listTaskPrivileges(permissions: Permissions, { spec, networks }:
 }
 
 /**
- * Lists the networks that put a task on a host network, where it could take over a neighbor's address. Bridge networks
- * count, because the host's own interface may be part of the bridge.
+ * Lists the networks that connect a task directly to a host's network, where it could take over the address of another
+ * host. Bridge networks count, because the host's own interface may be part of the bridge.
  */
 export function listNetworkPrivileges(networks: readonly (Network | undefined)[]): readonly string[] {
   return networks.flatMap((network) =>
@@ -139,7 +139,10 @@ const logDrivers: readonly string[] = [
   ...["", "none", "json-file", "local", "journald", "syslog", "gelf", "fluentd", "splunk"],
 ];
 
-/** The engine writes logs as root, with access to the node's files, sockets and credentials. */
+/**
+ * Lists the privileges that the log settings require. Docker Engine writes logs as root, with access to the node's
+ * files, sockets and credentials.
+ */
 function listLogDriverPrivileges({
   Name = "",
   Options = {},
@@ -149,12 +152,18 @@ function listLogDriverPrivileges({
   return onHost === undefined ? [] : [`the log option ${onHost[0]}, which refers to a file on the host`];
 }
 
-/** The engine matches URL schemes case-insensitively and also opens relative paths. */
+/**
+ * Whether a log option refers to a file or socket on the host. The match is broad, because Docker Engine ignores the
+ * case of URL schemes and also opens relative paths.
+ */
 function refersToHostFile(option: string, value: string): boolean {
   return /^(?:unix|\/)/i.test(value) || (value !== "" && /-(?:cert|key|capath)$/.test(option));
 }
 
-/** These options tell Skein's network driver which mesh address a container has. */
+/**
+ * Lists the `skein.*` driver options. They are privileged, because Skein's network driver reads the container's mesh
+ * address from them.
+ */
 function listEndpointPrivileges({ DriverOpts = {} }: NetworkAttachmentConfig): readonly string[] {
   return Object.keys(DriverOpts).filter((option) => option.startsWith("skein."));
 }

@@ -104,7 +104,7 @@ const engineRoles = nonAdminRoles.flatMap((role) =>
   }),
 );
 
-/** A permission error raised before a request becomes a command, so the leader has not recorded it. */
+/** A permission error raised before the request reaches the leader as a command, so it is not in the audit log yet. */
 export class PermissionDeniedError extends SkeinError<"FORBIDDEN"> {
   constructor(reason: string) {
     super("FORBIDDEN", { reason });

@@ -5,8 +5,8 @@ import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 
 /**
- * Assigns a secret or config to a stack for access control only. Unlike Docker's stack label, it does not make `stack rm` and
- * `stack deploy --prune` remove the object, so it suits `external: true`.
+ * Assigns a secret or config to a stack for access control only. Unlike Docker's stack label, it does not cause `stack
+ * rm` or `stack deploy --prune` to remove the object, so it can be used with `external: true`.
  */
 export const ownerLabel = "skein.stack";
 
@@ -25,7 +25,10 @@ export function findStackByPrefix({ stacks = [] }: Permissions, name: string): s
   return stacks.filter((stack) => hasStackPrefix(name, stack)).sort((left, right) => right.length - left.length)[0];
 }
 
-/** Adds the owner label when a caller limited to stacks sends a secret or config without a stack label. */
+/**
+ * Adds the `skein.stack` label when a caller who is limited to certain stacks sends a secret or config without a stack
+ * label.
+ */
 export function withOwnerLabel(permissions: Permissions, command: Command): Command {
   switch (command.kind) {
     case "createSecret":

@@ -6,7 +6,7 @@ test.each([
   ["service shop_proxy", "service shop_proxy"],
   ["service blog_proxy", "a service of another stack"],
   ["service shopping_proxy", "a service of another stack"],
-])("shows a caller limited to stack shop the author %s as %s", (by, shown) => {
+])('reports the author %s as %s to a caller limited to the stack "shop"', (by, shown) => {
   expect(getVisibleAuthor({ role: "deploy", stacks: ["shop"] }, by)).toBe(shown);
   expect(getVisibleAuthor({ role: "view" }, by)).toBe(by);
 });

@@ -129,7 +129,7 @@ export class VisibleView implements View {
     if (this.#permissions.role === "view") return withoutValuesInTask(row);
     const { LogDriver } = row.spec;
     if (LogDriver?.Options === undefined) return row;
-    // A log driver that the service did not set is the swarm's default, whose options only admins may see.
+    // If the service did not set this log driver, it is the swarm's default, and only admins may see its options.
     const own = this.#all.service(row.serviceId)?.spec.TaskTemplate.LogDriver;
     return isSame(LogDriver, own) ? row : withoutLogOptions(row);
   }

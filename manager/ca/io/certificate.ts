@@ -136,8 +136,8 @@ function alternativeNames({ names, addresses }: Pick<ServerSubject, "names" | "a
 }
 
 /**
- * An untrusted server certificate (PEM, with its issuer) that carries a message. The issuer is named after the message and is not a CA, so
- * Go's TLS clients, such as the docker CLI, quote the message in their verification error.
+ * Creates an untrusted server certificate (PEM, with its issuer) that shows a message to the client. The message is the
+ * name of the issuer, which is not a CA, so Go TLS clients such as the docker CLI quote it in their verification error.
  */
 export function createNoticeCertificate(
   message: string,

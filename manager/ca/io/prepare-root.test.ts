@@ -102,7 +102,7 @@ test("stores the settings without private keys and with each external CA's root 
   expect(root).toMatchObject({ kind: "next", root: requested, from: current.certificate });
 });
 
-test("updates only the key when given the current root certificate again", async () => {
+test("updates only the CA key when the current root certificate is supplied again", async () => {
   const again = await prepare({ SigningCACert: current.certificate, SigningCAKey: current.key });
   expect(again.root).toEqual({ kind: "stay", root: current });
   expect((await prepare({})).root).toBeUndefined();

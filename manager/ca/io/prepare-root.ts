@@ -10,7 +10,7 @@ import { generateKey, getPublicKey } from "./key.ts";
 import { createRequest, toPem } from "./request.ts";
 import type { SignerOptions } from "./signer.ts";
 
-/** The minimum remaining validity of a new root CA, because each rotation involves every node. */
+/** The minimum remaining validity of a new root CA, in days. It is long because every rotation involves all nodes. */
 const rootDaysMin = 365;
 
 /**

@@ -5,13 +5,13 @@ import type { CertificateRecord } from "../../../model/node/node.ts";
 import { type Identity, parseIdentity } from "../identity.ts";
 import { getSigningTime, type Validity } from "../renewal.ts";
 
-/** Allows for a certificate signed by a known root CA, or by a root CA whose rotation was abandoned partway. */
+/** Long enough for a certificate signed by a known root CA, or by a root CA whose rotation was abandoned partway. */
 const chainLengthMax = 3;
 
 /** A certificate that TLS rejects because it has expired or was signed by a previous root CA. */
 export interface PresentedCertificate {
   readonly identity: Identity;
-  /** See `hashPublicKey`. */
+  /** The digest of the certificate's public key (see `hashPublicKey`). */
   readonly key: string;
   readonly validity: Validity;
   /** Whether it was signed by a root CA that nodes no longer trust. */
@@ -21,8 +21,9 @@ export interface PresentedCertificate {
 }
 
 /**
- * Verifies a certificate (PEM, with its chain) presented with a signing request. `publicKey` is the request's key and
- * must match. Throws UNAUTHENTICATED unless one of this swarm's root CAs signed it. Validity dates are ignored.
+ * Verifies a certificate (PEM, with its chain) that a node presents together with a signing request. The certificate
+ * must contain `publicKey`, the key of that request. Throws UNAUTHENTICATED unless one of this swarm's root CAs signed
+ * the certificate. Validity dates are ignored.
  */
 export function verifyPresentedCertificate(
   pem: string,
@@ -48,7 +49,8 @@ export function verifyPresentedCertificate(
     isFormer: !isIssuedByAny(current),
     requireLatest(record) {
       if (record === undefined || record.keys.includes(key)) return;
-      // An older leader issues certificates without recording them.
+      // A leader that runs an older version issues certificates without recording them, so accept a certificate that is
+      // newer than the record.
       const isNewer = getSigningTime(leaf.validFromDate.getTime()) > record.issuedAt;
       if (!isNewer || !isIssuedByAny(current))
         throw createRejectedError("a newer certificate has been issued to this node");

@@ -29,8 +29,8 @@ export function createRequest(keyPem: string): string {
 }
 
 /**
- * Returns the public key (DER) of a certificate signing request (PEM). Throws SkeinError INVALID unless it is a P-256
- * key that signed the request.
+ * Returns the public key (DER) of a certificate signing request (PEM). Throws SkeinError INVALID unless the key is a
+ * P-256 key and the request is signed with it.
  */
 export function readRequestKey(requestPem: string): Buffer {
   try {

@@ -63,7 +63,10 @@ export function encodeName(parts: readonly (readonly [string, string])[], write 
   return sequence(...parts.map(([identifier, text]) => setOf(sequence(oid(identifier), write(text)))));
 }
 
-/** Copies the encoded subject, because an issuer's name must be equal to it byte for byte. */
+/**
+ * Returns the certificate's subject exactly as encoded, because the issuer name in certificates that it signs must
+ * match byte for byte.
+ */
 export function getSubject(certificate: string): Asn1 {
   const [content] = readItems(decode(new X509Certificate(certificate).raw));
   const subject = readItems(content)[5];

@@ -103,8 +103,8 @@ function getNameFromCommand(command: AuditedCommand): string {
 }
 
 /**
- * Summarizes each change briefly, such as "image web:1 → web:2" or "env TOKEN". Environment variables, settings and
- * labels are listed by name only, because their values may be secret.
+ * Returns a short summary of each changed field, such as "image web:1 → web:2" or "env TOKEN". Environment variables,
+ * settings and labels are listed by name only, because their values may be secret.
  */
 export function describeCommandChanges(
   command: AuditedCommand,
@@ -147,7 +147,7 @@ function describeServiceChanges(before: ServiceSpec | undefined, after: ServiceS
   try {
     return describeChanges(before, after);
   } catch {
-    return []; // An older version may have stored an invalid spec, which must still be replaceable.
+    return []; // An older version may have stored an invalid spec. Failing to describe the change must not prevent replacing that spec.
   }
 }
 

@@ -56,7 +56,7 @@ test("does not record environment variable values or the contents of secrets and
   expect(JSON.stringify(audited(harness))).not.toMatch(/hush|aHVzaA/);
 });
 
-test("names a command after its effect", () => {
+test('records a command under the name of its effect, such as "service start" or "service rollback"', () => {
   const harness = new TestLeader();
   harness.mustRun(create);
   const { id } = serviceIn(harness);
@@ -164,7 +164,7 @@ describe("events", () => {
   });
 });
 
-test("keeps a revision's author when a rollback returns to it", () => {
+test("keeps the original author of a revision when the service is rolled back to it", () => {
   const harness = new TestLeader();
   harness.mustRun(create);
   harness.mustRun(update(harness, ["image=web:2"], { by: "bob" }));
@@ -177,7 +177,7 @@ test("keeps a revision's author when a rollback returns to it", () => {
   ]);
 });
 
-test("denied requests evict neither successful changes nor other users' denials", () => {
+test("does not let one user's denied requests evict successful changes or the denied requests of other users", () => {
   const harness = new TestLeader();
   harness.mustRun(create);
   const refused = (by: string, count: number): Command => ({

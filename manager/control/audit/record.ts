@@ -17,8 +17,8 @@ import {
 } from "./describe.ts";
 
 /**
- * Records a change in the audit log. It uses the change's own draft, so that a Raft entry contains both or neither.
- * Internal commands and no-op commands are not recorded.
+ * Records a change in the audit log. The record is written in the same transaction as the change, so that a Raft entry
+ * contains both or neither. Internal commands and commands that change nothing are not recorded.
  */
 export function recordChange(
   draft: Draft,
@@ -38,7 +38,10 @@ export function recordChange(
   draft.put("audit", { id: rowId, meta: newMeta(context.now), changes: [...changes, change] });
 }
 
-/** Returns the audit row ID for this planning cycle. An earlier cycle may have had the same timestamp. */
+/**
+ * Returns the ID of the audit row for this planning cycle. The ID is the timestamp, with a suffix if an earlier cycle
+ * had the same timestamp.
+ */
 function getAuditRowId(draft: Draft, now: Instant): string {
   let id = String(now);
   while (draft.get("audit", id) !== undefined && !draft.touched("audit", id)) id += "+";
@@ -78,7 +81,10 @@ function countRejection(draft: Draft, rejection: DeniedRequest & Pick<AuditedCha
   draft.put("audit", { id, meta, changes: [{ ...description, objects: [], refused: rejected }] });
 }
 
-/** Returns the ID of the same-named grant that a new grant replaces, because that removal is a separate event. */
+/**
+ * If a new grant replaces a grant with the same name, returns the ID of the old grant, because its removal is reported
+ * as a separate event.
+ */
 function getReplacedGrantIds(draft: Draft, { kind }: Command): readonly string[] {
   if (kind !== "putGrant") return [];
   return draft.changes().flatMap(({ table, id, row }) => (table === "grant" && row === undefined ? [id] : []));
@@ -115,7 +121,10 @@ function truncate(text: string): string {
   return text.length <= limits.auditedTextMax ? text : `${text.slice(0, limits.auditedTextMax)}…`;
 }
 
-/** Trims the audit log to its limits, oldest first. Denials are evicted first from the user who has the most. */
+/**
+ * Trims the audit log to its size limits by deleting the oldest entries. Denied requests are evicted first from the
+ * user who has the most of them.
+ */
 export function trimAuditLog(draft: Draft, now: Instant): void {
   const rows = [...draft.auditBatches()];
   const successful = rows.filter((row) => !isRejection(row));

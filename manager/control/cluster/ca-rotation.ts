@@ -7,9 +7,12 @@ import type { Node, TlsDescription } from "../../../model/node/node.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, getCluster, precondition } from "../check.ts";
 
-/** The leader can sign about 100 certificates per second alongside its other work. */
+/**
+ * The time allowed per node in a CA rotation. The leader can sign about 100 certificates per second alongside its other
+ * work.
+ */
 const rotationMsPerNode = 10;
-/** Each previous root CA adds half a kilobyte to every TLS handshake. */
+/** The number of previous root CAs to keep. It is limited because each adds half a kilobyte to every TLS handshake. */
 const previousRootsMax = 20;
 
 /** Returns the cluster row after a user changes the root CA. Throws PRECONDITION or OUT_OF_SEQUENCE. */
@@ -19,7 +22,7 @@ export function applyRootChange(draft: Draft, cluster: Cluster, change: RootChan
   if (change.kind === "stay") {
     return { ...rest, rootCa: change.root, ...(nextRoot !== undefined && { rootMoveMs }) };
   }
-  // An earlier rotation finished after the new root was cross-signed.
+  // An earlier rotation finished after the new root was cross-signed, so the cross-signature is from an outdated root.
   if (change.from !== cluster.rootCa.certificate) throw new SkeinError("OUT_OF_SEQUENCE", {});
   if (nextRoot?.certificate !== change.root.certificate) requireRotationSupport(draft);
   return { ...rest, nextRoot: change.root, rootMoveMs };
@@ -45,7 +48,10 @@ export function finishRotation(
   return done;
 }
 
-/** Marks unreachable nodes as rotated, so that clients waiting for the CA rotation do not wait for those nodes. */
+/**
+ * Records unreachable nodes as having switched to the new root CA, so that clients waiting for the CA rotation do not
+ * wait for those nodes.
+ */
 export function markNodesRotated(draft: Draft, { nodes, tls }: Command & { kind: "expectOnRoot" }): CommandResult {
   for (const id of nodes) {
     const node = draft.node(id);
@@ -59,7 +65,10 @@ export function withTlsInfo(node: Node, tls: TlsDescription): Node {
   return node.description === undefined ? node : { ...node, description: { ...node.description, tls } };
 }
 
-/** Older nodes would keep their old certificates and lose contact with the swarm when the old root CA is dropped. */
+/**
+ * Throws if a node that is not down runs a version without CA rotation. Such a node would keep its old certificate and
+ * lose contact with the swarm when the old root CA is dropped.
+ */
 function requireRotationSupport(draft: Draft): void {
   const older = [...draft.nodes()].filter(
     ({ status, description }) => status.state !== "down" && description !== undefined && !description.followsRoot,

@@ -10,7 +10,7 @@ function grant(name: string, more: Partial<Grant> = {}): Omit<Grant, "id" | "met
   return { name, role: "view", credential: { kind: "token", digest: `digest of ${name}` }, ...more };
 }
 
-/** Returns the warnings. */
+/** Stores a grant and returns the warnings. */
 function put(harness: TestLeader, name: string, more: Partial<Grant> = {}): readonly string[] | undefined {
   const [result] = harness.mustRun({ kind: "putGrant", grant: grant(name, more) }).results;
   return result instanceof SkeinError ? undefined : result?.warnings;

@@ -153,11 +153,14 @@ function rejectOtherIpFamily(draft: Draft, address: string): void {
   }
 }
 
-/** Allocates a node index. Outside the mesh pool, its subnet must not overlap swarm networks or host networks. */
+/**
+ * Allocates a node index, which determines the node's mesh subnet. If that subnet lies outside the initial mesh pool,
+ * it must not overlap any swarm network or host network.
+ */
 function allocateFreeNodeIndex(draft: Draft): number {
   let foreign: ReadonlySet<number> | undefined;
   const isForeign = (block: number): boolean => {
-    // If nodes already use this block, it was free when they joined, and later networks avoid it.
+    // If nodes already use this address block, it was free when they joined, and networks created since then avoid it.
     if (block === 0 || draft.has("node", "block", `${block}`)) return false;
     foreign ??= findConflictingBlocks(getCluster(draft).meshPool, [...listSubnets(draft), ...listHostNetworks(draft)]);
     return foreign.has(block);
@@ -179,14 +182,17 @@ function validateDemotion(draft: Draft, node: Node, { voters }: Context): void {
   if (managers <= 1) throw precondition("attempting to demote the last manager of the swarm");
   // A node that has already left Raft has no vote.
   if (node.manager === undefined) return;
-  // Nodes that were demoted a moment ago may still vote, but soon will not.
+  // Count recently demoted nodes as leaving too, because they may still vote now but soon will not.
   const leaving = nodes.filter(({ id, spec }) => id === node.id || spec.Role === "worker");
   if (!keepsQuorum(voters, new Set(leaving.flatMap(({ manager }) => manager?.raftId ?? [])))) {
     throw precondition("can't remove member from the raft: this would result in a loss of quorum");
   }
 }
 
-/** Orphans as many tasks as fit into the entry. The planner orphans the remaining tasks (`reapService`). */
+/**
+ * Marks as many of the node's tasks as orphaned as fit into one Raft entry. The planner handles the remaining tasks
+ * (`reapService`).
+ */
 function orphanTasks(draft: Draft, node: Node, now: Instant): void {
   const size = new EntrySize();
   for (const task of draft.tasksOfNode(node.id)) {

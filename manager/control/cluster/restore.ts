@@ -9,8 +9,8 @@ import type { Context } from "../context.ts";
 import { joinNode, takeOver } from "./node.ts";
 
 /**
- * Makes a new node the only manager of the state from a backup. The node never takes a previous manager's id: tasks and
- * volumes refer to that id, and their data is not on this host.
+ * Makes a new node the only manager of a cluster restored from a backup. The node never reuses the ID of a previous
+ * manager, because tasks and volumes refer to that ID and their data is not on this host.
  */
 export function adoptBackup(
   draft: Draft,

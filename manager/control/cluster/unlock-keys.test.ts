@@ -49,7 +49,7 @@ test("adds a key when autolock is enabled or rotation is requested, and keeps pr
   expect(keys()).toEqual(["f", "d", "b"]);
 });
 
-test("never locks disks with a key that has not been revealed to a user", () => {
+test("never encrypts manager disks with an unlock key that has not been shown to a user", () => {
   harness.mustRun(update(true, "a"));
   expect(keys()).toEqual([]);
   reveal("a");

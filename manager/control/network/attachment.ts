@@ -73,10 +73,14 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
   return created;
 }
 
-/** Limits the attachments of a node, so that one node cannot fill the swarm's state. */
+/**
+ * Limits the number of standalone containers per node that are attached to swarm networks, so that one node cannot fill
+ * the cluster state.
+ */
 function requireAttachmentCapacity(draft: Draft, nodeId: NodeId): void {
   const { attachmentsPerNodeMax: max } = limits;
-  // Each container also holds one of the node's 253 mesh addresses, which tasks need too.
+  // Release the oldest stopped containers, because each holds one of the node's 253 mesh addresses, which tasks need
+  // too.
   const stopped = findReleasable(draft, draft.tasksOfNode(nodeId));
   for (const task of stopped.slice(0, 1 - limits.stoppedContainersPerNodeMax)) releaseContainer(draft, task);
   const attachments = [...draft.tasksOfNode(nodeId)].filter(({ spec }) => spec.Runtime === "attachment");

@@ -68,14 +68,14 @@ test("enables encryption while at least one encrypted network exists", () => {
   expect(harness.encryption?.covers).toBe("nothing");
 });
 
-test("gives an encrypted network its own VNI, stored in a form that older versions reject", () => {
+test("gives an encrypted network its own VNI, stored as a negative number that older versions reject", () => {
   const harness = swarm();
   const [secret, plain] = [harness.network("secret"), harness.network("plain", {})];
   expect([getVni(secret), getVni(plain)]).toEqual([4097, 4098]);
   expect(() => token.vni(secret.vni)).toThrow("is not a VXLAN identifier");
 });
 
-test("an encrypted ingress network encrypts only the routing mesh", () => {
+test("encrypts only the routing mesh when the ingress network is encrypted", () => {
   const harness = swarm();
   harness.mustRun({
     kind: "removeNetwork",
@@ -85,7 +85,7 @@ test("an encrypted ingress network encrypts only the routing mesh", () => {
   expect([harness.encryption?.covers, harness.network("plain", {}).spec.Options]).toEqual(["mesh", {}]);
 });
 
-test("an encrypted swarm encrypts new networks, also after an update without labels", () => {
+test("encrypts new networks in an encrypted swarm, even after a swarm update that omits the labels", () => {
   const harness = swarm().set({ "skein.encrypt": "true" }).set({});
   expect(harness.network("new", {}).spec.Options).toEqual({ encrypted: "" });
   expect(() => harness.network("plain", { encrypted: "false" })).toThrow("this swarm encrypts all new networks");
@@ -155,7 +155,7 @@ test.each([incapableNode, undefined])(
   },
 );
 
-test("schedules tasks only on nodes that can encrypt and moves them off a node that no longer can", () => {
+test("schedules tasks only on nodes that support encryption, and moves them off a node that loses that support", () => {
   const harness = swarm().node("m1", incapableNode).node("w1");
   harness.network("secret");
   harness.service("replicas=3", "network=secret");
@@ -180,7 +180,7 @@ function follow(harness: Swarm) {
   return { told: assigned, urgent, self };
 }
 
-test("distributes a new key immediately, with the observed address of a node behind NAT", () => {
+test("distributes a new WireGuard key immediately, including the public address of a node behind NAT", () => {
   const harness = swarm().node("w1", { ...capableNode, publicKey: getKey(1) }, "192.168.7.7");
   const { told: assigned, urgent } = follow(harness);
   expect(assigned("m1", "peer/w1")).toHaveProperty("wireguard", { publicKey: getKey(1), generation: 0 });
@@ -192,7 +192,7 @@ test("distributes a new key immediately, with the observed address of a node beh
   expect(assigned("m1", "peer/w1")).not.toHaveProperty("wireguard.generation");
 });
 
-test("assigns no ports of an encrypted routing mesh to a downgraded node", () => {
+test("does not assign the ports of an encrypted routing mesh to a node that was downgraded", () => {
   const harness = swarm().node("w1", capableNode).set({ "skein.encrypt": "true" }).service("port=8080:80");
   const { told: assigned } = follow(harness);
   expect(assigned("w1", "port/tcp/8080")).toBeDefined();
@@ -206,7 +206,7 @@ test("validates the key that a node reports", () => {
   expect(() => parsed({ publicKey: `${getKey(1)}\n[Peer]` })).toThrow("32 bytes in base64");
 });
 
-test("withholds the secret from an older node, which would write it to disk, until it is upgraded", () => {
+test("withholds the encryption secret from a node with an older version, which would write it to disk", () => {
   const harness = swarm().node("w1");
   harness.network("secret");
   const { self } = follow(harness);

@@ -25,7 +25,7 @@ export function updateEncryption(draft: Draft, context: Context): void {
   const before = cluster.encryption;
   const [covers, port, generation] = [getCoverage(draft), getPort(cluster), getGeneration(cluster.spec)];
   if (before === undefined && covers === "nothing" && !(encryptionLabels.everything in cluster.spec.Labels)) return;
-  // Two IDs contain more than 256 bits from the system's secure random generator.
+  // Two random IDs together contain more than 256 bits from the system's secure random generator.
   const secret = before?.generation === generation ? before.secret : `${context.mint()}${context.mint()}`;
   const encryption = { covers, port, generation, secret };
   if (isSame(before, encryption)) return;
@@ -37,8 +37,8 @@ export function updateEncryption(draft: Draft, context: Context): void {
 }
 
 /**
- * Throws PRECONDITION if the cluster's encryption rules out this node in this role. A node without a description is
- * assumed to be capable.
+ * Throws PRECONDITION if the node lacks the encryption support that the cluster requires for this role. A node that has
+ * not described itself yet is assumed to have it.
  */
 export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "description">, role: Role): void {
   const cluster = getCluster(draft);
@@ -114,7 +114,7 @@ function getGeneration({ Labels }: SwarmSpec): number {
   throw invalid(`Labels.${encryptionLabels.generation}: "${value}" is not a whole number of up to nine digits`);
 }
 
-/** A service that publishes this port would intercept WireGuard's packets. */
+/** Throws if a service publishes the WireGuard port, because that service would intercept WireGuard's packets. */
 function rejectPublishedPort(draft: Draft, port: number): void {
   if (!draft.has("service", "port", `udp/${port}`)) return;
   const hint = "choose another port with skein swarm update --encryption-port";

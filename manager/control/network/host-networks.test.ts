@@ -16,7 +16,7 @@ test("chooses default networks and a routing mesh range that avoid the first nod
   expect(foundOn("10.200.3.0/24")).toEqual(["10.0.0.0/24", "10.168.0.0/16"]);
 });
 
-test("rejects a node whose host network overlaps the routing mesh, and later mesh ranges avoid host networks", () => {
+test("rejects a node whose host network overlaps the routing mesh, and avoids host networks when extending the mesh", () => {
   const harness = new TestLeader();
   const join = (...networks: string[]) => outcome(harness, joinCommand("w1", "worker", networks));
   expect(join("192.168.1.0/24", "10.200.3.0/24")).toContain(
@@ -44,7 +44,7 @@ test("rejects a node whose address is in a different IP family than the swarm", 
   expect(harness.state.node(asId("w1"))).toBeUndefined();
 });
 
-test("does not block joins when a worker reports an address in the other IP family", () => {
+test("keeps accepting joins after a worker reports an address in a different IP family", () => {
   const harness = new TestLeader();
   const status = { kind: "nodeStatus", state: "ready", message: "" } as const;
   // The first node with an address is a worker, as in a swarm whose first managers were replaced.

@@ -24,13 +24,13 @@ function serviceOn(targets: readonly string[], Ports: readonly object[] = []) {
   return parseServiceSpec({ Name: "web", TaskTemplate, EndpointSpec: { Ports } });
 }
 
-test("rejects a local network while an older manager could become the leader", () => {
+test("rejects a node-local network while a manager that runs an older version could become the leader", () => {
   expect(() => withOlderNode("manager").mustRun({ kind: "createNetwork", spec: lan })).toThrow(
     "manager old does not support macvlan",
   );
 });
 
-test("rejects promoting an older node while a local network exists", () => {
+test("rejects promoting a node that runs an older version while a node-local network exists", () => {
   const harness = withOlderNode("worker");
   const { id, meta, spec, description } = assertPresent(harness.state.node(asId("old")), "the node");
   harness.mustRun({ kind: "createNetwork", spec: lan });
@@ -45,7 +45,7 @@ test("rejects promoting an older node while a local network exists", () => {
   harness.mustRun(promotion);
 });
 
-test("rejects publishing ports from the bridge network while an older node could get the task", () => {
+test("rejects publishing ports from the bridge network while a node with an older version could get the task", () => {
   const spec = serviceOn(["bridge"], [{ TargetPort: 80 }]);
   expect(() => withOlderNode("worker").mustRun({ kind: "createService", spec })).toThrow(
     "node old cannot publish ports",

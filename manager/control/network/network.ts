@@ -41,7 +41,8 @@ export function createNetwork(draft: Draft, requested: NetworkSpec, context: Con
   rejectUnsupportedDrivers(spec);
   const [existing] = draft.find("network", "name", nameKey(spec.Name));
   if (existing !== undefined && isSameStackObject(existing.spec, spec)) {
-    // A deploy that had seen the existing network would also have left it unchanged, regardless of the compose file.
+    // A concurrent deploy created the network first. Leave it unchanged, because `stack deploy` never modifies an
+    // existing network.
     const warning = `network ${spec.Name} already exists with different settings and was not changed`;
     return { id: existing.id, warnings: isSame(existing.spec, spec) ? [] : [warning] };
   }
@@ -72,7 +73,8 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   // As in Docker, stopped containers do not keep a network in use.
   for (const task of draft.find("task", "network", id)) {
     const owner = draft.service(task.serviceId);
-    // The ports of a container that an older version created are stored only here.
+    // For a container created by an older version, this row is the only record of its ports, so it can be deleted only
+    // if there are none.
     const losesNothing = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
     if (isStoppedContainer(owner, task) && losesNothing) releaseContainer(draft, task);
   }
@@ -134,8 +136,8 @@ function usesNetwork(task: Task): boolean {
 }
 
 /**
- * Creates a network that each node implements with an engine driver. If it has a subnet, the managers allocate the
- * addresses, so that nodes on the same physical network never use the same address.
+ * Creates a node-local network, which each node implements with a Docker Engine driver such as macvlan. If it has a
+ * subnet, the managers allocate the addresses, so that nodes on the same physical network never use the same address.
  */
 function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
   const olderManager = [...draft.nodes()].find(

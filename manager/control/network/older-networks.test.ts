@@ -6,7 +6,7 @@ import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
 import { getNetworks } from "../../store/index.ts";
 
-test("updates, removes and rolls back service-level networks stored by older versions", () => {
+test("updates, removes and rolls back networks that older versions stored at the top level of the service spec", () => {
   const harness = new TestLeader();
   for (const name of ["one", "two"]) harness.mustRun({ kind: "createNetwork", spec: networkSpec(name, []) });
   const old: ServiceSpec = { ...serviceSpec("web", []), Networks: [{ Target: "one" }] };

@@ -45,7 +45,7 @@ test("rejects the second of two containers that start concurrently with the same
   expect([first.ports(), second.ports()]).toEqual([[], [8080]]);
 });
 
-test("a range publishes its first free port, and a repeated report keeps that port", () => {
+test("publishes the first free port of a range, and keeps that port when the report is repeated", () => {
   const { create } = cluster();
   const [fixed, ranged] = [create({ bindings: [http] }), create({ bindings: [{ ...http, LastPublishedPort: 8090 }] })];
   fixed.report({ isStopped: false });
@@ -55,7 +55,7 @@ test("a range publishes its first free port, and a repeated report keeps that po
   expect(ranged.ports()).toEqual([8081]);
 });
 
-test("a running container and the routing mesh cannot publish the same port", () => {
+test("does not let a running container and the routing mesh publish the same port", () => {
   const { create, submit } = cluster();
   const container = create({ bindings: [http] });
   const publish = () => submit({ kind: "createService", spec: serviceSpec("web", ["port=8080:80"]) });
@@ -66,7 +66,7 @@ test("a running container and the routing mesh cannot publish the same port", ()
   expect(container.start()).toMatchObject({ message: expect.stringContaining("port is already allocated") });
 });
 
-test("a container that is about to start keeps its network in use", () => {
+test("treats a network as in use while a container on it is about to start", () => {
   const { create, submit, network } = cluster();
   create().start();
   expect(submit({ kind: "removeNetwork", id: network })).toMatchObject({ message: expect.stringContaining("in use") });
@@ -81,7 +81,7 @@ test("keeps addresses for all running containers but only for a limited number o
   expect(running.task()).toBeDefined();
 });
 
-test("publishes an older container's ports according to its state once its node is upgraded", () => {
+test("applies the running state to the ports of a container created by an older version once its node is upgraded", () => {
   const { create, network } = cluster();
   const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
   expect(container.ports()).toEqual([8080]);

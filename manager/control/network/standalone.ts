@@ -44,7 +44,10 @@ export function reserveForStart(draft: Draft, service: Service, bindings: readon
   putPorts(draft, { ...service, standalone: { bindings, isStarting: true } }, task, ports);
 }
 
-/** The service lists the ports too, so that no other service can publish them on the routing mesh. */
+/**
+ * Stores the published ports in both the task and its hidden service. Listing them in the service prevents other
+ * services from publishing them on the routing mesh.
+ */
 function putPorts(draft: Draft, service: Service, task: Task, ports: readonly PortConfig[]): void {
   const spec = { ...service.spec, EndpointSpec: { Mode: "dnsrr", Ports: ports } } as const;
   const nextService = { ...service, spec, endpoint: { ...service.endpoint, ports } };
@@ -53,7 +56,10 @@ function putPorts(draft: Draft, service: Service, task: Task, ports: readonly Po
   if (!isSame(nextTask, draft.task(task.id))) draft.put("task", nextTask);
 }
 
-/** The host port of each binding, or undefined if that port is in use. The task keeps the ports that it already has. */
+/**
+ * Returns the host port for each binding, or undefined for a binding whose port is in use. The task keeps the ports
+ * that it already has.
+ */
 function bindPorts(draft: Draft, task: Task, bindings: readonly PortBinding[]): readonly (PortConfig | undefined)[] {
   if (bindings.length === 0 || task.nodeId === undefined) return [];
   const node = draft.node(task.nodeId);

@@ -117,7 +117,7 @@ test.each([
   ["network=net skein.publish-ipv6=relay", "relay"],
   ["network=inner", undefined],
   ["network=net,bridge", undefined],
-])("ports of a service with %s are published over IPv6: %s", (args, variant) => {
+])("for a service with %s, publishes ports over IPv6: %s", (args, variant) => {
   const harness = upgraded();
   create(harness, [], { EnableIPv6: true });
   create(harness, [], { Name: "inner", EnableIPv6: true, Internal: true });
@@ -136,7 +136,7 @@ test.each([
   expect(new Set([...harness.state.tasks()].map(({ nodeId }) => nodeId))).toEqual(new Set(nodes));
 });
 
-test("does not allow dual-stack networks together with older managers", () => {
+test("does not allow dual-stack networks together with managers that run an older version", () => {
   expect(() => create(withNode(upgraded(), "m2"), [], { EnableIPv6: true })).toThrow("upgrade node m2");
   const harness = withNode(upgraded(), "w1");
   create(harness, [], { EnableIPv6: true });
@@ -159,7 +159,7 @@ test.each([
   expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
 });
 
-test("reuses all requested subnets of a removed network that still has tasks, but does not choose them automatically", () => {
+test("reuses the subnets of a removed network that still has tasks when they are requested, but never chooses them automatically", () => {
   const harness = upgraded();
   const Config = [{ Subnet: "10.0.1.0/24" }, { Subnet: "10.84.2.0/24" }, { Subnet: "fd00:84::/64" }];
   const removed = create(harness, Config);

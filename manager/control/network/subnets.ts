@@ -45,7 +45,10 @@ export function requireMultiSubnetSupport(draft: Draft, node: Pick<Node, "descri
   if ([...draft.networks()].some(hasMultipleSubnets)) rejectOlderManager(node);
 }
 
-/** An older leader would send only the first subnet to nodes. A node without a description is assumed to be capable. */
+/**
+ * Throws if the node's version is too old to be a manager, because as the leader it would send nodes only a network's
+ * first subnet. A node that has not described itself yet is accepted.
+ */
 function rejectOlderManager({ description }: Pick<Node, "description">): void {
   if (description === undefined || description.hasIpv6 !== undefined) return;
   throw precondition(
@@ -73,7 +76,10 @@ function allocateIpv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][nu
   return { subnet, gateway };
 }
 
-/** An automatically chosen subnet also avoids removed networks, so that tasks need not wait. */
+/**
+ * Returns the networks whose subnets must be avoided. An automatically chosen subnet also avoids removed networks, so
+ * that new tasks need not wait for the old tasks to stop.
+ */
 function listCompetingNetworks(draft: Draft, requestedSubnet = ""): readonly Network[] {
   return requestedSubnet === "" ? [...draft.networks()] : listActiveNetworks(draft);
 }

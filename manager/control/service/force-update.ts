@@ -4,8 +4,8 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 
 /**
- * Raises ForceUpdate above that of every task if the caller has changed it. After a rollback some tasks may have a higher counter than the
- * spec, and would not be restarted.
+ * If the caller changed ForceUpdate, raises it above the value in every existing task. After a rollback, some tasks may
+ * have a higher counter than the spec, and would otherwise not be restarted.
  */
 export function withForcedRestart(
   draft: Pick<Draft, "tasksOfService">,

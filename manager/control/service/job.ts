@@ -41,7 +41,10 @@ export function getUpdatedJobFields(before: Service, spec: ServiceSpec, now: Ins
   return { jobIteration: iteration, jobLastExecution: now, runs: { ...runs, history } };
 }
 
-/** Returns the job fields after a no-op update, or undefined if the service is not an on-demand job. */
+/**
+ * Returns the job fields that rerun a job after an update that changed nothing. Returns undefined if the service is not
+ * a job, is stopped or has a schedule.
+ */
 export function getRerunJobFields(service: Service, now: Instant): JobFields | undefined {
   const { spec } = service;
   if (!isJob(spec) || isStopped(spec) || parseSchedule(spec.Labels) !== undefined) return undefined;

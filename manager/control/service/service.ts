@@ -89,8 +89,8 @@ function hasUnseenRun(draft: Draft, service: Service, version: number): boolean 
 }
 
 /**
- * Replaces a spec that the caller has not seen. If two deploys with different files run concurrently, the last to reach
- * a service wins and gets a warning.
+ * Overwrites a spec that changed after the caller read it. If two deploys with different compose files run
+ * concurrently, the later deploy wins and gets a warning.
  */
 function replaceUnseen(draft: Draft, service: Service, command: Replacement, context: Context): CommandResult {
   const { warnings } = replaceSpec(draft, service, command, context);
@@ -134,7 +134,10 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
   return done;
 }
 
-/** An older version may have stored an invalid spec, which counts as different from any other. */
+/**
+ * Compares two specs, and treats them as different if the comparison throws. An older version may have stored an
+ * invalid spec.
+ */
 function compareSafely(
   isAlike: (before: ServiceSpec, after: ServiceSpec) => boolean,
   before: ServiceSpec,

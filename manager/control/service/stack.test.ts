@@ -8,7 +8,7 @@ import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
 
 /*
- * Simulates two concurrent deploys of one stack, each of which read the services before the other wrote. These are the
+ * Simulates two concurrent deploys of one stack, in which both read the services before either writes. These are the
  * requests that the docker CLI sends in that case.
  */
 
@@ -61,7 +61,7 @@ describe("creating an object that a concurrent deploy has already created", () =
   test.each([
     ["in the same planning cycle", true],
     ["in an earlier planning cycle", false],
-  ])("replaces a service with different content that was created %s", (_, isSameTurn) => {
+  ])("replaces the spec of a service that differs and was created %s", (_, isSameTurn) => {
     const harness = new TestLeader();
     const other = creations(["image=web:2", "replicas=3"]);
     const turns = isSameTurn ? [[...creations(), ...other]] : [creations(), other];
@@ -74,7 +74,7 @@ describe("creating an object that a concurrent deploy has already created", () =
     expect(harness.replan()).toEqual([]);
   });
 
-  test("fails when a later deploy would also fail or the object belongs to another stack", () => {
+  test("fails when a sequential deploy would also fail, or when the object belongs to another stack", () => {
     const harness = new TestLeader();
     harness.turn(creations());
     const foreign = { "com.docker.stack.namespace": "other" };
@@ -91,7 +91,7 @@ describe("creating an object that a concurrent deploy has already created", () =
     expect(results.filter((result) => !/^409 .*already exists$/.test(String(result)))).toEqual([]);
   });
 
-  test("leaves a network unchanged, as a later deploy would", () => {
+  test("leaves an existing network unchanged, as a sequential deploy would", () => {
     const harness = new TestLeader();
     const first = harness.mustRun({ kind: "createNetwork", spec: network }).results;
     const second = harness.mustRun({ kind: "createNetwork", spec: { ...network, Internal: true } }).results;
@@ -148,7 +148,7 @@ describe("an update based on a stale version", () => {
     ]);
   });
 
-  test("succeeds for a secret's labels", () => {
+  test("succeeds when it changes only the labels of a secret", () => {
     const harness = new TestLeader();
     harness.turn(creations());
     const [secret] = harness.state.secrets();

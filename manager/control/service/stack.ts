@@ -29,8 +29,8 @@ export function isSameStackObject(existing: Named, requested: Named): boolean {
 
 /**
  * Returns the spec if it comes from a compose file and targets a service of the same stack. Such a spec may overwrite
- * unseen changes, because the file defines all of it. A compose file refers to networks by name, whereas a spec that a
- * client read and modified has network IDs.
+ * concurrent changes, because the file defines the whole service. It is recognized by its network references: a compose
+ * file uses names, whereas a spec that a client read and modified has IDs.
  */
 export function asComposeSpec(
   draft: Draft,

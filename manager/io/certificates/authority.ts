@@ -47,7 +47,7 @@ export async function issueCertificate(
   const cluster = leader.view().cluster();
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
   const context = { cluster, request, call };
-  // Checked first, so that a caller with neither a token nor a certificate causes no further work.
+  // Authenticate first, so that a caller with neither a token nor a certificate causes no further work.
   const known = request.expiredCertificate ? undefined : decide(port, context, getCaller(context));
   // Imported lazily, because a node that is only restarting does not need it.
   const { readRequestKey } = await import("../../ca/io/request.ts");
@@ -167,7 +167,7 @@ interface IssuedCertificateInfo {
   readonly now: Instant;
 }
 
-/** The ID is derived from the key, so that a node does not join twice if it retries after a lost response. */
+/** Derives the node ID from the public key, so that a node does not join twice if it retries after a lost response. */
 function deriveNodeId(publicKey: Buffer): NodeId {
   return idFromBytes<"node">(createHash("sha256").update(publicKey).digest());
 }

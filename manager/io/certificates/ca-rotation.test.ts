@@ -107,7 +107,7 @@ test("removes the previous root CA once all nodes have certificates from the new
   expect(rotation.step(m1)).toBeUndefined();
 });
 
-test("does not wait for a down node, and finally records it as rotated", () => {
+test("does not wait for a down node, and marks that node as rotated at the end", () => {
   const rotation = new TestRotation();
   rotation.to("second");
   rotation.certify(m1);
@@ -145,7 +145,7 @@ test("rejects a CA rotation and names the connected nodes that run an older vers
   expect(rotation.to("second")).toBeUndefined();
 });
 
-test("does not finish a superseded rotation, and rejects a root CA cross-signed by a previous root CA", () => {
+test("does not finish a rotation that a newer rotation replaced, and rejects a root CA cross-signed by a previous root CA", () => {
   const rotation = new TestRotation();
   const first = rotation.cluster.rootCa.certificate;
   rotation.to("second");
@@ -157,7 +157,7 @@ test("does not finish a superseded rotation, and rejects a root CA cross-signed 
   expect(rotation.to("fourth", first)).toMatchObject({ code: "OUT_OF_SEQUENCE" });
 });
 
-test("stores each previous root CA with its successor's certificate, and drops the entry when that CA is reused", () => {
+test("stores each previous root CA with the cross-signed certificate of its successor, until that CA is used again", () => {
   const rotation = new TestRotation();
   for (const name of ["second", "third", "second"]) rotation.completeRotation(name);
   expect(rotation.cluster.formerRoots).toEqual([
@@ -166,7 +166,7 @@ test("stores each previous root CA with its successor's certificate, and drops t
   ]);
 });
 
-test("ends a rotation immediately when it is reverted, and moves the nodes back", () => {
+test("ends a rotation immediately when it is reverted, and returns the nodes to the original root CA", () => {
   const rotation = new TestRotation();
   rotation.completeRotation("second");
   rotation.to("third");

@@ -9,7 +9,10 @@ export type CaRotationStep =
    * Every reachable node trusts the new root CA and has a certificate from it, so the previous root CA can be removed.
    */
   | { readonly kind: "finish" }
-  /** Only unreachable nodes have not rotated. They rotate automatically when they reconnect. */
+  /**
+   * The only nodes that have not switched to the new root CA are unreachable. They switch automatically when they
+   * reconnect.
+   */
   | { readonly kind: "expect"; readonly nodes: readonly NodeId[] };
 
 export interface CaRotationState {

@@ -37,7 +37,8 @@ export class IncrementalPlanner {
     if (this.#quarantine.retry(draft.changes(), now)) this.#resetCache();
     const covered = this.#quarantine.mask(draft);
     try {
-      if (this.#isPlanPending) this.#cache.undo(); // If a plan is still pending, its entry was too large and was never proposed, so its cache updates were undone above.
+      // If a plan is still pending, its entry was too large and was never proposed, so undo its cache updates.
+      if (this.#isPlanPending) this.#cache.undo();
       this.#isPlanPending = true;
       const { wakeAt } = plan(covered, { ...options, dirty: this.#dirty, cache: this.#cache });
       if (this.#dirty === "everything") this.#quarantine.writeReasons(draft);

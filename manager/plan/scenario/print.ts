@@ -81,7 +81,7 @@ export class Printer {
     const row = change.row ?? before;
     switch (change.table) {
       case "task": {
-        const task = (change.row ?? before) as Task; // The cast is safe because a task change has a task on at least one side.
+        const task = (change.row ?? before) as Task; // The cast is safe because a task change has a task row before or after the change.
         return [change.row === undefined ? `${this.#getAlias(task)} gone` : this.#taskLine(task)];
       }
       case "service": {

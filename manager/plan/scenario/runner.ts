@@ -198,8 +198,8 @@ export class ScenarioRunner {
   }
 
   /**
-   * Simulates the workers: every ready node reports its `away` tasks, and moves all other tasks to their desired state.
-   * Repeats until nothing changes.
+   * Simulates the workers: every ready node reports the tasks that were marked `away` while it was down, and moves all
+   * other tasks to their desired state. Repeats until nothing changes.
    */
   #work(names: readonly string[]): readonly string[] {
     const lines: string[] = [];
@@ -325,7 +325,9 @@ function availabilityFrom(arg: string): NodeSpec["Availability"] {
   return arg === "drain" || arg === "pause" ? arg : "active";
 }
 
-/** Returns the next state of a healthy container. */
+/**
+ * Returns the state that a healthy worker would report next for this task, or undefined if there is nothing to report.
+ */
 function getTargetState(task: Task): TaskState | undefined {
   if (isTerminal(task)) return undefined;
   if (task.away !== undefined) return task.status.state;

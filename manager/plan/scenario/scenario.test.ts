@@ -27,7 +27,7 @@ test.each(files)("%s", (file) => {
 });
 
 test.each(files)(
-  "%s: gives the same result with per-slot reconciliation and a discarded plan before each cycle",
+  "%s: gives the same result when only changed slots are reconciled and each cycle is first planned and undone",
   (file) => {
     const want = readFileSync(new URL(file, directory), "utf8");
     expect(replay(want, { wholeMax: 0 })).toBe(want);
@@ -70,21 +70,24 @@ test.each(failures)("%s: does not depend on the wording of the scheduler's messa
   expect(withoutReason(replay(want, {}))).toBe(withoutReason(want));
 });
 
-test.each(failures)("%s: works with tasks from older versions that have only an error message", (file) => {
-  const seen = new WeakMap<object, object>();
-  const cover: RowMask = {
-    isReadOnly: () => false,
-    maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] {
-      if (table !== "task") return row;
-      const { blocked: _, ...status } = (row as Task).status; // The cast is safe because the table name determines the row type.
-      const former = seen.get(row) ?? { ...row, status };
-      seen.set(row, former);
-      return former as Rows[Name]; // The cast is safe because the row matches the table.
-    },
-  };
-  const want = readFileSync(new URL(file, directory), "utf8");
-  expect(replay(want, { wrapView: (state) => new MaskedView(state, cover) })).toBe(want);
-});
+test.each(failures)(
+  "%s: works with tasks stored by older versions, which record why they are pending only in the error message",
+  (file) => {
+    const seen = new WeakMap<object, object>();
+    const cover: RowMask = {
+      isReadOnly: () => false,
+      maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] {
+        if (table !== "task") return row;
+        const { blocked: _, ...status } = (row as Task).status; // The cast is safe because the table name determines the row type.
+        const former = seen.get(row) ?? { ...row, status };
+        seen.set(row, former);
+        return former as Rows[Name]; // The cast is safe because the row matches the table.
+      },
+    };
+    const want = readFileSync(new URL(file, directory), "utf8");
+    expect(replay(want, { wrapView: (state) => new MaskedView(state, cover) })).toBe(want);
+  },
+);
 
 function replay(text: string, options: TestLeaderOptions): string {
   return run(new ScenarioRunner(options), text);

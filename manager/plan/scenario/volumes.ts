@@ -5,7 +5,7 @@ import type { Observation } from "../../../model/cluster/observation.ts";
 import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/cluster/volume.ts";
 import type { TestLeader } from "./leader.ts";
 
-/** Simulates a session from a node whose version reports volumes. */
+/** Simulates the status report of a node whose version supports reporting volumes. */
 export function storeStatus(world: TestLeader, name: string, host: { storeId: string; hostname: string }): Observation {
   const nodeId = asId<"node">(name);
   const before = assertPresent(world.state.node(nodeId)?.description, `the description of ${name}`);
