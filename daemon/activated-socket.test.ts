@@ -16,7 +16,7 @@ const directory = mkdtempSync(join(tmpdir(), "skein-socket-"));
 const socket = join(directory, "api.sock");
 afterAll(() => rmSync(directory, { recursive: true }));
 
-test("keeps a systemd socket open across a restart, and serves waiting clients afterwards", async () => {
+test("keeps a systemd-activated socket open across a restart, and then serves the clients that connected in the meantime", async () => {
   const systemd = await holdSocket(socket);
   const { ino } = statSync(socket);
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
@@ -48,7 +48,7 @@ test.each([
   [{ LISTEN_FDS: "1", LISTEN_PID: "7" }, [{ fd: 3 }, undefined]],
   [{ LISTEN_FDS: "2", LISTEN_PID: "7" }, [{ fd: 3 }, { fd: 4 }]],
   [{ LISTEN_FDS: "1", LISTEN_PID: "6" }, [undefined, undefined]],
-])("takes the sockets that %o passes to process 7: %o", (environment, expected) => {
+])("given the environment %o and PID 7, takes the activated sockets %o", (environment, expected) => {
   const given = new ActivatedSocket(environment, 7);
   expect([given.take(), given.take(), given.take()]).toEqual([...expected, undefined]);
 });
@@ -60,9 +60,9 @@ test.each([
     /SKEIND_LOG_LEVEL: "loud" must be one of .* systemctl restart skeind/,
   ],
   ["a component fails to start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
-])("returns the cause to clients when %s", expectStartupError);
+])("reports the startup error to clients when %s", expectStartupError);
 
-test.runIf(process.getuid?.() === 0)("names the missing command to clients when the host lacks one", async () => {
+test.runIf(process.getuid?.() === 0)("reports to clients which required command is missing on the host", async () => {
   const programs = mkdtempSync(join(directory, "programs-"));
   for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
     symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
@@ -91,8 +91,8 @@ async function expectStartupError(
 async function holdSocket(path: string, environment: Readonly<Record<string, string>> = {}) {
   const server = createServer().listen(`${path}.first`);
   await once(server, "listening");
-  renameSync(`${path}.first`, path); // Node removes the original name when it closes the socket.
-  // Node has no public API for the file descriptor.
+  renameSync(`${path}.first`, path); // Node.js deletes the socket's original path when it closes the socket.
+  // Node.js has no public API for a socket's file descriptor.
   const { fd } = (server as unknown as { readonly _handle: { readonly fd: number } })._handle;
   const flags = ["--state-dir", directory, "--engine-socket", join(directory, "none")];
   const env = { ...process.env, SKEIND_PLUGIN_DIR: directory, ...environment };

@@ -7,15 +7,15 @@ export class ActivatedSocket {
   readonly #end: number;
 
   constructor(environment: Readonly<Record<string, string | undefined>>, pid: number) {
-    // The environment variables may have been meant for a parent process.
+    // Check the PID, because the environment variables may have been inherited from a parent process.
     const isForThisProcess = environment["LISTEN_PID"] === `${pid}`;
     this.#end = firstFd + (isForThisProcess ? Number(environment["LISTEN_FDS"]) || 0 : 0);
   }
 
   /**
-   * Returns each socket only once, because two servers cannot share a socket. The full API socket comes first and the
-   * read-only socket second, as in the unit file. Returns undefined when no socket is left, or without socket
-   * activation.
+   * Returns the next socket. Each socket is returned only once, because two servers cannot share a socket. As in the
+   * unit file, the full API socket comes first and the read-only socket second. Returns undefined if no socket is left
+   * or socket activation is not in use.
    */
   take(): { readonly fd: number } | undefined {
     if (this.#next >= this.#end) return undefined;

@@ -53,7 +53,7 @@ async function waitForEngine(engine: DockerEngine): Promise<void> {
       return await engine.ping();
     } catch (error) {
       if (timeout.aborted) throw error;
-      await wait(retryMs, timeout).catch(() => undefined); // On timeout the last attempt throws its own error.
+      await wait(retryMs, timeout).catch(() => undefined); // The timeout is not an error here. After it expires, one last ping runs and throws the engine's error.
     }
   }
 }

@@ -11,7 +11,7 @@ export interface Settings extends RemoteSettings {
   readonly stateDir: string;
   readonly socket: string;
   readonly engineSocket: string;
-  /** If empty, the address comes from the request or the routing table. */
+  /** If empty, the address is taken from the init or join request, or is detected from the routing table. */
   readonly advertiseAddress: string;
   readonly listenAddress: string;
   readonly dataPathAddress: string;
@@ -114,7 +114,10 @@ const allFlags: readonly Flag[] = [...Object.values(flags), ...Object.values(rem
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Reads flags first, then SKEIND_* variables, then defaults. Throws SkeinError BAD_REQUEST with the name of the flag or variable. */
+/**
+ * Parses the settings. Flags take precedence over SKEIND_* environment variables, which take precedence over the
+ * defaults. Throws SkeinError BAD_REQUEST with the name of the invalid flag or variable.
+ */
 export function parseFlags(argv: readonly string[], environment: Environment): ParsedFlags {
   const values = readArguments(argv);
   if (values["help"] === true) return { kind: "say", text: helpText() };
@@ -187,7 +190,8 @@ function readArguments(argv: readonly string[]): Readonly<Record<string, Value>>
   } as const;
   const options = Object.fromEntries(allFlags.map(({ name }) => [name, { type: "string" } as const]));
   const host = { type: "string", short: "H", multiple: true } as const;
-  // parseArgs treats these as string flags, because Docker users also write --tlsverify=true.
+  // These boolean flags are declared as string flags, because Docker users also write --tlsverify=true. A flag without
+  // a value therefore gets "=true" appended.
   const args = argv.map((argument) =>
     argument === "--tlsverify" || argument === "--dashboard" ? `${argument}=true` : argument,
   );

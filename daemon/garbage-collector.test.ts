@@ -20,6 +20,6 @@ function countFullCollections(setup: string): number {
   return output.slice(output.indexOf("start\n")).split("Mark-Compact").length - 1;
 }
 
-test("triggers less than half as many full garbage collections for large buffers as V8's defaults", () => {
+test("triggers fewer than half as many full garbage collections as V8's defaults when allocating large buffers", () => {
   expect(countFullCollections("configureGarbageCollector();")).toBeLessThan(countFullCollections("") / 2);
 }, 120_000);

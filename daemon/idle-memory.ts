@@ -12,17 +12,24 @@ export interface MemoryControl {
 }
 
 const checkMs = 15_000;
-/** V8's memory reducer decides every eight seconds whether to run, and then collects twice. */
+/**
+ * The number of checks for which memory saver mode stays on. V8's memory reducer decides every eight seconds whether to
+ * run, and then runs two collections.
+ */
 const saverChecks = 2;
-/** Changes come in bursts, and the first change after a reduction takes 25% more CPU time. */
+/**
+ * The number of consecutive idle checks before memory is released. Cluster changes come in bursts, and the first change
+ * after releasing memory takes 25% more CPU time.
+ */
 const idleChecksMin = 4;
 const idleLoadMax = 0.05;
 const growthMax = 1.05;
 
 /**
- * Returns a periodic check that releases memory once the process is idle. V8 never considers a process with heartbeats
- * idle, so its memory reducer only runs in saver mode. That mode would slow down a busy leader, and a forced collection
- * would pause it.
+ * Returns a periodic check that releases memory once the process is idle. V8 never considers a process that sends
+ * heartbeats to be idle, so its memory reducer runs only in memory saver mode. The check enables that mode only
+ * temporarily, because the mode would slow down a busy leader. A forced garbage collection is not used, because it
+ * would pause the process.
  */
 export function idleMemoryCheck(memory: MemoryControl): () => void {
   let reducedBytes = 0;
@@ -49,8 +56,8 @@ export function idleMemoryCheck(memory: MemoryControl): () => void {
 }
 
 /**
- * With saver mode alone, the heap limit is so tight that even an idle process runs another full collection within two
- * minutes.
+ * Memory saver mode is combined with a heap growth setting. On its own, the mode makes the heap limit so tight that
+ * even an idle process runs another full collection within two minutes.
  */
 const saverFlags = {
   on: "--memory-saver-mode --heap-growing-percent=20",

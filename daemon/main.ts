@@ -50,7 +50,7 @@ async function main(): Promise<void> {
     process.once(signal, () => stop(starting, log, signal, onFatalError));
   await starting;
   (await import("./idle-memory.ts")).reduceMemoryWhenIdle();
-  // Flushes now instead of at exit, because a killed process runs no exit handlers.
+  // Flushes the compile cache now instead of at exit, because a killed process runs no exit handlers.
   flushCompileCache();
 }
 
@@ -69,8 +69,8 @@ function stop(
 }
 
 /**
- * Exits after a fatal error, so that systemd starts a new process. A process with a failed component would look healthy
- * but only partly work.
+ * Exits after a fatal error, so that systemd starts a new process. If the process kept running with a failed component,
+ * it would appear healthy while only partly working.
  */
 function exitWithError(log: Logger, error: unknown): never {
   log.error("skeind is exiting after a fatal error", {
@@ -80,7 +80,7 @@ function exitWithError(log: Logger, error: unknown): never {
   process.exit(1);
 }
 
-/** How long skeind serves its startup error to clients before it exits to be restarted. */
+/** How long skeind reports its startup error to clients before it exits and is restarted by systemd. */
 const startupErrorMs = 5_000;
 
 /**
@@ -95,7 +95,8 @@ async function reportStartupError(error: unknown): Promise<void> {
     ? " - correct the setting in /etc/default/skeind, then run: systemctl restart skeind"
     : "";
   await serveError(socket, `skeind failed to start: ${getErrorMessage(error)}${hint}`);
-  // Stays up after a configuration error, because a restart with the same settings would fail again.
+  // After a configuration error, skeind keeps reporting the error instead of exiting, because a restart with the same
+  // settings would fail again.
   await (isConfigurationError ? new Promise(() => undefined) : wait(startupErrorMs, new AbortController().signal));
 }
 

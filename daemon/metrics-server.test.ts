@@ -15,7 +15,7 @@ afterEach(async () => {
 async function scraper(node: FakeNode): Promise<(path: string) => Promise<{ status: number; text: string }>> {
   const server = await serveMetrics("127.0.0.1:0", node, "1.2.3");
   cleanups.push(() => once(server.close(), "close"));
-  const { port } = server.address() as AddressInfo; // The server listens on a TCP port, so its address is not a path.
+  const { port } = server.address() as AddressInfo; // The cast is safe because the server listens on a TCP port, not on a Unix socket.
   return async (path) => {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: { connection: "close" } });
     return { status: response.status, text: await response.text() };
@@ -72,13 +72,13 @@ test("serves current cluster metrics on the leader only", async () => {
 test("names the flag and the port when the port is in use", async () => {
   const server = await serveMetrics("127.0.0.1:0", new FakeNode(), "1.2.3");
   cleanups.push(() => once(server.close(), "close"));
-  const { port } = server.address() as AddressInfo; // The server listens on a TCP port, so its address is not a path.
+  const { port } = server.address() as AddressInfo; // The cast is safe because the server listens on a TCP port, not on a Unix socket.
   await expect(serveMetrics(`127.0.0.1:${port}`, new FakeNode(), "1.2.3")).rejects.toThrow(
     `--metrics-addr 127.0.0.1:${port}: listen EADDRINUSE`,
   );
 });
 
-test("runs no event loop timer between scrapes, which would wake an idle node 100 times per second", async () => {
+test("does not run an event loop timer between scrapes, so that an idle node is not woken 100 times per second", async () => {
   const monitor = vi.spyOn(hooks, "monitorEventLoopDelay");
   cleanups.push(async () => monitor.mockRestore());
   const scrape = await scraper(new FakeNode());

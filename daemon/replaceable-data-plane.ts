@@ -8,8 +8,8 @@ import { createDataPlane, type DataPlane, type DataPlaneOptions } from "../overl
 import { getAddressBehindNat } from "../overlay-net/io/host/links.ts";
 
 /**
- * A data plane that is torn down and replaced when the node leaves a swarm. The engine needs a network driver at all
- * times.
+ * A data plane that is torn down and replaced when the node leaves a swarm. It is replaced instead of only removed,
+ * because the Docker Engine needs the network driver at all times.
  */
 export class ReplaceableDataPlane {
   readonly #options: DataPlaneOptions;
@@ -33,7 +33,10 @@ export class ReplaceableDataPlane {
     onCutOff: (listener: (reason: string | undefined) => void): void => this.#dataplane.onCutOff(listener),
   };
 
-  /** A node that is still joining has no address. */
+  /**
+   * Returns the underlay network fields of the node description. `address` is undefined while the node is still
+   * joining.
+   */
   underlay(address: string | undefined): Pick<NodeDescription, "pathMtu" | "localAddress" | "meshReach"> {
     const meshReach = this.#dataplane.meshReach.reach;
     if (address === undefined) return { pathMtu: pathMtuMax, meshReach };

@@ -34,7 +34,7 @@ export interface WorkerStartOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Returns a function that starts a member's worker with this engine and data plane. */
+/** Returns a function that starts this node's worker with the given engine and data plane. */
 export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
   const { stateDir, engine, engineSocket, socket, dataplane, describe, clock, random, log, onFatal } = options;
   const tlsOf = createTlsReader();
@@ -64,7 +64,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       credentials: context.credentials,
       describe: async () => {
         const identity = context.identity();
-        const tls = await tlsOf(identity.root); // Awaited first, because the node's key may change in the meantime.
+        const tls = await tlsOf(identity.root); // Await the TLS details before building the description, because the node's key may change while they are being parsed.
         return { ...(await describe(identity)), tls };
       },
       onAssignments: (assignments) => {
@@ -89,7 +89,10 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
   };
 }
 
-/** Returns a function that keeps a locked manager's containers connected. */
+/**
+ * Returns a function that keeps networking and DNS working for this node's containers while the manager is waiting for
+ * its unlock key.
+ */
 export function createContainerKeeper(
   options: Pick<WorkerStartOptions, "stateDir" | "engine" | "dataplane" | "clock" | "log">,
 ): KeepContainers {

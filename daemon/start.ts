@@ -45,7 +45,8 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   };
   const isInSwarm = (await readIdentity(stateDir)) !== undefined;
   const hostCheck = checkHost(log, isInSwarm);
-  // A swarm member does not wait, because its check never fails and the engine may be waiting for the network driver.
+  // A node that is already in a swarm does not wait for the host check. For such a node the check only logs problems,
+  // and the engine may be waiting for the network driver.
   if (!isInSwarm) await hostCheck;
   const dataplane = new ReplaceableDataPlane({
     stateDir: statePaths(stateDir).network,
@@ -98,8 +99,8 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const extraSockets = extraSocketPaths(settings);
   const tcp = settings.hosts.filter((host) => host.kind === "tcp");
   if (tcp.length > 0) {
-    // Runs before the local socket is taken, so that its clients receive any startup error. Imported lazily, because
-    // few nodes need it.
+    // The remote API starts before the local socket is taken from systemd, so that a startup error can still be
+    // reported on that socket. The module is imported lazily, because few nodes need it.
     const { serveRemoteApi } = await import("../node/api/remote-server.ts");
     await serveRemoteApi({ ...common, hosts: tcp, tls: settings.tls, hasDashboard: settings.hasDashboard, api, node });
   }

@@ -13,7 +13,7 @@ const part = (complete: boolean, last: boolean, ...steps: AssignmentPart["steps"
 });
 const keys = (assignments: Assignments | undefined): string[] | undefined => assignments && [...assignments.keys()];
 
-test("replaces all assignments once the last part of a complete set has arrived", () => {
+test("replaces all assignments once the last message of a complete set has arrived", () => {
   const reader = new AssignmentReader();
   const before = createReader("old");
   expect(reader.read(before, part(true, false, { put: [sampleTask("a")], drop: [] }))).toBe(undefined);
@@ -30,13 +30,13 @@ test("applies a delta to the current assignments", () => {
   expect(after?.get(getItemKey(changed))).toBe(changed);
 });
 
-test("lets the later of two steps win", () => {
+test("applies the later change when two changes have the same key", () => {
   const changed = sampleTask("a", { desiredState: "shutdown" });
   const both = part(false, true, { put: [sampleTask("a")], drop: [] }, { put: [changed], drop: [] });
   expect(new AssignmentReader().read(createReader(), both)?.get(getItemKey(changed))).toBe(changed);
 });
 
-test("does not apply the same steps twice", () => {
+test("does not apply the same changes twice", () => {
   const reader = new AssignmentReader();
   reader.read(createReader(), part(true, true, { put: [sampleTask("a")], drop: ["task/x"] }));
   expect(keys(reader.read(createReader("x"), part(false, true)))).toEqual(["task/x"]);
@@ -58,9 +58,9 @@ const hostPort: AssignmentItem = {
 };
 const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((item) => [getItemKey(item), item]));
 
-test("keeps only the unchanged buckets from the hello when it receives a complete set", () => {
+test("keeps only the buckets that the leader confirmed as unchanged when a complete set arrives", () => {
   const held = setOf(sampleTask("a"), peer("1a"), peer("1b"), hostPort);
-  // Another leader has assigned more items in the meantime, which this session's leader has not seen.
+  // The previous leader has assigned more items since the session began. The new leader has not seen those items.
   const current = setOf(sampleTask("a"), peer("1a", 2), peer("2a"), peer("1b"), hostPort);
   const kept = { ...part(true, false, { put: [sampleTask("b")], drop: [] }), kept: ["peer/a", "port/0"] };
   const reader = new AssignmentReader(held);
@@ -70,7 +70,7 @@ test("keeps only the unchanged buckets from the hello when it receives a complet
   expect(keys(reader.read(after ?? new Map(), part(true, true)))).toEqual([]);
 });
 
-test("keeps the items of an interrupted set when the next session's leader confirms them", () => {
+test("keeps the items from an interrupted transfer when the leader of the next session confirms them", () => {
   const current = createReader("old");
   const first = new AssignmentReader(current);
   first.read(current, part(true, false, { put: [sampleTask("a"), sampleTask("b")], drop: [] }));

@@ -7,9 +7,9 @@ export interface AssignmentPart {
   readonly last: boolean;
   /** The buckets that are already up to date on this node, and that the leader therefore omits. */
   readonly kept: readonly string[];
-  /** Secrets or configs of the assigned tasks follow in later sets. */
+  /** Set if the secrets or configs of the assigned tasks will be sent in later messages. */
   readonly payloadsFollow?: boolean;
-  /** Applied in order. For the same key, a later step wins. */
+  /** The changes to apply, in order. If several changes have the same key, the last change takes effect. */
   readonly steps: readonly AssignmentStep[];
 }
 
@@ -19,13 +19,14 @@ export interface AssignmentStep {
 }
 
 /**
- * Assembles the sets and deltas of one session, which arrive in parts. Nothing takes effect before its last part has
- * arrived.
+ * Assembles the complete assignment sets and deltas that the leader sends in one session. Each set or delta may be
+ * split into several messages, and takes effect only when its last message has arrived.
  */
 export class AssignmentReader {
   /**
-   * The assignments that were reported to the leader when the session began. The current assignments may be newer,
-   * because the session with the previous leader may still have been running. Undefined after the first complete set.
+   * The assignments that the worker reported to the leader when the session began. The current assignments may be
+   * newer, because the session with the previous leader may still have been running. Undefined once the first complete
+   * set has arrived.
    */
   #reported: Assignments | undefined;
   #isComplete = false;
@@ -36,7 +37,7 @@ export class AssignmentReader {
     this.#reported = reported;
   }
 
-  /** Returns the resulting assignments, or undefined if more parts are expected. */
+  /** Processes one message. Returns the resulting assignments, or undefined if more messages are expected. */
   read(current: Assignments, part: AssignmentPart): Assignments | undefined {
     for (const name of part.kept) this.#kept.add(name);
     this.#steps.push(...part.steps);
@@ -48,13 +49,14 @@ export class AssignmentReader {
   }
 
   /**
-   * Returns the assignments plus the items of an unfinished set. The next session reports them to the leader, so that
-   * an interrupted transfer resumes. They take effect only if that leader confirms their digests.
+   * Returns the assignments plus the items from an incomplete transfer. The next session reports these items to the
+   * leader, so that the transfer can resume. The items take effect only if that leader confirms their digests.
    */
   withPartialSet(current: Assignments): Assignments {
     const before = this.#reported ?? current;
     if (this.#steps.length === 0) return before;
-    // A complete set replaces whole buckets. Older items would make the digests of those buckets mismatch.
+    // A complete set replaces whole buckets, so drop the older items in those buckets. Otherwise the bucket digests
+    // would not match the leader's.
     const replaced = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
     return this.#withSteps([...before].filter(([, item]) => !replaced.has(getBucket(item))));
   }

@@ -4,14 +4,14 @@ import type { ContainerStatus } from "./container.ts";
 /** The TCP ports that a container must listen on before requests are sent to its task. */
 export interface AwaitedPorts {
   readonly ports: readonly number[];
-  /** Whether all ports must be open, as opposed to any one of them. */
+  /** Whether all of the ports must be open. If false, one open port is enough. */
   readonly all: boolean;
 }
 
 /**
- * Returns undefined if no request can reach the task through the data plane, or if its ports are unknown. An image's
- * exposed ports are only a hint, because many images list ports that the application opens only in certain
- * configurations.
+ * Returns the ports that the task must open before it receives traffic. Returns undefined if no request can reach the
+ * task through the data plane, or if its ports are unknown. An image's exposed ports are only a hint, because many
+ * images list ports that the application opens only in certain configurations.
  */
 export function awaitedPorts(task: TaskItem, { exposedPorts = [] }: ContainerStatus): AwaitedPorts | undefined {
   const isJob = task.desiredState === "complete";

@@ -26,12 +26,18 @@ export interface ContainerStatus {
 
 /** The networks of a running container, according to the engine. */
 export interface ContainerNetwork {
-  /** The network that the container was created on, or "host" or "none". A disconnect does not change it. */
+  /**
+   * The network that the container was created on, or "host" or "none". The value stays the same if the container is
+   * disconnected from that network.
+   */
   readonly mode: string;
   /** The path of the network namespace. */
   readonly namespace: string;
   readonly endpoints: readonly ContainerEndpoint[];
-  /** The container has NET_ADMIN, or a runtime such as gVisor, so it may move or remove its own addresses. */
+  /**
+   * True if the container may move or remove its own addresses, because it has NET_ADMIN or uses a runtime such as
+   * gVisor.
+   */
   readonly isSelfManaged: boolean;
 }
 
@@ -44,7 +50,7 @@ export interface ContainerEndpoint {
 /** "none" means that the container has no health check. */
 export type Health = "none" | "starting" | "healthy" | "unhealthy";
 /**
- * `running` includes paused containers, and `exited` includes dead and partly removed ones. Only the existence of a
- * process matters here.
+ * `running` includes paused containers, and `exited` includes dead and partly removed containers. Skein only needs to
+ * know whether the container has a process.
  */
 export type ContainerState = "created" | "running" | "exited";

@@ -19,7 +19,7 @@ test.each([
   expect(withDockerSocket(spec, "/run/skein/skein.sock").ContainerSpec.Mounts).toEqual([bind(mounted)]);
 });
 
-test("mounts the read-only socket read-only, so that containers cannot change its owner or mode", () => {
+test("mounts the read-only API socket with a read-only bind mount, so that containers cannot change its owner or mode", () => {
   const Mounts = [{ ...bind("/var/run/docker.sock"), ReadOnly: false }];
   const ContainerSpec = { Image: "traefik", Labels: { "skein.docker-socket": "view" }, Mounts };
   const spec: TaskSpec = { ContainerSpec, ForceUpdate: 0, Runtime: "container" };

@@ -3,8 +3,8 @@ import { isDockerSocket, keepsEngineSocket, usesReadOnlySocket } from "../model/
 import type { Mount, TaskSpec } from "../model/service/spec.ts";
 
 /**
- * Replaces the engine's socket with Skein's `socket` in the spec's mounts, unless a label opts out. Skein serves the
- * swarm API, which the engine lacks, and proxies everything else.
+ * Replaces the Docker Engine's socket with Skein's `socket` in the spec's mounts, unless a label opts out. Skein's
+ * socket serves the swarm API, which the engine lacks, and proxies all other requests to the engine.
  */
 export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
@@ -29,8 +29,8 @@ function normalizePath(path: string): string {
 }
 
 /**
- * Returns the path of the read-only socket: "api.view" for "api.sock". The suffix has the same length, because the
- * kernel limits the length of socket paths.
+ * Returns the path of the read-only API socket, such as "api.view" for "api.sock". ".view" has the same length as
+ * ".sock", because the kernel limits the length of socket paths.
  */
 export function viewSocketOf(socket: string): string {
   return `${socket.replace(/\.sock$/, "")}.view`;

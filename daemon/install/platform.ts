@@ -1,7 +1,10 @@
 import { createRequire } from "node:module";
 import { SkeinError } from "../../base/error.ts";
 
-/** Throws if skeind cannot run here: the data plane calls the kernel through koffi, which is a prebuilt binary. */
+/**
+ * Throws if skeind cannot run on this platform. The data plane calls the kernel through the koffi library, which needs
+ * a prebuilt binary for the platform.
+ */
 export function checkPlatform({ platform, arch }: { readonly platform: string; readonly arch: string }): void {
   if (platform !== "linux" || (arch !== "x64" && arch !== "arm64")) {
     throw new SkeinError("NOT_IMPLEMENTED", {

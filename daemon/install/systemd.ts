@@ -9,7 +9,7 @@ const sysctlFile = "/etc/sysctl.d/30-skein.conf";
 
 /**
  * Implements `skeind --install-systemd`: installs, enables and starts the systemd units for an npm installation or a
- * clone. `root` is the directory that contains `bin/` and `deploy/`.
+ * Git checkout. `root` is the directory that contains `bin/` and `deploy/`.
  */
 export function installSystemdUnits(root: string, print: (line: string) => void): void {
   const program = `${root}/bin/skeind`;
@@ -23,7 +23,7 @@ export function installSystemdUnits(root: string, print: (line: string) => void)
   const link = units.find(({ path }) => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink());
   if (link !== undefined) fail(`${link.path} is masked or is a symbolic link: remove it first`);
 
-  // An existing sysctl file may contain the administrator's own values.
+  // An existing sysctl file is not overwritten, because it may contain the administrator's own values.
   const sysctl = { path: sysctlFile, text: readFileSync(`${root}/deploy/package/debian/sysctl.conf`, "utf8") };
   for (const { path, text } of existsSync(sysctlFile) ? units : [...units, sysctl]) {
     mkdirSync(dirname(path), { recursive: true });

@@ -19,11 +19,14 @@ export function renderUnit(template: string, { program, nodeDirectory }: Install
   const unit = template
     .replace(`ConditionFileIsExecutable=${packagedProgram}`, () => `ConditionFileIsExecutable=${path}`)
     .replace(`ExecStart=${packagedProgram}`, () => `${environment}ExecStart="${path}"`)
-    .replace(/^Documentation=man:.*\n/m, ""); // npm installs no manual pages.
+    .replace(/^Documentation=man:.*\n/m, ""); // The Documentation= line is removed because npm does not install manual pages.
   return header + unit;
 }
 
-/** systemd expands specifiers such as %h, and rejects programs with quotes, backslashes or control characters in their paths. */
+/**
+ * Escapes a path for a unit file. systemd expands specifiers such as %h, and rejects executable paths that contain
+ * quotes, backslashes or control characters.
+ */
 function escapePath(path: string): string {
   if (/["'\\\p{Cc}]/u.test(path)) {
     throw new SkeinError("BAD_REQUEST", {

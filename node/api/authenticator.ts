@@ -32,7 +32,7 @@ interface Session {
    * progress.
    */
   readonly grants: ReadonlyMap<string, Grant>;
-  /** The value of `#epoch` when the managers confirmed the grant. */
+  /** The value of `#epoch` when the grant was last verified against the cluster state. */
   readonly epoch: number;
 }
 
@@ -40,24 +40,33 @@ const checkMs = 1_000;
 /** How long requests wait for a lagging manager to catch up with the leader. */
 const catchUpMs = 5_000;
 const retryMs = 50;
-/** Longer than an election. A partitioned manager does not receive revocations. */
+/**
+ * How long connections stay open while there is no leader. This is longer than an election takes. The limit is needed
+ * because a partitioned manager does not learn about revoked grants.
+ */
 const leaderlessMsMax = 15_000;
 
 /** Authenticates API clients on TCP, and closes their connections when their grant is revoked or expires. */
 export class ApiAuthenticator {
   readonly #options: ApiAuthenticatorOptions;
   readonly #sessions = new Map<Socket, Session>();
-  /** Caches the CA-certified caller of each connection, or undefined if no CA signed the client's certificate. */
+  /**
+   * Caches the admin caller of each connection whose client certificate is signed by a trusted CA. The value is
+   * undefined if no trusted CA signed the certificate.
+   */
   readonly #admins = new WeakMap<Socket, Caller | undefined>();
   #checkTimer: NodeJS.Timeout | undefined;
-  /** Incremented whenever there is no leader, because this manager may then have missed changes. */
+  /**
+   * Incremented whenever there is no leader, which forces grants to be verified again, because this manager may have
+   * missed changes in the meantime.
+   */
   #epoch = 0;
   #leaderlessSince: number | undefined;
 
   constructor(options: ApiAuthenticatorOptions) {
     this.#options = options;
     options.node.onCommit((changes) => {
-      // A snapshot lists no changes, but may have changed any grant.
+      // An empty list of changes means that a snapshot was installed, which may have changed any grant.
       if (changes.length === 0 || changes.some(({ change }) => change.table === "grant")) this.#closeRevoked();
     });
   }
@@ -200,7 +209,10 @@ function unauthenticated(reason: string): SkeinError {
   return new SkeinError("UNAUTHENTICATED", { reason: `authentication failed: ${reason}: ${hint}` });
 }
 
-/** Rewrites the error of a non-manager node, because only managers store grants. */
+/**
+ * Rewrites the error of a node that is not a manager. Such a node cannot authenticate clients, because only managers
+ * store grants.
+ */
 function explainNonManager(error: unknown): unknown {
   if (!(error instanceof SkeinError)) return error;
   const nodeState = { WORKER_ONLY: "is a worker", NOT_MANAGER: "is not part of a swarm" }[String(error.code)];

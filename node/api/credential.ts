@@ -11,7 +11,8 @@ export interface Credential {
 }
 
 /**
- * Extracts the bearer token and removes the Authorization header, whatever its scheme, so that it is never forwarded.
+ * Extracts the bearer token. Also removes the Authorization header, regardless of its scheme, so that the header is
+ * never forwarded.
  */
 export function takeToken(request: IncomingMessage): Credential | undefined {
   const { authorization } = request.headers;
@@ -32,7 +33,10 @@ interface PeerCertificate {
 
 const peerCertificates = new WeakMap<Socket, PeerCertificate>();
 
-/** Returns the client certificate of this connection. TLS has only proved that the client holds the private key. */
+/**
+ * Returns the client certificate of this connection. The certificate is not verified yet: the TLS handshake only proves
+ * that the client holds the private key.
+ */
 export function certificateOf(socket: Socket): PeerCertificate | undefined {
   const known = peerCertificates.get(socket);
   if (known !== undefined || !(socket instanceof TLSSocket)) return known;
@@ -47,7 +51,10 @@ export function certificateOf(socket: Socket): PeerCertificate | undefined {
   return found;
 }
 
-/** Finds the grant for the credential. Compares every grant, so that timing reveals nothing about the digests. */
+/**
+ * Finds the grant for the credential. Always compares all grants, so that the response time reveals nothing about the
+ * stored digests.
+ */
 export function findGrant(credential: Credential, grants: Iterable<Grant>): Grant | undefined {
   let found: Grant | undefined;
   for (const grant of grants) {

@@ -43,7 +43,7 @@ describe("over a real socket", () => {
     });
   }
 
-  test("identifies the Unix user once per connection", async () => {
+  test("identifies the Unix user only once per connection", async () => {
     const name: unknown = expect.stringMatching(new RegExp(`^${userInfo().username}( \\(.*\\))?$`));
     const caller = { name, role: "admin", from: expect.stringMatching(/^socket on ./) as unknown };
     expect(await fetchCaller()).toEqual(caller);
@@ -51,7 +51,7 @@ describe("over a real socket", () => {
     expect(callers[1]).toBe(callers[0]);
   });
 
-  test.runIf(isRoot)("identifies a different Unix user by that user's name", async () => {
+  test.runIf(isRoot)("reports the user name of a client that runs as a different Unix user", async () => {
     const nobody = 65_534;
     process.seteuid?.(nobody);
     const response = fetchCaller();

@@ -58,7 +58,10 @@ interface Sources {
   readonly read: (path: string) => string;
 }
 
-/** Returns the user or container that runs the connecting process. A PID of 0 means that the process is not visible. */
+/**
+ * Returns the name of the user or container that runs the connecting process. A PID of 0 means that the process is in a
+ * PID namespace that skeind cannot see.
+ */
 export function peerName(
   { pid, uid }: { readonly pid: number; readonly uid: number },
   { node, read }: Sources,
@@ -73,7 +76,7 @@ export function peerName(
     .split("\n")
     .map((line) => line.split(":"));
   const userName = (id: string): string => users.find(([, , entryId]) => entryId === id)?.[0] ?? `uid ${id}`;
-  // With sudo, the login user differs from root.
+  // If a user ran the client with sudo, the login UID identifies that user.
   const login = uid === 0 ? readPeerFile("loginuid").trim() : "";
   const isSudo = login !== "" && login !== "0" && login !== unsetLoginUid;
   return isSudo ? `${userName("0")} (${userName(login)})` : userName(String(uid));
@@ -92,7 +95,7 @@ function containerName(container: string, node: LocalNode): string {
   const tasks = nodeId === undefined ? [] : (rows?.tasksOfNode(nodeId) ?? []);
   for (const { status, serviceId } of tasks) {
     const service = status.containerId === container ? rows?.service(serviceId) : undefined;
-    // A standalone container also has a service record, but its name is internal.
+    // A standalone container is also stored as a service, but that service's name is internal and is not shown.
     if (service !== undefined && service.attachedTo === undefined) return `service ${service.spec.Name}`;
   }
   return `container ${container.slice(0, 12)}`;

@@ -5,17 +5,23 @@ import { type ApiRelayRequest, apiRelayProtocol } from "../../manager/io/rpc/api
 import { type Credentials, requireManager, tlsVersion } from "../../manager/io/rpc/trust.ts";
 import { getHost } from "../../model/network/host-port.ts";
 
-/** The managers to which a node relays API clients that it cannot serve. */
+/** The managers to which this node relays the API connections that it cannot serve itself. */
 export interface ApiRelayTarget extends Pick<ApiRelayRequest, "nodeId" | "reason"> {
   readonly managers: readonly string[];
-  /** A locked manager has no certificate after a reboot. */
+  /**
+   * The certificate is optional, because a manager that is waiting for its unlock key has no certificate after a
+   * reboot.
+   */
   readonly credentials: Pick<Credentials, "root"> & Partial<Credentials>;
 }
 
 /** Well below the 10 seconds that Docker's clients allow for a TLS handshake. */
 const connectMs = 3_000;
 
-/** Connects to the first manager that accepts a relayed API connection: see manager/io/rpc/api-relay.ts. Undefined if no manager does. */
+/**
+ * Connects to the first manager that accepts a relayed API connection. Returns undefined if no manager accepts. See
+ * manager/io/rpc/api-relay.ts.
+ */
 export async function openApiRelay(
   { managers, credentials, ...node }: ApiRelayTarget,
   subject: Pick<ApiRelayRequest, "names" | "addresses">,

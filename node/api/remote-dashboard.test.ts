@@ -9,7 +9,10 @@ import { openDashboard } from "../../dashboard/server/local.ts";
 import { addDashboard } from "../../dashboard/server/remote.ts";
 import { openTlsRequest, RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
-/* The dashboard on the API's address. A signed-in user has the permissions of their grant, and anyone else has none. */
+/*
+ * Tests the dashboard when it is served on the API's address. A signed-in user has the permissions of their access
+ * grant, and all other users have no permissions.
+ */
 
 let endpoint: RemoteEndpoint;
 let port: number;
@@ -23,7 +26,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-/** Avoids fetch, which sets some headers itself. */
+/** Sends a request without using fetch, because fetch sets some headers itself. */
 function requestWithoutTls(url: string, headers: Record<string, string>): Promise<string> {
   return new Promise((resolve, reject) => {
     get(url, { headers, agent: false }, (reply) => text(reply).then(resolve, reject)).once("error", reject);
@@ -52,7 +55,7 @@ test("serves the dashboard to browsers and the API to other clients on the same 
   expect((await sendRequest("/services")).status).toBe(401);
 });
 
-test("signs a user in with a token, and applies its permissions until it is revoked", async () => {
+test("signs a user in with a token, and applies the token's permissions until it is revoked", async () => {
   const grant = endpoint.grant("alice", { kind: "token", digest: sha256("skein_1") }, { role: "view" });
   expect((await sendRequest("/api/services", fromPage)).status).toBe(401);
   expect((await sendRequest("/api/services", { ...fromPage, ...signedIn })).status).toBe(200);

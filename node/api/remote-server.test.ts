@@ -55,7 +55,7 @@ function bearer(token: string): { readonly headers: Record<string, string> } {
 const hint = "`skein access grant`";
 
 describe("over TLS", () => {
-  test("gives a granted certificate the grant's permissions, regardless of its issuer", async () => {
+  test("gives a client certificate the permissions of its access grant, regardless of the certificate's issuer", async () => {
     const port = await endpoint.listen({});
     const alice = endpoint.client("alice");
     endpoint.grant("alice", { kind: "key", digest: alice.digest }, { role: "view" });
@@ -67,7 +67,7 @@ describe("over TLS", () => {
     expect(rejected).toMatchObject({ status: 403, text: expect.stringContaining("alice has the role view") });
   });
 
-  test("gives a bearer token the grant's permissions, and does not forward the token", async () => {
+  test("gives a bearer token the permissions of its access grant, and does not forward the token", async () => {
     const port = await endpoint.listen({});
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
     const reply = await requestOverTls(port, "/images/json", bearer("skein_1"));
@@ -99,7 +99,7 @@ describe("over TLS", () => {
     expect(endpoint.base.engine.requests).toEqual([]);
   });
 
-  test("treats a client certified by --tlscacert as an admin, with or without a leader", async () => {
+  test("treats a client with a certificate signed by --tlscacert as an admin, even without a leader", async () => {
     const companyCa = endpoint.client("company");
     const port = await endpoint.listen({ clientCa: companyCa.cert });
     const [bob, other] = [endpoint.client("bob", companyCa), endpoint.client("other")];
@@ -173,7 +173,7 @@ describe("over TLS", () => {
   );
 });
 
-test("names an unusable listen address and the fix", async () => {
+test("reports an unusable listen address together with a suggested fix", async () => {
   const port = await endpoint.listen({});
   const taken = `--host tcp://127.0.0.1:${port}: another process is listening on this port: stop it, or choose another port`;
   await expect(endpoint.listen({}, "127.0.0.1", port)).rejects.toThrow(taken);
@@ -243,7 +243,7 @@ describe("when a grant becomes invalid", () => {
     },
   );
 
-  test("closes a connection that another caller has also used", async () => {
+  test("closes a connection that the revoked caller shared with another caller", async () => {
     const port = await endpoint.listen();
     const [first] = ["skein_1", "skein_2"].map((token) =>
       endpoint.grant(token, { kind: "token", digest: sha256(token) }),
@@ -270,14 +270,14 @@ describe("when a grant becomes invalid", () => {
     expect(other.socket.destroyed).toBe(false);
   });
 
-  test("closes the connections when a snapshot no longer contains the grant", async () => {
+  test("closes a caller's connections when a Raft snapshot no longer contains the caller's grant", async () => {
     const { grant, cut } = await openConnection();
     endpoint.base.manager.tables.grant.delete(grant.id);
     for (const listener of endpoint.node.commitListeners) listener([]);
     await cut;
   });
 
-  test("closes the connections when the grant expires, or when there is no leader for longer than an election", async () => {
+  test("closes a caller's connections when the grant expires or when there is no leader for longer than an election takes", async () => {
     vi.useFakeTimers({ toFake: ["setInterval"] });
     const expiring = await openConnection("GET /slow", { expiresAt: Date.now() + 60_000 });
     endpoint.clock.now = () => Date.now() + 60_001;

@@ -49,7 +49,7 @@ describe("--host accepts dockerd's formats", () => {
       "[",
       "://",
     ],
-  ])("rejects %s with the flag name and an example", (host) => {
+  ])("rejects %s with an error that includes the flag name and an example", (host) => {
     expect(() => hostsOf(["--host", host])).toThrow(
       /^--host: ".*" (must have a form such as tcp:|must have a port between)/,
     );
@@ -62,7 +62,7 @@ describe("--host accepts dockerd's formats", () => {
     expect(() => more("/var/run/docker.sock")).toThrow("is the Docker Engine's own socket: choose another path");
   });
 
-  test("accepts a repeated flag, or an environment variable separated by commas or spaces", () => {
+  test("accepts several addresses as repeated flags, or separated by commas or spaces in the environment variable", () => {
     const expected = ["tcp://127.0.0.1:1", "tcp://[::1]:2"];
     expect(hostsOf(["-H", "tcp://127.0.0.1:1", "-H", "tcp://[::1]:2", "-H", "tcp://127.0.0.1:1"])).toEqual(expected);
     expect(hostsOf([], { SKEIND_HOST: "tcp://127.0.0.1:1, tcp://[::1]:2" })).toEqual(expected);

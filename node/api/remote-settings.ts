@@ -65,7 +65,10 @@ function isTrue({ values: [value = ""], source }: FlagValues): boolean {
   throw badRequest(`${source}: "${value}" must be true or false`);
 }
 
-/** Rejects false, because in dockerd it gives access to anyone who can reach the port. */
+/**
+ * Returns whether the flag is set. The value "false" is rejected, because in dockerd `--tlsverify=false` gives access
+ * to anyone who can reach the port.
+ */
 function requireTrue(value: string, source: string): boolean {
   if (value === "") return false;
   if (["1", "t", "T", "TRUE", "true", "True"].includes(value)) return true;
@@ -74,7 +77,10 @@ function requireTrue(value: string, source: string): boolean {
   );
 }
 
-/** Files that no flag specifies are read from `directory`, under Docker's standard names. */
+/**
+ * Returns the paths of the TLS files. If a file is not specified by a flag, it is read from `directory` under Docker's
+ * standard file name.
+ */
 function tlsFiles({ tlscacert, tlscert, tlskey }: RemoteFlags, directory: string): TlsFiles {
   const pathOf = ({ source, values: [path = ""] }: FlagValues, name: string): string | undefined => {
     if (path === "") return directory === "" ? undefined : join(directory, name);

@@ -23,7 +23,10 @@ export interface ApiCertificateOptions {
     readonly apiRelayTarget?: ApiRelayTarget | undefined;
     readonly memory?: MemoryCredentials;
   };
-  /** With --tlscacert, a worker serves some clients itself, so it relays no connections. */
+  /**
+   * Whether --tlscacert is set. If so, a worker can authenticate some clients itself, so it does not relay connections
+   * to a manager.
+   */
   readonly hasClientCa: boolean;
   /** Additional names that the administrator has configured for this host. */
   readonly names: readonly string[];
@@ -60,7 +63,8 @@ export class ApiCertificate {
     this.#options = options;
     const { node } = options;
     this.#issued = node.memory?.read("api");
-    // A locked manager cannot sign, so the certificate must exist before the next restart, whether or not a client has connected.
+    // With autolock, issue the certificate even if no client has connected yet, because after a restart the manager
+    // cannot sign certificates until it is unlocked.
     node.onCommit((changes) => {
       if (changes.length > 0 && !changes.some(({ change }) => change.table === "cluster")) return;
       void this.#issueIfAutolocked();
@@ -69,15 +73,16 @@ export class ApiCertificate {
 
   async #issueIfAutolocked(): Promise<void> {
     const { node } = this.#options;
-    // A manager that creates or joins a swarm receives the cluster state before it can sign.
+    // Wait until the node has finished creating or joining the swarm, because it receives the cluster state before it
+    // can sign certificates.
     while (node.state().local === "pending") await setTimeout(lookupCacheMs, undefined, { ref: false });
     if (node.appliedRows()?.cluster()?.spec.EncryptionConfig.AutoLockManagers === true) await this.#refresh();
   }
 
   /**
-   * Returns the certificate for a new connection. Without a certificate, returns a relay to a manager, which explains
-   * to the client why this node cannot serve it. If no manager is reachable either, returns an untrusted certificate
-   * that contains the reason.
+   * Returns the server certificate for a new connection. If this node has no certificate, returns a relay connection to
+   * a manager, which explains the problem to the client. If no manager is reachable either, returns an untrusted
+   * certificate that contains the explanation.
    */
   async current(): Promise<ServerCertificate | Duplex> {
     const { clock, node, hasClientCa } = this.#options;
@@ -115,7 +120,8 @@ export class ApiCertificate {
     } catch (error) {
       return { subject, reason: `failed to issue a certificate for the API: ${getErrorMessage(error)}` };
     }
-    // The clients of a manager that was locked, was demoted or has left still trust its last certificate.
+    // Fall back to the last issued certificate. Clients still trust it after the manager was locked, was demoted or
+    // left the swarm.
     const last = this.#issued;
     if (last !== undefined && (clusterId ?? last.clusterId) === last.clusterId && this.#isValid(last)) {
       return { subject, certificate: last };

@@ -14,9 +14,9 @@ export interface LockedWorkerOptions {
 }
 
 /**
- * Starts the worker of a locked manager. With the session certificate, the worker reports its tasks and receives
- * network changes, so that the tasks keep receiving traffic. Without it, for example after a reboot, only the last
- * known data plane configuration is applied.
+ * Starts the worker of a manager that is waiting for its unlock key. If the session certificate is available, the
+ * worker reports its tasks and receives network changes, so that the tasks keep receiving traffic. Otherwise, for
+ * example after a reboot, only the last known data plane configuration is applied.
  */
 export async function startLockedWorker(
   identity: LockedIdentity,
@@ -26,7 +26,7 @@ export async function startLockedWorker(
   if (credentials === undefined) return await keepContainers(identity.nodeId);
   await moveWorkerDirectory(stateDir, "memory", log);
   const channel = channelToManagers(credentials);
-  // Role and certificate changes need the node's key, so they wait for the unlock.
+  // Role and certificate changes are ignored until the manager is unlocked, because they need the node's private key.
   const ignore = (): void => undefined;
   const worker = await startWorker({
     identity: () => identity,

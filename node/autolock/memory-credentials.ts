@@ -18,8 +18,8 @@ interface Entries {
 }
 
 /**
- * The keys that a manager needs while it is locked. They are stored only in a tmpfs, so they survive a restart of
- * skeind, as containers do, but never reach the disk.
+ * The keys that a manager needs while it is waiting for its unlock key. They are stored only in a tmpfs, so they
+ * survive a restart of skeind but are never written to disk.
  */
 export class MemoryCredentials {
   readonly #directory: string;
@@ -31,7 +31,7 @@ export class MemoryCredentials {
   /** Returns undefined after a reboot. */
   read<Name extends keyof Entries>(name: Name): Entries[Name] | undefined {
     try {
-      return JSON.parse(readFileSync(this.#pathOf(name), "utf8")) as Entries[Name]; // Only write() creates the file.
+      return JSON.parse(readFileSync(this.#pathOf(name), "utf8")) as Entries[Name]; // The cast is safe because only write() creates this file.
     } catch (error) {
       if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
       throw error;

@@ -9,10 +9,13 @@ import type { Node } from "../../model/node/node.ts";
 import type { Logger } from "../log.ts";
 import type { DiskLock, Identity } from "../state/identity.ts";
 
-/** The manager whose disk is locked. */
+/** The manager whose state on disk is encrypted by autolock. */
 export interface LockedMember {
   readonly identity: Identity;
-  /** A locked manager requests a previous unlock key from the addresses in `managers`. */
+  /**
+   * Encrypts the manager's state with the given keys. `managers` is stored so that the locked manager can later request
+   * a previous unlock key from those addresses.
+   */
   lockWith(lock: DiskLock, managers: readonly string[]): Promise<void>;
 }
 
@@ -21,7 +24,7 @@ type Rows = Pick<Store, "state" | "onCommit">;
 const retryMs = 1_000;
 const pollMs = 50;
 
-/** Keeps a manager's disk lock in sync with the cluster's autolock settings. */
+/** Keeps the encryption of a manager's state on disk in sync with the cluster's autolock settings. */
 export class Autolock {
   readonly #member: LockedMember;
   readonly #log: Logger;
@@ -59,7 +62,8 @@ export class Autolock {
   }
 
   /**
-   * Resolves when the disk is locked with this key. Throws UNAVAILABLE if locking fails, or the signal's abort reason.
+   * Resolves when the manager's state on disk is encrypted with this unlock key. Throws UNAVAILABLE if the encryption
+   * fails, or throws the signal's abort reason.
    */
   async waitUntilLocked(unlockKey: string, signal: AbortSignal): Promise<void> {
     for (;;) {

@@ -26,8 +26,9 @@ export interface SessionCertificateOptions {
 }
 
 /**
- * While autolock is on, keeps a session certificate in memory. After a restart, the manager's worker uses it to open a
- * session before the manager is unlocked. The certificate is valid for nothing else. Runs until the signal aborts.
+ * While autolock is on, keeps a session certificate in memory. After a restart, the worker on this node uses the
+ * certificate to open its session before the manager is unlocked. The certificate cannot be used for anything else.
+ * Runs until the signal aborts.
  */
 export async function maintainSessionCertificate(
   options: SessionCertificateOptions,
@@ -36,7 +37,7 @@ export async function maintainSessionCertificate(
   const { store, memory, clock, log } = options;
   const changes = new Notifier();
   const unsubscribe = store.onCommit((committed) => {
-    // A snapshot lists no changes.
+    // An empty list of changes means that a snapshot was installed.
     if (committed.length === 0 || committed.some(({ change }) => change.table === "cluster")) changes.notify();
   });
   let issued: { readonly roots: string; readonly renewAt: number } | undefined;
@@ -49,7 +50,7 @@ export async function maintainSessionCertificate(
       const credentials = await abortable(sign(cluster, options), signal);
       if (!memory.write("session", credentials))
         log.warn("/run is not a tmpfs: this manager will be marked down while it is locked");
-      // Renewed early, because a locked manager cannot renew the certificate.
+      // Renew at the earliest possible time, because the manager cannot renew the certificate while it is locked.
       issued = { roots, renewAt: getRenewalTime(getValidity(credentials.certificate), 0) };
     }
     return Math.max(issued.renewAt - clock.now(), renewalRetryMs(0));

@@ -25,9 +25,9 @@ interface UnlockOptions {
 }
 
 /**
- * Decrypts a locked manager's identity. If `unlockKey` is the swarm's newest key but the disk uses an older one,
- * fetches the older key from another manager. Throws BAD_REQUEST for a malformed key, and UNAUTHENTICATED for a wrong
- * key.
+ * Decrypts the identity of a locked manager. If `unlockKey` is the swarm's newest key but the identity is encrypted
+ * with an older key, fetches the older key from another manager. Throws BAD_REQUEST for a malformed key, and
+ * UNAUTHENTICATED for a wrong key.
  */
 export async function openIdentity(
   identity: LockedIdentity,
@@ -100,9 +100,9 @@ async function fetchPreviousKey(
 }
 
 /**
- * Waits a few seconds for the other managers to lock their disks with a new key. Otherwise, after a power failure, some
- * of them would not accept the key that the user was just shown. A manager accepts the proof for a key only once its
- * disk is locked with that key.
+ * Waits a few seconds for the other managers to encrypt their state with a new unlock key. Otherwise, after a power
+ * failure, some managers would not accept the key that the user was just shown. To check a manager, this function sends
+ * it proof of knowing the new key, which the manager accepts only once it uses that key.
  */
 export async function waitForManagersToLock(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
   const { nodeId, root, managers, advertiseAddress } = identity;
@@ -114,7 +114,7 @@ export async function waitForManagersToLock(identity: Identity, unlockKey: strin
   const request = buildPreviousKeyRequest(nodeId, fingerprintUnlockKey(unlockKey), unlockKey);
   const confirm = async (address: string): Promise<void> => {
     try {
-      await wait(retryMs, settings.signal); // Also waits before the first attempt, because a rejection takes a second.
+      await wait(retryMs, settings.signal); // Wait before the first attempt as well, because a manager that is not ready takes a full second to reject the request.
       await callOnce(authority.formerKey, request, { ...settings, address });
     } catch (cause) {
       const error = fromServiceError(cause);

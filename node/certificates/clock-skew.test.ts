@@ -22,13 +22,13 @@ beforeAll(async () => {
   });
   manager.listen(0, "127.0.0.1");
   await once(manager, "listening");
-  address = `127.0.0.1:${(manager.address() as AddressInfo).port}`; // The server listens on a TCP port, so its address is not a path.
+  address = `127.0.0.1:${(manager.address() as AddressInfo).port}`; // The cast is safe because the server listens on a TCP port, not on a Unix socket.
 });
 afterAll(() => manager.close());
 
 const checkSkew = () => detectClockSkew([address], AbortSignal.timeout(5_000));
 
-test("reports both clocks when they differ by years", async () => {
+test("reports the time on both hosts when their clocks differ by years", async () => {
   time = Date.parse("2019-04-02T10:20:30Z");
   expect(await checkSkew()).toMatch(
     /^the clock on this host is 20\d\d-.*Z, but the manager's clock is 2019-04-02T10:20Z: correct the wrong clock$/,

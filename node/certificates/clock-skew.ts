@@ -6,7 +6,7 @@ import { authority } from "../../proto/rpc.ts";
 
 const requestTimeoutMs = 5_000;
 
-/** A single response is enough. */
+/** Only a few managers are queried, because a single response is enough. */
 const queriedManagersMax = 5;
 
 /**

@@ -113,7 +113,7 @@ test("fetches the root CA and requests the certificate on the same connection", 
   expect(connections.size).toBe(1);
 });
 
-test("follows the cross-signed certificate from the token's root CA during a CA rotation", async () => {
+test("accepts the new root CA during a CA rotation when it is cross-signed by the root CA in the join token", async () => {
   const next = createRoot(now, realRandom);
   const chain = new Issuer(genuine).signRoot(next.certificate, realRandom);
   const trusted = next.certificate + genuine.certificate;

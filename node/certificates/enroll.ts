@@ -36,19 +36,20 @@ const patienceMs = 15_000;
 const shortTimeoutMs = 2_000;
 
 /**
- * Joins the cluster whose root CA matches the token, and returns the new node's certificate. The leader is first in the
- * list of managers. Throws SkeinError.
+ * Joins the cluster whose root CA matches the join token, and returns the new node's certificate. The returned list of
+ * managers starts with the leader. Throws SkeinError.
  */
 export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
   const { remote, token, signal, availability, dataPathAddress, description } = request;
   const { digest } = parseJoinToken(token);
   const encodedDescription = description === undefined ? new Uint8Array() : Buffer.from(JSON.stringify(description));
-  // The manager checks the description, too. But gRPC rejects a very large message first, with an error that does not name the cause.
+  // The manager also validates the description. It is validated here first because gRPC rejects a very large message
+  // with an error that does not name the cause.
   if (description !== undefined) parseDescription(encodedDescription);
   const connection = await JoinConnection.open(remote, { signal, timeoutMs: connectMs });
   try {
     const root = await fetchRoot(connection, digest, signal);
-    // Must run before the token is sent, because the peer has not been verified yet.
+    // Verify the manager before sending the join token, because the connection has not been authenticated yet.
     connection.verifyManager(root);
     const key = generateKey();
     const { createRequest } = await import("../../manager/ca/io/request.ts");
@@ -115,13 +116,15 @@ export async function renew(trust: Trust, addresses: readonly string[], signal: 
     try {
       return await requestWithNewKey({ ...callSettings, credentials: () => trust.channel() });
     } catch (error) {
-      // The managers no longer trust the root CA that signed the certificate.
+      // UNAUTHENTICATED means that the managers no longer trust the root CA that signed the certificate. In that case,
+      // fall through and have the certificate reissued.
       if (!(error instanceof SkeinError) || error.code !== "UNAUTHENTICATED") throw error;
     }
   }
   const issued = await reissueExpired(trust.credentials, callSettings);
   const channel = channelToManagers(issued);
-  // The reissued certificate is valid. If the key cannot be rotated now, the next scheduled renewal rotates it.
+  // A failure to rotate the key is ignored. The reissued certificate is valid, and the next scheduled renewal rotates
+  // the key.
   return await requestWithNewKey({ ...callSettings, credentials: () => channel, patienceMs: shortTimeoutMs }).catch(
     () => issued,
   );

@@ -17,7 +17,7 @@ import { RenewalScheduler } from "./renewal.ts";
 
 export interface CertificateManagerOptions {
   readonly identity: IdentityStore;
-  /** Returns the manager addresses to try, which include this node's if it is a manager. */
+  /** Returns the manager addresses to try. If this node is a manager, the list includes its own address. */
   readonly managers: () => readonly string[];
   /** Returns the other managers' addresses, or this node's address if there are none. */
   readonly otherManagers: () => readonly string[];
@@ -28,11 +28,11 @@ export interface CertificateManagerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** Aborts when the member stops. */
+  /** Aborts when this node's swarm components stop. */
   readonly signal: AbortSignal;
 }
 
-/** Requests, stores and renews a member's node certificate. */
+/** Requests, stores and renews this node's certificate. */
 export class CertificateManager {
   /** The TLS credentials of the stored certificate. */
   readonly trust: Trust;
@@ -76,9 +76,9 @@ export class CertificateManager {
   }
 
   /**
-   * Runs an operation that requests and stores a certificate, after all earlier operations have finished. The managers
-   * record only a node's last two keys. If an older response were stored last, they would not recognize the node's key
-   * after its certificate has expired or the root CA has been rotated.
+   * Runs an operation that requests and stores a certificate, after all earlier operations have finished. The order
+   * matters because the managers record only a node's last two keys. If the node stored an older certificate last, the
+   * managers would not recognize its key once that certificate expired or the root CA was rotated.
    */
   async runExclusive(operation: () => Promise<void>): Promise<void> {
     const done = this.#queue.then(operation);
@@ -92,12 +92,12 @@ export class CertificateManager {
   }
 
   /**
-   * Saves the certificate and starts using it. Call it inside `runExclusive`. A manager keeps its Raft identity unless
-   * `newRaft` is given, and a worker has none.
+   * Saves the certificate and starts using it. Must be called inside `runExclusive`. A manager keeps its Raft identity
+   * unless `newRaft` is given. A worker has no Raft identity.
    */
   async install(issued: IssuedIdentity, newRaft?: RaftIdentity): Promise<void> {
     const { identity, signal } = this.#options;
-    signal.throwIfAborted(); // After a stop, the identity file may belong to another member.
+    signal.throwIfAborted(); // Do not write after the node has stopped, because the identity file may already belong to a new swarm membership.
     await identity.update(({ raft: currentRaft, ...rest }) => {
       const raft = issued.role === "manager" ? (newRaft ?? currentRaft) : undefined;
       const managers = issued.managers.length > 0 ? issued.managers : rest.managers;
@@ -107,7 +107,10 @@ export class CertificateManager {
     this.trust.renew({ certificate, key, root });
   }
 
-  /** Tracks CA rotations in a manager's own store, which works even while its worker has no session. */
+  /**
+   * Detects CA rotations from this manager's own copy of the cluster state. This works even while the node's worker has
+   * no session with the leader.
+   */
   followRoots(store: Pick<Store, "state" | "onCommit">): void {
     let lastSeen: Cluster | undefined;
     const check = (): void => {
@@ -152,7 +155,10 @@ export class CertificateManager {
     await this.#renewWithSameRole();
   }
 
-  /** Throws if the node's role has changed. The role change then requests its own certificate. */
+  /**
+   * Renews the certificate. Throws if the node's role has changed, because the role change procedure requests a
+   * separate certificate.
+   */
   async #renewWithSameRole(): Promise<void> {
     const { identity, managers, onRoleChanged, signal } = this.#options;
     const issued = await renew(this.trust, managers(), signal);
@@ -162,15 +168,16 @@ export class CertificateManager {
   }
 
   /**
-   * Replaces a manager's expired certificate with a locally signed one. Otherwise, managers that were all down for a
-   * long time would never accept each other again.
+   * Replaces a manager's expired certificate with a locally signed certificate. Otherwise, if all managers were down
+   * until their certificates expired, they could never connect to each other again.
    */
   async #signLocally(): Promise<void> {
     const { identity, otherManagers, log, signal } = this.#options;
     const cluster = this.#options.cluster();
     const { nodeId, clusterId, role, key, certificate } = identity.current;
     if (cluster === undefined || role !== "manager" || getSigningRoot(cluster).key === "") return;
-    // Signing with a wrong clock would hide the real problem.
+    // Check the clock first. If the certificate only appears expired because the clock is wrong, signing a new
+    // certificate would hide the real problem.
     const clockSkew = await detectClockSkew(otherManagers(), signal);
     if (clockSkew !== undefined) throw new Error(clockSkew);
     const { signOwnCertificate } = await import("./self-signing.ts");

@@ -49,7 +49,7 @@ test("sends no request while the certificate is not due for renewal", async () =
   expect(requests).toEqual([]);
 });
 
-test("renews for a new root CA within the rotation's spread period", async () => {
+test("renews the certificate within the configured time window after the root CA changes", async () => {
   respond = issueWithRoot("second");
   renewal.setTrustedRoots({ roots: "second", spreadMs: 60_000 });
   await vi.advanceTimersByTimeAsync(29_000);
@@ -72,7 +72,7 @@ test("renews again when the root CAs change during a request", async () => {
   expect(identity.root).toBe("third");
 });
 
-test("trusts the leader's response over root CAs from a lagging manager", async () => {
+test("prefers the root CAs in the leader's response to the root CAs from a lagging manager", async () => {
   respond = issueWithRoot("second");
   renewal.setTrustedRoots({ roots: "outdated", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(hourMs);

@@ -20,7 +20,10 @@ export interface RenewalOptions {
 }
 
 const hourMs = 3_600_000;
-/** Protects the leader from a renewal loop when certificates are so short-lived that they are due again immediately. */
+/**
+ * The minimum time between renewals. It protects the leader from a renewal loop if certificates are so short-lived that
+ * they are immediately due for renewal again.
+ */
 const renewalIntervalMsMin = 1_000;
 /** Caps the retry delay, because a node without a valid certificate can do nothing else. */
 const lockedOutRetryMsMax = 60_000;
@@ -31,9 +34,12 @@ export class RenewalScheduler {
   readonly #options: RenewalOptions;
   #wakeUp = new AbortController();
   #isRejected = false;
-  /** On the monotonic clock. */
+  /** When the certificate was last renewed, on the monotonic clock. */
   #renewedAt = Number.NEGATIVE_INFINITY;
-  /** The root CAs that this node should trust, and the monotonic time at which to renew for them. */
+  /**
+   * The root CAs that this node should trust, and the monotonic time at which to request a certificate that is issued
+   * under them.
+   */
   #desiredRoots: { readonly roots: string; readonly at: number } | undefined;
   #lastError: string | undefined;
 
@@ -56,7 +62,8 @@ export class RenewalScheduler {
 
   /** Called when a manager rejects this node's certificate. */
   onCertificateRejected(): void {
-    // A manager that rejects a newly issued certificate has a wrong clock, and would also reject the next one.
+    // Do not renew a newly issued certificate. A manager that rejects such a certificate has a wrong clock, and would
+    // also reject the next certificate.
     const isNew = this.#options.clock.monotonic() - this.#renewedAt < freshCertificateMs;
     if (this.#isRejected || isNew) return;
     this.#isRejected = true;
@@ -81,7 +88,8 @@ export class RenewalScheduler {
         await renew();
         [failures, fraction] = [0, random.fraction()];
         [this.#isRejected, this.#lastError, this.#renewedAt] = [false, undefined, this.#options.clock.monotonic()];
-        // The leader's response is authoritative for the root CAs, unless an update arrived during the request.
+        // Treat the root CAs in the leader's response as current, unless a newer list of root CAs arrived during the
+        // request.
         if (this.#desiredRoots === desiredRoots) this.#desiredRoots = { roots: identity().root, at: 0 };
         log.info("renewed the node certificate", { until: getValidity(identity().certificate).notAfter });
         await wait(renewalIntervalMsMin, this.#options.signal);
@@ -110,7 +118,7 @@ export class RenewalScheduler {
     return notBefore <= now && now <= notAfter;
   }
 
-  /** Sleeps for `ms`, or until a rejection or root CA change wakes it up. */
+  /** Sleeps for `ms`. Returns early if a manager rejects the certificate or the root CAs change. */
   async #sleepFor(ms: number): Promise<void> {
     const { signal } = this.#options;
     await wait(ms, AbortSignal.any([signal, this.#wakeUp.signal])).catch(() => signal.throwIfAborted());

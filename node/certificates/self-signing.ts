@@ -25,8 +25,8 @@ export async function signOwnCertificate(
     ]);
   const key = previous?.key ?? generateKey();
   const fresh = getNodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
-  // Keeps the old start time, so that a manager that was demoted while offline does not appear to have been promoted
-  // again.
+  // Keep the start time of the old certificate. Otherwise a manager that was demoted while offline would appear to have
+  // been promoted again after the demotion.
   const notBefore = Math.min(fresh.notBefore, previous?.validity.notBefore ?? fresh.notBefore);
   const validity = { ...fresh, notBefore };
   const signer = signerOf(cluster, { clock, random, credentials: () => ({}) });

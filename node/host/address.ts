@@ -30,7 +30,8 @@ const defaultListenAddress = "0.0.0.0:2377";
 /** Chooses the addresses that this node listens on and advertises. Throws SkeinError BAD_REQUEST if they cannot be determined. */
 export async function chooseAddresses(request: AddressRequest): Promise<Addresses> {
   const { defaults } = request;
-  // Docker clients send the default address if the user specified none, so the daemon's flag overrides it.
+  // Docker clients send the default listen address if the user specified none, so that value is treated as unset and
+  // the daemon's flag applies.
   const requestedListen =
     request.listen === "" || request.listen === defaultListenAddress ? defaults.listen : request.listen;
   const requestedAdvertise = [request.advertise, defaults.advertise].find((text) => text !== "");

@@ -4,8 +4,9 @@ import type { Logger } from "../log.ts";
 import { parseProbeOutput, probeScript, type UnmetRequirement } from "./requirements.ts";
 
 /**
- * Logs the data plane requirements that this host does not meet. Throws SkeinError if no task could have a network
- * here. A node that is already in a swarm still starts, because its manager and running containers may work anyway.
+ * Logs the data plane requirements that this host does not meet. Throws SkeinError if task networking cannot work at
+ * all, unless the node is already in a swarm. Such a node still starts, because its manager and running containers may
+ * work anyway.
  */
 export async function checkHost(log: Logger, isInSwarm: boolean): Promise<void> {
   const unmet = await probeHost();

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { listTcpListeners } from "../../overlay-net/io/kernel/listeners.ts";
 
 /**
- * Returns the sorted TCP ports below 30000 that listen on a wildcard address on this host. Higher ports are omitted,
+ * Returns the sorted TCP ports below 30000 on which a process listens on a wildcard address. Higher ports are omitted,
  * because they change often and the cluster allocates published ports in that range.
  */
 export async function listeningPorts(
@@ -24,7 +24,8 @@ async function readSocketTable(path: string): Promise<readonly number[]> {
     for await (const line of createInterface({ input: createReadStream(path) })) {
       const [slot = "", address = "", , state] = line.trim().split(/\s+/);
       if (!slot.endsWith(":")) continue; // Skips the header line.
-      // Listening sockets come first. On a busy host, 100,000 connections may follow them.
+      // The kernel lists listening sockets first, so stop at the first other socket. On a busy host, 100,000
+      // connections may follow.
       if (state !== listenState) break;
       const port = /^0+:([0-9A-F]{4})$/.exec(address)?.[1];
       if (port !== undefined) ports.push(Number.parseInt(port, 16));

@@ -9,8 +9,8 @@ import { descriptorOf } from "../api/local-authenticator.ts";
 const headerBytes = 60;
 
 /**
- * Clamps the TCP segment size of manager connections in both directions to the minimum path MTU. Nodes must be able to
- * join and report a low MTU before the path has been measured.
+ * Limits the TCP segment size of manager connections in both directions so that packets fit the minimum path MTU. This
+ * lets a node behind a low-MTU link join and report its MTU before the path has been measured.
  */
 export function clampControlSegments(server: Server, advertiseAddress: string): void {
   const descriptor = descriptorOf(server);

@@ -2,7 +2,10 @@ import { networkInterfaces } from "node:os";
 import { bareAddress, formatSubnet, parseInterface } from "../../base/ip/ipv4.ts";
 import { linkNames } from "../../overlay-net/links/names.ts";
 
-/** Interfaces created by container engines and by Skein. Tasks need no access to their networks. */
+/**
+ * Interfaces created by container engines and by Skein. Their subnets are not reported, because tasks do not need to
+ * reach them.
+ */
 const containerInterfaces = new RegExp(`^(docker|br-[0-9a-f]{12}$|veth|${linkNames.mesh}$|${linkNames.gateway("")})`);
 
 /** Returns the sorted IPv4 networks that this host is attached to, such as "10.0.5.0/24". See NodeDescription. */
@@ -16,8 +19,8 @@ export function hostNetworks(interfaces = networkInterfaces()): readonly string[
 }
 
 /**
- * Returns an interface's network, narrowed to at most a /16. Larger networks are sparsely used, and only addresses near
- * the host's own matter.
+ * Returns an interface's subnet, narrowed to a /16 if it is larger. Larger subnets are sparsely used, so only the
+ * addresses near the host's own address matter.
  */
 function networkOf(address: string): string {
   const prefix = Math.max(parseInterface(address).prefix, 16);

@@ -9,7 +9,7 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-/** A fake engine that serves `/info`. Its port also acts as the port that is in use. */
+/** A fake Docker Engine that serves `/info`. The tests also use its port to cause the port conflict. */
 let engine: ReturnType<typeof createServer>;
 const other = createServer();
 afterEach(async () => {

@@ -3,8 +3,8 @@ import { DockerHttp } from "../../base/io/docker-client.ts";
 import { joinHostPort } from "../../model/network/host-port.ts";
 
 /**
- * Adds a hint to a port conflict on the manager port, which is often held by the engine's built-in swarm mode. Returns
- * other errors unchanged.
+ * If the error is a conflict on the manager port, adds a hint, because the port is often held by the Docker Engine's
+ * built-in swarm mode. Returns other errors unchanged.
  */
 export async function explainTakenPort(error: unknown, engineSocket: string): Promise<unknown> {
   const cause = error instanceof SkeinError ? error.cause : undefined;

@@ -63,7 +63,7 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
     expect(lines).toEqual([]);
   });
 
-  test("reports a missing nft once, and fails unless the node is in a swarm", async () => {
+  test("reports a missing nft command only once, and fails unless the node is already in a swarm", async () => {
     installCommands("ip");
     vi.stubEnv("PATH", directory);
     const reason =
@@ -74,7 +74,7 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
     expect(lines).toHaveLength(4);
   });
 
-  test("reports an outdated nft instead of an outdated kernel", async () => {
+  test("blames an outdated nft command instead of the kernel when nft reports a syntax error", async () => {
     installCommands("ip", "iptables");
     const old = `[ "$1" = --version ] && echo "nftables v0.9.0 (Fearless Fosdick)" && exit
       case $1 in */24*) echo "Error: syntax error, unexpected /" >&2; exit 1 ;; esac`;

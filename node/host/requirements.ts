@@ -1,7 +1,7 @@
 /** A requirement that this host does not meet, with a message for the administrator. */
 export interface UnmetRequirement {
   readonly text: string;
-  /** Whether task networking is impossible without it. */
+  /** Whether task networking cannot work unless this requirement is met. */
   readonly isFatal: boolean;
 }
 
@@ -93,7 +93,7 @@ export const probeScript = [
   "lacks=",
   `try() { lack=$1; shift; said=$("$@" 2>&1 >/dev/null) || { lacks=1; echo "$lack${tab}"$said; }; }`,
   ...Object.entries({ ...commands, ...links }).map(([name, { probe }]) => `try ${name} ${probe}`),
-  // Tries all rules at once, and only tries them individually to find the one that fails.
+  // Tests all nftables rules in one call first. Only if that call fails is each rule tested separately.
   `nft '${Object.values(rules)
     .map(({ table }) => table)
     .join("; ")}' 2>/dev/null || {`,

@@ -42,7 +42,8 @@ export class AttachmentClient {
       const portCount = request.Phase === "start" ? (request.Bindings?.length ?? 0) : 0;
       const awaited = request.Id === undefined ? undefined : { targets, portCount };
       const { task, networking } = await worker.attachedTask(taskId, awaited, signal);
-      // An older leader treats every request as a request for a new container.
+      // Detect a leader that runs an older version. Such a leader treats a request to change an existing container as a
+      // request for a new container.
       const isSupported =
         request.Id === undefined ? getConnectedContainerId(task.spec) === request.Container : request.Id === id;
       if (isSupported) return { id, taskId, networking };

@@ -22,7 +22,10 @@ import type { Identity } from "../state/identity.ts";
 import { Member } from "./member.ts";
 import type { WorkerContext } from "./worker-handle.ts";
 
-/* A node has several reasons to request a certificate, and they can coincide. */
+/*
+ * Tests concurrent certificate requests. A node has several reasons to request a certificate, and they can occur at the
+ * same time.
+ */
 
 const disk = vi.hoisted(() => ({ beforeWrite: () => Promise.resolve() }));
 vi.mock(import("../../base/io/replace-file.ts"), async (original) => {
@@ -95,7 +98,9 @@ async function identityOf(id: string, role: Role, signedAt: Instant = realClock.
   return { ...subject, ...own, ...addresses };
 }
 
-/** Starts a worker. Returns the callbacks that deliver the leader's instructions. */
+/**
+ * Starts a worker node. Returns the callbacks through which the test delivers the leader's role and root CA updates.
+ */
 async function startMember(identity: Identity): Promise<WorkerContext> {
   const { promise, resolve } = Promise.withResolvers<WorkerContext>();
   const noop = () => Promise.resolve();
@@ -125,7 +130,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
   return await promise;
 }
 
-test("serializes the requests for a role change and a CA rotation, and authenticates each with the latest certificate", async () => {
+test("sends the certificate requests for a role change and a CA rotation one after the other, each authenticated with the latest certificate", async () => {
   const context = await startMember(await identityOf("w1", "worker"));
   const other = new Trust(await identityOf("w2", "worker"));
   const presented: string[] = [];
@@ -136,7 +141,8 @@ test("serializes the requests for a role change and a CA rotation, and authentic
     if (presented.length === 2) both.resolve();
     if (presented.length > 1) return;
     context.onDesiredRole("manager");
-    // Issuing two certificates to another node leaves enough time for a second request to be sent.
+    // Issue two certificates to another node as a delay. That takes long enough for this node to send a second request,
+    // if it were going to.
     for (let times = 0; times < 2; times += 1) await renew(other, [address], AbortSignal.timeout(5_000));
     expect(presented).toHaveLength(1);
   };
@@ -162,7 +168,7 @@ test("stores no certificate when the node stops with one request in flight and a
   expect(member.identity).toEqual(expired);
 });
 
-test("keeps a concurrent identity change when a certificate cannot be saved", async () => {
+test("does not lose a concurrent identity update when saving a certificate fails", async () => {
   before = () => Promise.resolve();
   const context = await startMember(await identityOf("w1", "worker"));
   const [writes, fails] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

@@ -39,7 +39,7 @@ async function identityOf(id: string, role: Role, address: string): Promise<Iden
   };
 }
 
-test("keeps a role update that arrives while a certificate for the previous role is being issued", async () => {
+test("does not lose a role change that arrives while a certificate for the previous role is being issued", async () => {
   const address = `127.0.0.1:${await freePort()}`;
   const stateDir = mkdtempSync(join(tmpdir(), "skein-role-"));
   let assignRole: (role: Role) => void = () => undefined;

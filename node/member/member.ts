@@ -125,20 +125,20 @@ export class Member {
   }
 
   /**
-   * Stops the components in reverse order. Containers and their traffic keep running. With `transferLeadership`, a leader first
-   * transfers its leadership.
+   * Stops the components in reverse order. Containers and their traffic keep running. If `handOver` is set and this
+   * node is the leader, it first transfers leadership.
    */
   async stop({ handOver = false } = {}): Promise<void> {
     this.#stopped.abort(new Error("the node is shutting down"));
     const worker = this.#worker;
-    // The worker stops before the leadership transfer, so that the next leader also expects this node to return.
+    // Stop the worker before transferring leadership, so that the next leader also treats this node as restarting.
     await worker?.stop();
     await this.#roles.idle();
     await this.#autolock.stop();
-    if (this.#worker !== worker) await this.#worker?.stop(); // Autolock was restarting the worker.
+    if (this.#worker !== worker) await this.#worker?.stop(); // If the worker instance has changed, autolock was restarting the worker, so stop the new instance too.
     if (handOver) await this.#manager?.transferLeadership();
     await this.#manager?.stop();
-    await this.#identity.idle(); // The caller may write or remove the identity file next.
+    await this.#identity.idle(); // Wait for pending identity writes, because the caller may write or remove the identity file next.
   }
 
   /** Permanently stops and removes this node's containers. The node's role no longer changes afterwards. */
@@ -194,8 +194,8 @@ export class Member {
   }
 
   /**
-   * Requests Raft membership from the leader, and records whether this manager has joined or was removed. Changes
-   * nothing if it is already a member. Throws SkeinError.
+   * Asks the leader to add this manager to the Raft cluster, and records whether the manager has joined or was removed.
+   * Changes nothing if the manager is already a member. Throws SkeinError.
    */
   async joinManagers(signal: AbortSignal): Promise<void> {
     const { advertiseAddress, raft } = this.identity;
@@ -213,7 +213,10 @@ export class Member {
     await callLeader(managersRpc.leave, { raftId: this.identity.raft?.id ?? 0 }, settings);
   }
 
-  /** Returns the manager addresses to try, most likely first. The worker's list comes from leaders and survives restarts. */
+  /**
+   * Returns the manager addresses to try, most likely first. This includes the addresses that the worker received from
+   * leaders, which are stored across restarts.
+   */
   managerAddresses(): readonly string[] {
     const { advertiseAddress, managers } = this.identity;
     const state = this.#manager?.store.state;
@@ -241,8 +244,8 @@ export class Member {
     let isEnabling = false;
     await this.#identity.update((identity) => {
       isEnabling = lock.unlockKeys.length > 0 && !hasUnlockKey(identity);
-      // Keys that were stored unencrypted may have been copied. The Raft key is replaced now, and the node's key with
-      // its next certificate.
+      // When autolock is enabled, replace the keys that were stored unencrypted, because they may have been copied. The
+      // Raft log key is replaced now, and the node's private key is replaced with the next certificate.
       const raft = isEnabling && identity.raft ? { raft: withNewRaftKey(identity.raft) } : {};
       const exposedCertificate = isEnabling ? identity.certificate : identity.lock?.exposedCertificate;
       const exposed = exposedCertificate === undefined ? {} : { exposedCertificate };
@@ -296,11 +299,13 @@ export class Member {
     const { raft } = this.identity;
     if (raft === undefined || (await hasRaftLog(this.#options.stateDir))) return;
     this.#options.log.warn("no Raft log found; joining the managers as a new Raft member");
-    // The key is kept, so that the old log can still be read if it is recovered.
+    // Keep the encryption key, so that the old Raft log can still be read if it is recovered.
     await this.#identity.update((identity) => ({ ...identity, raft: { ...raft, id: newRaftIdentity().id } }));
   }
 
-  /** Switches the running Raft log to the identity's key, which the next start will use. */
+  /**
+   * Makes the running Raft log use the encryption key from the identity, which is the key that the next start will use.
+   */
   async #applyRaftKey(): Promise<void> {
     const { raft } = this.identity;
     const raftNode = this.#manager?.raft;
@@ -343,7 +348,7 @@ export class Member {
     return { addresses: this.managerAddresses(), credentials, signal, patienceMs: leaderTimeoutMs };
   }
 
-  /** Falls back to this node's own address if no other manager is known. */
+  /** Returns the addresses of the other managers, or this node's own address if no other manager is known. */
   #otherManagers(): readonly string[] {
     const { advertiseAddress } = this.identity;
     const addresses = this.managerAddresses().filter((address) => address !== advertiseAddress);

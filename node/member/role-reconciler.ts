@@ -17,14 +17,14 @@ import {
 export interface RoleReconcilerOptions {
   readonly certificates: CertificateManager;
   readonly currentRole: () => CurrentRole;
-  /** Role changes wait for the worker, because it stores the managers' latest addresses. */
+  /** Role changes are delayed until the worker is running, because the worker has the latest manager addresses. */
   readonly isWorkerRunning: () => boolean;
   readonly joinRaft: (signal: AbortSignal) => Promise<void>;
   readonly promote: (issued: IssuedIdentity) => Promise<void>;
   readonly demote: (issued: IssuedIdentity) => Promise<void>;
   readonly onFatal: (error: unknown) => void;
   readonly log: Logger;
-  /** Aborts when the member stops. */
+  /** Aborts when this node's swarm components stop. */
   readonly signal: AbortSignal;
 }
 
@@ -43,7 +43,7 @@ export class RoleReconciler {
     this.#state = initialRoleState(role);
   }
 
-  /** Updates the state machine without starting to reconcile. */
+  /** Applies an event to the role state machine without starting a role change. */
   record(event: RoleEvent): void {
     this.#state = applyRoleEvent(this.#state, event);
   }

@@ -5,7 +5,7 @@ import type { TrustItem } from "../../model/task/assignment.ts";
 import type { Worker } from "../../worker/io/worker.ts";
 import type { PublicIdentity } from "../state/identity.ts";
 
-/** The callbacks and values that a member provides to its worker. */
+/** The callbacks and values that the node provides to its worker. */
 interface WorkerContext {
   readonly identity: () => PublicIdentity;
   /** Addresses of managers to try. */
@@ -26,7 +26,7 @@ interface WorkerContext {
 export interface WorkerHandle extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts"> {
   /** The manager addresses last received from a leader. */
   managers(): readonly string[];
-  /** Moves the worker's session to the leader that this node's Raft has announced. */
+  /** Moves the worker's session to the given leader, which this node's Raft instance has just detected. */
   switchLeader(leader: string): void;
   /** Stops without affecting containers or their traffic. */
   stop(): Promise<void>;
@@ -36,7 +36,10 @@ export interface WorkerHandle extends Pick<Worker, "attachedTask" | "attachmentO
 
 export type StartWorker = (context: WorkerContext) => Promise<WorkerHandle>;
 
-/** Replaces the worker on a locked manager. Keeps the containers' networking and DNS in their last known state. */
+/**
+ * Runs instead of the worker while a manager is waiting for its unlock key. Keeps the containers' networking and DNS in
+ * their last known state.
+ */
 export interface KeptContainers {
   /** The manager addresses that the worker last stored. */
   readonly managers: readonly string[];

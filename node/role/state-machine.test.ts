@@ -25,11 +25,11 @@ function replay(role: Role, ...events: readonly RoleEvent[]): RoleState {
 }
 
 describe("at startup", () => {
-  test("does nothing on a worker", () => {
+  test("does nothing on a worker node", () => {
     expect(nextRoleAction(replay("worker"), worker)).toBe("none");
   });
 
-  test("joins Raft on a manager until the leader has confirmed its membership", () => {
+  test("keeps requesting Raft membership on a manager node until the leader confirms it", () => {
     expect(nextRoleAction(replay("manager"), manager)).toBe("joinRaft");
     expect(nextRoleAction(replay("manager", joined), manager)).toBe("none");
   });
@@ -43,18 +43,18 @@ describe("promotion", () => {
     expect(nextRoleAction(applyRoleEvent(state, stopped), manager)).toBe("joinRaft");
   });
 
-  test("is abandoned when the leader issues a worker certificate", () => {
+  test("abandons the promotion when the leader issues a worker certificate", () => {
     const state = replay("worker", assigned("manager"), requested, issued("worker"));
     expect(chooseTransition(state, worker, "worker")).toBe("none");
     expect(nextRoleAction(state, worker)).toBe("none");
   });
 
-  test("requests another certificate when the role is assigned again during the request", () => {
+  test("requests another certificate when the manager role is assigned again while a request is in flight", () => {
     const state = replay("worker", assigned("manager"), requested, assigned("manager"), issued("worker"));
     expect(nextRoleAction(state, worker)).toBe("requestCertificate");
   });
 
-  test("is repeated when the certificate was stored but the manager failed to start", () => {
+  test("retries the promotion when the certificate was stored but the manager failed to start", () => {
     const halfway: CurrentRole = { role: "manager", isManagerRunning: false };
     const state = replay("worker", assigned("manager"), requested, issued("manager"), stopped);
     expect(nextRoleAction(state, halfway)).toBe("requestCertificate");
@@ -82,7 +82,7 @@ describe("after a removal from Raft", () => {
     expect(nextRoleAction(replay("manager", joined, removed), manager)).toBe("requestCertificate");
   });
 
-  test("restarts the manager and joins again when the node is still a manager", () => {
+  test("restarts the manager and rejoins Raft when the node still has the manager role", () => {
     const state = replay("manager", joined, removed, requested, issued("manager"));
     expect(chooseTransition(state, manager, "manager")).toBe("promote");
     expect(nextRoleAction(applyRoleEvent(state, stopped), manager)).toBe("joinRaft");

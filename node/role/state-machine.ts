@@ -26,7 +26,10 @@ export type RoleEvent =
   | { readonly kind: "removedFromRaft" }
   | { readonly kind: "managerStopped" };
 
-/** A manager starts as not joined, because its log may be outdated. Only the leader can confirm its membership. */
+/**
+ * A restarted manager is initially treated as not having joined Raft, because its log may be outdated. Only the leader
+ * can confirm its membership.
+ */
 export function initialRoleState(role: Role): RoleState {
   return { desired: role, assignedSinceRequest: undefined, isRemoved: false, hasJoined: false };
 }
@@ -38,8 +41,8 @@ export function applyRoleEvent(state: RoleState, event: RoleEvent): RoleState {
     case "certificateRequested":
       return { ...state, assignedSinceRequest: undefined };
     case "certificateIssued":
-      // An assignment that arrived during the request may be newer than the certificate. If it is older, the next
-      // certificate corrects it.
+      // A role that was assigned during the certificate request takes precedence, because it may be newer than the
+      // certificate. If it is actually older, the next certificate corrects the role.
       return { ...state, desired: state.assignedSinceRequest ?? event.role };
     case "joinedRaft":
       return { ...state, hasJoined: true };
@@ -62,7 +65,10 @@ export function chooseTransition(state: RoleState, current: CurrentRole, issued:
   return issued === "manager" ? "promote" : "demote";
 }
 
-/** False after a removal from Raft, and after a role change that failed halfway. */
+/**
+ * Returns whether the running components match the node's role. This is false after a removal from Raft, and after a
+ * role change that failed halfway.
+ */
 function componentsMatchRole({ isRemoved }: RoleState, { role, isManagerRunning }: CurrentRole): boolean {
   return !isRemoved && isManagerRunning === (role === "manager");
 }

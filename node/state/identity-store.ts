@@ -1,7 +1,7 @@
 import { type Identity, writeIdentity } from "./identity.ts";
 
 /**
- * Holds a member's identity, and serializes all changes to it. Certificate renewal, role changes and autolock can all
+ * Holds this node's identity, and serializes all changes to it. Certificate renewal, role changes and autolock can all
  * update the identity at the same time.
  */
 export class IdentityStore {
@@ -10,7 +10,7 @@ export class IdentityStore {
   /** Resolves when the last queued update has finished. Never rejects. */
   #queue: Promise<void> = Promise.resolve();
 
-  /** The identity of a new member is not on disk until the first update. */
+  /** If the node has just joined, `initial` is not written to disk until the first update. */
   constructor(stateDir: string, initial: Identity) {
     this.#stateDir = stateDir;
     this.#current = initial;

@@ -25,7 +25,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-test("reads back a saved identity, replaces it atomically, and makes it readable only by its owner", async () => {
+test("saves the identity atomically in a file that only its owner can read, and reads it back", async () => {
   expect(await readIdentity(directory)).toBeUndefined();
   await writeIdentity(directory, identity);
   await writeIdentity(directory, { ...identity, role: "worker" });

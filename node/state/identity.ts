@@ -15,11 +15,14 @@ export interface RaftIdentity {
   readonly key: string;
   /** Previous keys that may still be needed to decrypt Raft log files. */
   readonly olderKeys?: readonly string[];
-  /** The Raft IDs of all members before this manager forced a new cluster after loss of quorum. */
+  /** The Raft IDs of the members that the cluster had before this manager forced a new cluster after loss of quorum. */
   readonly formerIds?: readonly number[];
 }
 
-/** This node's identity. It is one file that is replaced atomically, so that certificate, role and addresses always match. */
+/**
+ * This node's identity. It is stored in a single file that is replaced atomically, so that the certificate, role and
+ * addresses are always consistent.
+ */
 export interface Identity {
   readonly nodeId: NodeId;
   readonly clusterId: ClusterId;
@@ -36,27 +39,30 @@ export interface Identity {
   readonly managers: readonly string[];
   /** Only set on managers. */
   readonly raft?: RaftIdentity;
-  /** Set on managers since autolock was first turned on. */
+  /** Set on a manager once autolock has been enabled, and kept even if autolock is disabled again. */
   readonly lock?: DiskLock;
 }
 
 /** The autolock state of a manager's disk. */
 export interface DiskLock {
-  /** The swarm's unlock keys. The first is the current key, which unlocks this disk. Empty while autolock is off. */
+  /**
+   * The swarm's unlock keys. The first key is the current key, which decrypts this manager's state. Empty while
+   * autolock is off.
+   */
   readonly unlockKeys: readonly string[];
   /**
-   * The version of the cluster record that the keys came from. Older versions, which are replayed after a restart, are
-   * ignored.
+   * The version of the cluster object that the keys came from. Older versions of the object are ignored when the Raft
+   * log is replayed after a restart.
    */
   readonly version: number;
-  /** The certificate whose key was stored unencrypted before the disk was locked. */
+  /** The certificate whose private key was stored unencrypted before autolock was enabled. */
   readonly exposedCertificate?: string;
 }
 
 /** The on-disk form of a locked manager's identity. */
 export interface LockedIdentity extends PublicIdentity {
   readonly locked: {
-    /** The name of the unlock key. */
+    /** The fingerprint of the unlock key that encrypted the data. */
     readonly by: string;
     readonly sealed: string;
   };
@@ -94,7 +100,7 @@ export function statePaths(stateDir: string): {
   readonly identity: string;
   readonly raft: string;
   readonly worker: string;
-  /** The worker's previous directory, which exists only during a move. */
+  /** The worker's previous directory. It exists only while the worker state is being moved between disk and memory. */
   readonly formerWorker: string;
   readonly network: string;
 } {
@@ -112,7 +118,7 @@ export function statePaths(stateDir: string): {
 export async function readIdentity(stateDir: string): Promise<Identity | LockedIdentity | undefined> {
   const path = statePaths(stateDir).identity;
   try {
-    // writeIdentity has written the file. Its fields are checked below.
+    // The cast reflects what writeIdentity writes. The required fields are checked below.
     const identity = JSON.parse(await readFile(path, "utf8")) as Identity | LockedIdentity;
     const required = [
       identity.nodeId,
@@ -132,8 +138,8 @@ export async function readIdentity(stateDir: string): Promise<Identity | LockedI
 }
 
 /**
- * Replaces the file atomically and syncs it. Only the owner can read it, and with autolock the secrets also require the
- * unlock key. Calls must not overlap.
+ * Replaces the identity file atomically and syncs it to disk. Only the file's owner can read it. With autolock, the
+ * secret fields are also encrypted with the unlock key. Calls must not overlap.
  */
 export async function writeIdentity(stateDir: string, identity: Identity): Promise<void> {
   const path = statePaths(stateDir).identity;
@@ -163,15 +169,16 @@ export async function removeState(stateDir: string): Promise<void> {
     memoryDirectory(stateDir, "worker"),
     memoryDirectory(stateDir, "credentials"),
   ];
-  // The log is renamed first, because a manager cannot start from a log that a crash has left half removed.
+  // Rename the Raft log directory before deleting it, so that a crash cannot leave a partly deleted log from which the
+  // manager could not start.
   const removedRaft = `${raft}.removed`;
   await rm(removedRaft, { recursive: true, force: true });
   await rename(raft, removedRaft)
     .then(() => syncDirectory(stateDir))
-    .catch(() => undefined); // There is no log, or no space for the new name. The log is then removed in place.
-  // A crash may have left the temporary file of the next identity, which contains its key.
+    .catch(() => undefined); // The rename fails if there is no log or no disk space for the new name. The log is then deleted in place.
+  // Also remove the temporary identity file that a crash may have left behind, because it contains a private key.
   for (const path of [removedRaft, raft, ...workerPaths, getTemporaryPath(identity), identity])
     await rm(path, { recursive: true, force: true });
-  // Otherwise a power loss could make the node a member again.
+  // Sync the directory, because otherwise a power loss could bring the identity file back.
   if (existsSync(stateDir)) await syncDirectory(stateDir);
 }

@@ -50,7 +50,8 @@ test("moves the directory to memory and back, keeping its path and file modes", 
 test.each(["disk", "memory"] as const)("completes a move to %s that was interrupted at any step", async (storage) => {
   const other = storage === "disk" ? "memory" : "disk";
   const [former, next] = [`${worker}.former`, `${worker}.former.next`];
-  // Simulates a partial copy, then a renamed directory, then the new directory next to the old one.
+  // Simulates three interruption points: during the copy, after the old directory was renamed, and after the new
+  // directory was put in place next to the old directory.
   await place(other);
   mkdirSync(next);
   await place(storage);
@@ -66,7 +67,7 @@ test.each(["disk", "memory"] as const)("completes a move to %s that was interrup
   expect(() => lstatSync(former)).toThrow("ENOENT");
 });
 
-test("recreates the directory empty after a reboot", async () => {
+test("recreates an empty directory after a reboot", async () => {
   await place("memory");
   rmSync(memory, { recursive: true });
   await place("memory");

@@ -9,10 +9,11 @@ import { memoryDirectory } from "./memory-directory.ts";
 export type WorkerStorage = "disk" | "memory";
 
 /**
- * Moves the worker's directory to disk or to memory. Managers with autolock keep it in memory, because it holds task
- * specs and configs unencrypted. The path does not change, because containers mount files from it. After a reboot the
- * in-memory directory is empty, but no tasks are running then either. The worker must be stopped during the move.
- * Failures are only logged, because keeping containers and DNS running matters more, and the next start retries.
+ * Moves the worker's state directory to disk or to memory. Managers with autolock keep the directory in memory, because
+ * it holds unencrypted task specs and configs. The path does not change, because containers mount files from the
+ * directory. After a reboot the in-memory directory is empty, but no tasks are running then either. The worker must be
+ * stopped during the move. Failures are only logged, because keeping containers and DNS running matters more, and the
+ * next start retries the move.
  */
 export async function moveWorkerDirectory(stateDir: string, storage: WorkerStorage, log: Logger): Promise<void> {
   try {
@@ -27,7 +28,7 @@ export async function moveWorkerDirectory(stateDir: string, storage: WorkerStora
   }
 }
 
-/** An interrupted move can be repeated. */
+/** Moves the directory. It is safe to call this again after an interrupted move. */
 async function move(stateDir: string, storage: WorkerStorage): Promise<void> {
   const { worker, formerWorker: previous } = statePaths(stateDir);
   const memory = memoryDirectory(stateDir, "worker");
@@ -38,7 +39,7 @@ async function move(stateDir: string, storage: WorkerStorage): Promise<void> {
   const current = await detectStorage(worker);
   for (const path of [previous, next]) await rm(path, { recursive: true, force: true });
   if (current === storage || (current === undefined && storage === "disk")) {
-    if (storage === "memory") await mkdir(memory, { recursive: true, mode: 0o700 }); // The directory no longer exists after a reboot.
+    if (storage === "memory") await mkdir(memory, { recursive: true, mode: 0o700 }); // Recreate the in-memory directory, which no longer exists after a reboot.
     return;
   }
   if (storage === "memory") {

@@ -13,7 +13,7 @@ export function managerLeaveError(manager: Manager | undefined): SkeinError {
     return unavailable(`${intro}${noLeader}${outro}`);
   }
   const voters = manager.raft.status().members.filter((member) => !member.learner);
-  // On a follower, only the node records show that another manager's disk is full.
+  // A follower cannot tell from Raft that another manager's disk is full, so check the node objects.
   const fullNodes = [...manager.store.state.nodes()].filter((node) => node.fullLogDirectory !== undefined);
   const isFull = (id: number): boolean => fullNodes.some((node) => node.manager?.raftId === id);
   // The warning assumes that the leaving manager is reachable.

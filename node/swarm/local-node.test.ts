@@ -9,7 +9,7 @@ import { readIdentity, writeIdentity } from "../state/identity.ts";
 import { workerIdentity } from "../test/worker-identity.ts";
 import { SwarmNode } from "./local-node.ts";
 
-/* Requests that arrive while the node is still starting. */
+/* Tests requests that arrive while the node is still starting. */
 
 let stateDir: string;
 beforeEach(() => {
@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
 
-test("delays a leave until startup has finished, so that no component keeps running", async () => {
+test("delays a leave request until startup has finished, so that no component is left running", async () => {
   await writeWorkerIdentity();
   const worker = Promise.withResolvers<WorkerHandle>();
   const node = createNode(() => worker.promise);

@@ -43,7 +43,7 @@ import { addressFieldsOf, type NodeOptions, startMember } from "./start-member.t
 export interface SwarmNodeOptions extends Omit<NodeOptions, "memory"> {
   /** The tmpfs directory for the keys that a manager needs while it is locked. The default is under /run/skein. */
   readonly credentialsDir?: string;
-  /** Keeps the containers of a locked manager connected. */
+  /** Keeps networking and DNS working for this node's containers while the manager is waiting for its unlock key. */
   readonly keepContainers: KeepContainers;
 }
 
@@ -115,10 +115,11 @@ export class SwarmNode implements NodeBackend {
 
   async #settle(): Promise<void> {
     try {
-      // A single manager must elect itself first.
+      // Wait for a leader, because even a single manager must first elect itself.
       await this.access(AbortSignal.timeout(settleMs));
     } catch {
-      // The node is not in a swarm, is a worker, or has no leader. Each request reports that itself.
+      // The node is not in a swarm, is a worker, or has no leader. The error is ignored here because each API request
+      // reports it.
     }
   }
 
@@ -152,8 +153,8 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * Whether this node's manager receives and stores changes from a leader, such as revoked access. False while its disk
-   * is full.
+   * Whether this node's manager is receiving and storing changes from a leader, and therefore learns about changes such
+   * as revoked access. False while the manager's disk is full.
    */
   get hasLeader(): boolean {
     const manager = this.#membership.kind === "member" ? this.#membership.member.manager : undefined;
@@ -216,7 +217,7 @@ export class SwarmNode implements NodeBackend {
     this.#requireOutside();
     const { prepareRestore, startRestored } = await import("./restore.ts");
     const prepared = await prepareRestore(request, await this.#chooseAddresses(request, {}), this.#options);
-    this.#requireOutside(); // Checks again, because the upload may have taken a long time.
+    this.#requireOutside(); // Check again that the node is not in a swarm, because uploading the backup may have taken a long time.
     await this.#changeMembership(signal, () => startRestored(prepared, this.#options));
     await this.access(signal); // Waits for a leader, so that the user's next command succeeds.
     return prepared.result;
@@ -409,11 +410,12 @@ export class SwarmNode implements NodeBackend {
     return await startMember(member, async () => {
       if (identity.role !== "manager") return;
       await member.startManager({ bootstrap: false });
-      // The identity must be on disk before the other managers depend on this vote. Otherwise a crash could cause loss
-      // of quorum.
+      // Save the identity before joining Raft. Once quorum depends on this manager's vote, a crash without a saved
+      // identity could cause loss of quorum.
       await member.save();
       await member.joinManagers(ended).catch(async (error: unknown) => {
-        // The manager may already be a Raft member. A swarm with only one other manager would then lose quorum.
+        // Leave Raft after a failed join, because the leader may already have added this manager. A swarm with only one
+        // other manager would otherwise lose quorum.
         await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftMs));
         throw error;
       });
@@ -433,7 +435,7 @@ export class SwarmNode implements NodeBackend {
     if (this.#membership !== membership) throw new SkeinError("ALREADY_IN_SWARM", {});
     const done = recover(member, recovery, this.#options);
     this.#membership = { kind: "changing", done, abort: new AbortController() };
-    // The new identity is on disk, so a restarted process resumes from it.
+    // A failure here is fatal. The new identity is already on disk, so the restarted process continues the recovery.
     const recovered = await done.catch((error: unknown) => this.#failFatally(error));
     this.#membership = { kind: "member", member: recovered, ready: true };
     const { applySettings } = await import("./recovery-settings.ts");
@@ -464,8 +466,8 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * Removes this manager from Raft, which reduces the quorum size. Fails harmlessly on a single manager or without
-   * quorum.
+   * Removes this manager from Raft, which reduces the quorum size. The request fails if this is the only manager or
+   * there is no quorum, and that failure is only logged.
    */
   async #leaveRaft(member: Member, signal: AbortSignal): Promise<void> {
     await member.leaveManagers(signal).catch((error: unknown) => {

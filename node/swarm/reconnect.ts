@@ -7,8 +7,9 @@ import type { Member } from "../member/member.ts";
 const pingMs = 5_000;
 
 /**
- * Points a node at a manager of the same swarm that has a new address, after a restore or `--force-new-cluster`. Mutual
- * TLS proves that both belong to the same swarm. On failure, throws SkeinError and changes nothing.
+ * Connects this node to a manager of the same swarm that has a new address, after a restore or `--force-new-cluster`.
+ * Mutual TLS proves that the node and the manager belong to the same swarm. On failure, throws SkeinError and changes
+ * nothing.
  */
 export async function reconnect(member: Member, address: string, signal: AbortSignal): Promise<void> {
   const fetchLeaderAddress = async (manager: string): Promise<string> => {
@@ -21,7 +22,8 @@ export async function reconnect(member: Member, address: string, signal: AbortSi
     ...member.managerAddresses().map((manager) => fetchLeaderAddress(manager).catch(() => "")),
   ]);
   if (leader === "") throw new SkeinError("NO_LEADER", {});
-  // Keeps a restore drill from taking nodes away from the production cluster.
+  // Reject the request if the old cluster still has a leader, so that a test restore cannot take nodes away from the
+  // production cluster.
   const current = currentLeaders.find((other) => other !== "" && other !== leader);
   if (current !== undefined) {
     const reason =

@@ -17,7 +17,7 @@ import { addressFieldsOf, type NodeOptions } from "./start-member.ts";
 
 const recoverMs = 30_000;
 
-/** The identity changes for a manager that forces a new cluster. */
+/** The changes to a manager's identity when it forces a new cluster. */
 export interface Recovery {
   readonly addresses: ReturnType<typeof addressFieldsOf> & Pick<Identity, "managers">;
   readonly raft: Required<Pick<RaftIdentity, "id" | "formerIds">>;
@@ -47,8 +47,8 @@ export async function prepareRecovery(
   const settings = await prepareSettings(cluster, request, { ...options, credentials: () => trust.credentials });
   const members = manager?.raft.status().members ?? [];
   const formerIds = [...new Set([...(raft.formerIds ?? []), raft.id, ...members.map(({ id }) => id)])];
-  // The certificate may have expired, because it cannot be renewed without quorum. The key is kept, because the
-  // managers would not recognize a new key if this node later misses a CA rotation.
+  // Sign a new certificate, because the old certificate may have expired while there was no quorum to renew it. Keep
+  // the private key, because the managers would not recognize a new key if this node later missed a CA rotation.
   const previous = { key, validity: getValidity(certificate) };
   return {
     addresses: { ...addressFieldsOf(addresses), managers: [addresses.advertise] },
@@ -72,7 +72,8 @@ export async function recover(
   options: NodeOptions,
 ): Promise<Member> {
   await member.stop();
-  // Read only after the stop, because until then autolock may rotate the Raft key and the certificate may be renewed.
+  // Read the identity only after the node has stopped, because until then autolock may rotate the Raft key and the
+  // certificate may be renewed.
   const last = member.identity;
   const certificateFields = last.certificate === replaces ? signed : {};
   const identity = {
@@ -94,8 +95,8 @@ export function previousAddresses(identity: Identity, request: InitRequest): Par
   if (request.advertiseAddress !== "" || !isLocalAddress(getHost(advertise))) return {};
   const requestedListen = ["", "0.0.0.0:2377"].includes(request.listenAddress) ? listen : request.listenAddress;
   if (requestedListen === listen) return { defaults: { advertise, listen, dataPath } };
-  // The advertised address must follow a new --listen-addr, or other nodes would connect to an address that nothing
-  // listens on.
+  // If --listen-addr has changed, derive the advertised address from it again. Otherwise other nodes would connect to
+  // an address that nothing listens on.
   const host = isWildcard(getHost(requestedListen)) ? getHost(advertise) : "";
   return { defaults: { advertise: host, listen, dataPath: dataPath === getHost(advertise) ? "" : dataPath } };
 }

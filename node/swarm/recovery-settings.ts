@@ -9,7 +9,7 @@ import type { Availability } from "../../model/node/node.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 
-/** The changes that the other flags of `swarm init --force-new-cluster` make to the recovered swarm. */
+/** The settings that are passed together with `swarm init --force-new-cluster` and applied to the recovered swarm. */
 export interface RecoverySettings {
   readonly spec: SwarmSpec;
   readonly availability: Availability | undefined;
@@ -44,7 +44,7 @@ export async function prepareSettings(
   return { spec: { ...merged, Labels, CAConfig: config, EncryptionConfig: { AutoLockManagers } }, availability };
 }
 
-/** Running containers and the other nodes depend on these settings. */
+/** Throws if a flag would change a setting that running containers and the other nodes depend on. */
 function requireUnchanged<Value>(flag: string, requested: Value | undefined, current: Value): void {
   if (requested === undefined || isSame(requested, current)) return;
   const reason = `${flag} cannot change with --force-new-cluster: omit the flag to keep the current value (${String(current)})`;
@@ -52,8 +52,8 @@ function requireUnchanged<Value>(flag: string, requested: Value | undefined, cur
 }
 
 /**
- * Commits the settings that differ from `before`, the spec that they were merged into. The recovered manager must be the leader. Throws
- * UNAVAILABLE.
+ * Commits the recovery settings that differ from `before`, which is the swarm spec from before the recovery. The
+ * recovered manager must be the leader. Throws UNAVAILABLE.
  */
 export async function applySettings(
   manager: Manager,

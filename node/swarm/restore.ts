@@ -20,8 +20,9 @@ import { describeFirstManager } from "./create.ts";
 import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
 
 /**
- * The Raft index skips this far ahead of the backup's. Object versions are Raft indexes, and clients and nodes may hold
- * versions from after the backup. Such a version must never equal or exceed a version in the restored cluster.
+ * The restored cluster starts this many Raft indexes after the backup's index. Object versions are Raft indexes, and
+ * clients and nodes may still hold versions that were issued after the backup was taken. The gap ensures that those
+ * versions are lower than all new versions.
  */
 const indexGap = 1_000_000_000;
 
@@ -32,7 +33,8 @@ export interface PreparedRestore {
 }
 
 /**
- * Reads the whole backup, and makes this node its only manager in memory. Changes nothing on disk. Throws SkeinError.
+ * Reads the whole backup and builds, in memory, a cluster state with this node as the only manager. Changes nothing on
+ * disk. Throws SkeinError.
  */
 export async function prepareRestore(
   request: RestoreRequest,

@@ -25,8 +25,8 @@ export function addressFieldsOf({ advertise, listen, dataPath }: Addresses): {
 }
 
 /**
- * Starts a new swarm member. `prepare` runs the steps that may be rejected, and the identity is written to disk
- * afterwards.
+ * Starts this node as a new swarm member. `prepare` runs the steps that may fail, and the identity is written to disk
+ * only after they succeed.
  */
 export async function startMember(member: Member, prepare: () => Promise<void>): Promise<Member> {
   try {

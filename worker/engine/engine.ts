@@ -18,7 +18,7 @@ export interface Engine {
    * Returns the digest with which this image was pulled or pushed, or undefined if it was only built or loaded locally.
    */
   registryDigest(image: string): Promise<string | undefined>;
-  /** Has no time limit once the registry has responded. */
+  /** Pulls an image. The call has no time limit once the registry has responded. */
   pull(image: string, request: PullRequest): Promise<void>;
   /**
    * Throws "conflict" while a container uses the image, or if the image has another tag. Does nothing if it does not
@@ -35,8 +35,8 @@ export interface Engine {
   relabel?(containerId: string, paths: readonly string[]): Promise<void>;
   connect(containerId: string, attachment: EngineAttachment): Promise<void>;
   /**
-   * Does nothing if the container is already running. `waitSignal` works as in `create`, because a volume's server may
-   * be slow or down.
+   * Starts the container, or does nothing if it is already running. `waitSignal` works as in `create`, because the file
+   * server of a remote volume may be slow or down.
    */
   start(containerId: string, waitSignal?: AbortSignal): Promise<void>;
   /** Sends a signal. Does nothing if the container is not running or does not exist. */
@@ -75,7 +75,7 @@ export interface PullRequest {
   /** The value of the X-Registry-Auth header: base64url-encoded JSON. */
   readonly registryAuth: string | undefined;
   readonly signal: AbortSignal;
-  /** The first event follows the registry's first response. */
+  /** Called with pull progress. The first call happens after the registry's first response. */
   readonly onProgress?: (event: PullEvent) => void;
 }
 
@@ -125,7 +125,7 @@ export interface EngineVolume {
   readonly driver: string;
   /** The driver options that the volume was created with. */
   readonly options: Labels;
-  /** The volume's mount point on this host. It shows the content while a container uses the volume. */
+  /** The volume's mount point on this host. The volume's files are visible there while a container uses the volume. */
   readonly directory: string;
   readonly users: readonly VolumeUser[];
 }

@@ -69,7 +69,7 @@ export class RemoteEndpoint {
     const listen: FakeEndpoint["api"]["listen"] = async (socket, callerOf) => {
       const server = await base.api.listen(socket, callerOf);
       this.servers.push(server);
-      resolve((server.address() as AddressInfo).port); // The server listens on a TCP port, so its address is not a path.
+      resolve((server.address() as AddressInfo).port); // The cast is safe because the server listens on a TCP port, not on a Unix socket.
       return server;
     };
     const host = { kind: "tcp", address, port: requestedPort } as const;

@@ -2,8 +2,8 @@ import { checkEngineSupport } from "../../../model/service/engine-api.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 
 /**
- * Returns the reason why an engine with API 1.`minor` cannot run the spec, or undefined if it can. The engine itself
- * would silently ignore the field.
+ * Returns the reason why an engine with the given API minor version cannot run the spec, or undefined if the engine
+ * can. This check is needed because the engine would silently ignore an unsupported field.
  */
 export function findUnsupportedField(spec: TaskSpec, minor: number): string | undefined {
   const container = spec.ContainerSpec;
@@ -17,8 +17,8 @@ export function findUnsupportedField(spec: TaskSpec, minor: number): string | un
 }
 
 /**
- * Returns an error message if the engine's create warnings show that it discarded one of the spec's limits. Memory, PID
- * and swappiness settings only cause warnings: see model/service/unsupported-limits.ts.
+ * Returns an error message if the engine's warnings from container creation show that it ignored the CPU or swap limit.
+ * Ignored memory, PID and swappiness settings are not errors; see model/service/unsupported-limits.ts.
  */
 export function findDiscardedLimit({ Resources }: TaskSpec, warnings: readonly string[]): string | undefined {
   const findWarning = (field: string, pattern: RegExp): string | undefined => {

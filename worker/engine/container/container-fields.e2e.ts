@@ -48,7 +48,7 @@ test.each(unstartedCases)("$what", async (field) => {
   expect((await call("GET", `/containers/${id}/json`))["HostConfig"]).toMatchObject(field.body.HostConfig ?? {});
 });
 
-test("applies a field that older engines lack, or rejects it by name", async () => {
+test("applies a field that older engines do not support, or fails with an error that names the field", async () => {
   const Healthcheck = { Test: ["CMD", "true"], StartPeriod: 1_000_000_000, StartInterval: 5_000_000 };
   const outcome = await createAndInspect({ what: "", container: { Healthcheck }, body: {} }).then(
     (inspected) => inspected["Config"],

@@ -21,7 +21,7 @@ export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown
   const [first] = plan.networking.attachments;
   return compact({
     Image: spec.Image,
-    // As in Docker's services, Command replaces the image's entrypoint, and Args its command.
+    // As in Docker Swarm, `Command` replaces the image's entrypoint, and `Args` replaces the image's command.
     Entrypoint: spec.Command,
     Cmd: spec.Args,
     Hostname: spec.Hostname,
@@ -58,7 +58,7 @@ export function endpointSettings({
 }
 
 const nanosPerSecond = 1_000_000_000;
-/** The smallest memory limit or reservation that the engine accepts. */
+/** The smallest memory limit or reservation that the Docker Engine accepts. */
 const memoryMin = 6 * 1024 * 1024;
 
 function hostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<Record<string, unknown>> {
@@ -179,7 +179,10 @@ function decodeBase64(base64: string): string {
   return new TextDecoder().decode(Uint8Array.from(atob(base64), (character) => character.charCodeAt(0)));
 }
 
-/** Only HostConfig.Tmpfs takes options other than size and mode. */
+/**
+ * Returns whether a tmpfs mount must be passed in HostConfig.Tmpfs, because HostConfig.Mounts supports no options other
+ * than size and mode.
+ */
 function needsTmpfsTable(mount: Mount): boolean {
   return mount.Type === "tmpfs" && (mount.TmpfsOptions?.Options ?? []).length > 0;
 }

@@ -12,13 +12,13 @@ const defaultEntries = [
 const target = "/etc/hosts";
 
 /**
- * Whether Skein writes the container's /etc/hosts. Applications advertise the address that their own hostname resolves
- * to. The engine lists the addresses of all networks in random order, so with several networks that address would be
- * arbitrary.
+ * Returns whether Skein must write the container's /etc/hosts. Applications advertise the address that their own
+ * hostname resolves to. With several networks that address would be arbitrary, because the engine lists the addresses
+ * of all networks in random order.
  */
 export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networking" | "spec">): boolean {
   const { Hosts = [], Mounts = [] } = spec.ContainerSpec;
-  // Only the engine can resolve "host-gateway".
+  // Leave the file to the engine if an entry uses "host-gateway", because only the engine can resolve that name.
   const hasOnlyAddresses = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
   return (
     networking.attachments.length > 1 &&

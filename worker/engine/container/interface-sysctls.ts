@@ -5,8 +5,8 @@ const endpointSysctlsMinor = 48;
 const option = "com.docker.network.endpoint.sysctls";
 
 /**
- * Moves eth0's sysctls to where an engine with API 1.`minor` expects them. Newer engines take them as an option of the
- * first network, with IFNAME in place of the interface name.
+ * Moves the sysctls for eth0 to the place where the engine's API version expects them. Newer engines take them as a
+ * driver option of the first network, with IFNAME in place of the interface name.
  */
 export function withInterfaceSysctls(plan: ContainerPlan, minor: number): ContainerPlan {
   const all = Object.entries(plan.spec.ContainerSpec.Sysctls ?? {});
@@ -14,7 +14,7 @@ export function withInterfaceSysctls(plan: ContainerPlan, minor: number): Contai
   const [first, ...others] = plan.networking.attachments;
   if (minor < endpointSysctlsMinor || moved.length === 0 || first === undefined) return plan;
   const settings = moved.map(([name, value]) => `${name.replace(firstInterfacePattern, "$1.IFNAME.")}=${value}`);
-  // Later values win, and the user's per-network values are more specific.
+  // The user's per-network sysctls go last so that they take precedence, because they are more specific.
   const given = first.driverOptions?.[option] ?? "";
   const combined = [...settings, given].filter((entry) => entry !== "").join(",");
   const attachment = { ...first, driverOptions: { ...first.driverOptions, [option]: combined } };

@@ -14,7 +14,8 @@ export function toMountBody(mount: Mount): Readonly<Record<string, unknown>> {
         Propagation: bind.Propagation ?? "",
         NonRecursive: bind.NonRecursive ?? false,
         ...(bind.CreateMountpoint && { CreateMountpoint: true }),
-        // An engine that does not support this field never makes read-only mounts recursive.
+        // It is safe to send this field to older engines that ignore it, because those engines never make read-only
+        // mounts recursive.
         ...(bind.ReadOnlyNonRecursive && { ReadOnlyNonRecursive: true }),
         ...(bind.ReadOnlyForceRecursive && { ReadOnlyForceRecursive: true }),
       },

@@ -39,7 +39,7 @@ import {
 import { relabel } from "./selinux.ts";
 import { DockerVolumeStore, storeIdOf } from "./volume-store.ts";
 
-/** A client for Docker Engine 20.10 or newer on a Unix socket. Responses are cast to the types in docker-shapes.ts. */
+/** A client for Docker Engine 20.10 or newer on a Unix socket. Responses are cast to the types in responses.ts. */
 export class DockerEngine implements Engine {
   readonly volumeStore: DockerVolumeStore;
   readonly #http: DockerHttp;
@@ -56,8 +56,8 @@ export class DockerEngine implements Engine {
   }
 
   /**
-   * Cached until the engine restarts, reloads its configuration, or enables or disables a plugin, because the engine
-   * starts three processes for each response.
+   * The result is cached because the engine starts three processes for each /info request. The cache is cleared when
+   * the engine restarts, reloads its configuration, or enables or disables a plugin.
    */
   async info(): Promise<EngineInfo> {
     const info = this.#info ?? this.#fetchInfo();
@@ -162,7 +162,7 @@ export class DockerEngine implements Engine {
   }
 
   events(label: string, signal: AbortSignal): Promise<AsyncIterable<ContainerEvent>> {
-    // A new subscription may follow an engine upgrade.
+    // Detect the API version again, because the event stream may have ended due to an engine upgrade.
     this.#http.resetVersion();
     return this.#events({ label: [label] }, signal);
   }

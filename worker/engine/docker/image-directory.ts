@@ -18,7 +18,7 @@ export function imageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInfo, 
     ([name, value]) => name === "driver-type" && value.startsWith("io.containerd.snapshotter"),
   );
   if (!usesContainerdStore) return DockerRootDir;
-  // An engine that finds no containerd at startup runs its own, which uses this directory.
+  // If the engine finds no system containerd at startup, it starts its own containerd, which uses this directory.
   const own = `${DockerRootDir}/containerd/daemon`;
   if (existsSync(own)) return own;
   return existsSync(settings) ? parseContainerdRoot(readFileSync(settings, "utf8")) : defaultDirectory;

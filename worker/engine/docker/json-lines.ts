@@ -3,8 +3,8 @@ import { toUnavailableError } from "../../../base/io/docker-client.ts";
 import { limits } from "../../../base/limit.ts";
 
 /**
- * Parses a stream of JSON lines, and yields each value when its line is complete. Throws EngineError "unavailable" when
- * the stream breaks.
+ * Parses a stream of JSON lines, and yields each value when its line is complete. Throws an EngineError of kind "away"
+ * (engine unavailable) when the stream breaks.
  */
 export async function* jsonLines(stream: AsyncIterable<unknown>): AsyncIterable<unknown> {
   const decoder = new TextDecoder();

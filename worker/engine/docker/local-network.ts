@@ -4,8 +4,9 @@ import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkResponse } from "./responses.ts";
 
 /**
- * Adds the settings of the network's config-only network, if it has one, to the create request. They are copied,
- * because the engine accepts no labels together with `ConfigFrom`, and Skein identifies its networks by label.
+ * If the network refers to a config-only network, copies the settings of that network into the create request.
+ * `ConfigFrom` cannot be used, because the engine does not accept labels together with it, and Skein identifies its
+ * networks by label.
  */
 export async function withConfig(
   body: Readonly<Record<string, unknown>>,
@@ -23,10 +24,13 @@ export async function withConfig(
   );
 }
 
-/** Adds the network's name to an error from one of the engine's built-in drivers, which omit it. */
+/**
+ * Adds the network's name to an error from one of the engine's built-in network drivers, because their errors do not
+ * name the network.
+ */
 export function withNetworkName(error: unknown, { name, driver }: EngineNetwork): unknown {
   if (!(error instanceof EngineError) || error.kind === "away" || !localDrivers.includes(driver)) return error;
-  // The engine interprets an unknown parent interface as a VLAN to create.
+  // If the parent interface does not exist, the engine tries to create it as a VLAN and reports a misleading error.
   const reason = error.message.replace(/invalid subinterface vlan name ([^\s,]+),.*/, "interface $1 does not exist");
   return new EngineError(error.kind, `failed to create ${driver} network ${name} on this node: ${reason}`, error);
 }

@@ -27,7 +27,7 @@ test.each([1, 3, 7, 8, 9, two.length])("decodes frames that arrive in chunks of 
   ]);
 });
 
-test("splits a TTY log into lines without frames", () => {
+test("splits the log of a TTY container, which has no frame headers, into lines", () => {
   const frames = new LogFrames(true);
   expect(frames.push(encode("T1 a b")).map(plain)).toEqual([]);
   expect(frames.push(encode("c\r\nT2 d\r\n")).map(plain)).toEqual([

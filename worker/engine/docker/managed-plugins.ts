@@ -34,7 +34,8 @@ export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed:
         return capability === undefined ? [] : [{ type: typeNames[capability] ?? capability, name }];
       }),
     );
-  // Sorted, because the engine's order is random, and a changed description is written to the Raft log.
+  // The plugins are sorted because the engine lists them in random order, and every change to the node description is
+  // written to the Raft log.
   const byKey = new Map([...listed, ...managed].map((plugin) => [`${plugin.type} ${plugin.name}`, plugin]));
   return [...byKey].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, plugin]) => plugin);
 }

@@ -28,9 +28,9 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
 }
 
 /**
- * Older versions created attachable networks, and the flag cannot be changed. Returns whether the network was removed.
- * The network is kept while any container refers to it, because a stopped container cannot start after its network's ID
- * has changed.
+ * Older Skein versions created networks as attachable, and that flag cannot be changed, so such a network is removed
+ * and recreated. Returns whether the network was removed. The network is kept while any container refers to it, because
+ * a stopped container cannot start after its network's ID has changed.
  */
 async function removeIfAttachable(http: DockerHttp, found: NetworkResponse, ownerLabel: string): Promise<boolean> {
   if (found.Attachable !== true || found.Labels?.[ownerLabel] === undefined) return false;
@@ -52,7 +52,8 @@ function isPredefined({ name, driver }: EngineNetwork): boolean {
 }
 
 /**
- * Inspects the network with exactly this name. If there is none, the engine treats a name such as "db" as an ID prefix.
+ * Inspects the network with exactly this name. The name in the response is checked because, if no network has the name,
+ * the engine treats a name such as "db" as an ID prefix.
  */
 async function inspect(http: DockerHttp, name: string): Promise<NetworkResponse | undefined> {
   try {
@@ -65,8 +66,8 @@ async function inspect(http: DockerHttp, name: string): Promise<NetworkResponse 
 }
 
 /**
- * Docker Engine 29 shows a config-only network's subnets only on networks created from it, so this creates a temporary
- * network.
+ * Reads the settings of a config-only network. Docker Engine 29 does not show the subnets of such a network directly,
+ * so this function creates a temporary network from it and inspects that network.
  */
 async function readConfig(
   http: DockerHttp,
@@ -113,7 +114,7 @@ export async function removeDockerNetwork(http: DockerHttp, name: string): Promi
 }
 
 function isSame(found: NetworkResponse, desired: EngineNetwork): boolean {
-  // Engines modify the settings of local networks, so the label identifies the swarm network instead.
+  // Compare networks with built-in drivers only by their network id label, because the engine modifies their settings.
   const id = localDrivers.includes(desired.driver) ? desired.labels["skein.network"] : undefined;
   if (id !== undefined) return found.Labels?.["skein.network"] === id;
   const subnets = (found.IPAM.Config ?? []).map(({ Subnet }) => Subnet);
@@ -136,8 +137,8 @@ function createBody(network: EngineNetwork, ownerLabel: string): Readonly<Record
     CheckDuplicate: true,
     Driver: driver,
     Internal: internal,
-    // When the engine leaves its built-in swarm, it disconnects all containers from attachable networks, even local
-    // ones.
+    // The network must not be attachable. When the engine leaves its built-in swarm mode, it disconnects all containers
+    // from attachable networks, including local networks.
     Attachable: false,
     IPAM: { Driver: ipamDriver, Config: pools },
     ...(network.ipv6 !== undefined && { EnableIPv6: true }),

@@ -177,7 +177,10 @@ function hasSecurityOption({ SecurityOptions }: InfoResponse, name: string): boo
   return (SecurityOptions ?? []).some((option) => option.split(",").includes(`name=${name}`));
 }
 
-/** The API has no field for the mapping, but with userns-remap the engine's data is in a subdirectory named "UID.GID". */
+/**
+ * Returns the host UID and GID of container root with userns-remap. The API does not report the mapping, but the
+ * engine's data directory is then named "UID.GID".
+ */
 function remappedRoot({ DockerRootDir }: InfoResponse): Pick<EngineInfo, "remappedRoot"> {
   const [, uid, gid] = /\/(\d+)\.(\d+)$/.exec(DockerRootDir) ?? [];
   return uid === undefined ? {} : { remappedRoot: { uid: Number(uid), gid: Number(gid) } };

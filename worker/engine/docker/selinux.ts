@@ -4,8 +4,9 @@ import { EngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 
 /**
- * Applies a container's SELinux label to files, as Swarm does for secrets and configs. The engine only relabels
- * `Binds`, which allow no colon in a path and turn a missing file into an empty directory.
+ * Applies a container's SELinux label to files, as Docker Swarm does for secrets and configs. The engine can relabel
+ * only mounts in `Binds`, which Skein avoids because their paths cannot contain a colon and a missing file becomes an
+ * empty directory.
  */
 export async function relabel(paths: readonly string[], mountLabel: string): Promise<void> {
   if (paths.length === 0 || mountLabel === "") return;

@@ -22,7 +22,9 @@ interface RunningContainer {
 
 /** Engines drop events during bursts, so the volumes are also listed at this interval. */
 const relistMs = 5 * 60_000;
-/** The engine emits no event for the first file in a volume, so empty volumes are checked at this interval. */
+/**
+ * The engine emits no event when the first file is written to a volume, so empty volumes are checked at this interval.
+ */
 const recheckMs = 3_000;
 
 /** Docker Engine's volumes. Their files are read from the host's file system. */
@@ -71,7 +73,7 @@ export class DockerVolumeStore implements VolumeStore {
           return convertVolume(volume, withoutFiles.has(volume) ? unwritten : "data");
         });
         const isWatchingFiles = withoutFiles.size > 0;
-        // With 1,000 empty volumes, the interval is ten times longer.
+        // The interval grows with the number of empty volumes. With 1,000 empty volumes, it is ten times longer.
         const delayMs = isWatchingFiles ? Math.max(recheckMs, 30 * withoutFiles.size) : relistMs;
         await changes.wait(delayMs, { forContainers: isWatchingFiles });
       }
@@ -127,7 +129,10 @@ class VolumeEvents {
     return changed;
   }
 
-  /** Waits for a volume event, at most `ms`. Container events come in bursts, so they only shorten the wait. */
+  /**
+   * Waits up to `ms` for a volume event. A container event shortens the wait instead of ending it, because container
+   * events come in bursts.
+   */
   async wait(ms: number, { forContainers }: { readonly forContainers: boolean }): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = setTimeout(resolve, ms);
@@ -154,8 +159,8 @@ class VolumeEvents {
 }
 
 /**
- * Identifies an engine's data directory. The engine ID alone is not enough, because before version 23 it is stored in
- * /etc/docker and survives the loss of the data directory.
+ * Returns an identifier for an engine's data directory. The engine ID alone is not enough, because before version 23
+ * the ID is stored in /etc/docker and stays the same when the data directory is lost.
  */
 export async function storeIdOf({
   ID,
@@ -175,7 +180,10 @@ function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content:
   return { name: Name, content: isLocal ? content : "remote", ...(stack !== undefined && { stack }) };
 }
 
-/** Undefined if the volume's files are visible only while a container mounts the volume, or are not on this host. */
+/**
+ * Returns the host directory with the volume's files. Returns undefined if the files are visible only while a container
+ * mounts the volume, or are not on this host.
+ */
 function directoryOf({ Driver, Options, Mountpoint }: ListedVolume): string | undefined {
   const { device = "", o = "" } = Options ?? {};
   if (!isLocalVolume(Driver, Options ?? {})) return undefined;

@@ -1,8 +1,8 @@
 import type { ContainerSpec, Mount, TaskSpec } from "../../../model/service/spec.ts";
 
 /*
- * Maps a container spec field to its part of the create request. Two tests use these cases: one checks the request, and
- * the other inspects the container on a real engine.
+ * A test case that maps a container spec field to the corresponding fields of the create request. Two tests use these
+ * cases: one checks the request, and the other inspects the container on a real engine.
  */
 
 export interface FieldCase {
@@ -196,7 +196,7 @@ export const kernelCases: readonly FieldCase[] = [
   taskCase("swappiness", { Resources: { MemorySwappiness: 10 } }, { MemorySwappiness: 10 }),
 ];
 
-/** Containers that not every host can start, so the test only creates them. */
+/** Cases for containers that some hosts cannot start. The test only creates these containers. */
 export const unstartedCases: readonly FieldCase[] = [
   hostConfigCase("privileged", { Labels: { "skein.privileged": "true" } }, { Privileged: true }),
   hostConfigCase(
@@ -213,7 +213,7 @@ export const unstartedCases: readonly FieldCase[] = [
 
 export const fieldCases: readonly FieldCase[] = [...process, ...host, ...privileges, ...mounts, ...resources];
 
-/** Fields without a case here, because the worker mounts secrets and configs as files. */
+/** The fields that have no test case here, because the worker mounts secrets and configs as files. */
 export const workerFields: readonly (keyof ContainerSpec)[] = ["Secrets", "Configs"];
 
 /** All container spec fields. Adding a field to the model fails to compile until it is listed here. */

@@ -117,7 +117,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect(await engine.list(ownerLabel)).toEqual([]);
     });
 
-    test("keeps a volume unchanged while it is in use, and removes it afterwards", async () => {
+    test("keeps a volume's original options while it is in use, and removes it only when it is unused", async () => {
       const { engine } = fixture;
       const withVolume = (o: string): Partial<ContainerSpec> => {
         const Options = { type: "tmpfs", device: "tmpfs", o };
@@ -242,7 +242,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect(await engine.networks(ownerLabel)).toEqual([]);
     });
 
-    test("recreates a changed network, and connects a second network before the start", async () => {
+    test("recreates a network whose settings changed, and connects a container to a second network before it starts", async () => {
       const { engine, network } = fixture;
       const second = { ...network, name: `${network.name}-2`, subnet: "172.31.252.0/24", gateway: "172.31.252.1" };
       await engine.ensureNetwork(network, ownerLabel);

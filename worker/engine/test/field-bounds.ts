@@ -62,7 +62,7 @@ export const acceptedCases: readonly BoundCase[] = [
   ...resourceCases([
     { Limits: { NanoCPUs: 0, MemoryBytes: 0, Pids: -1 } },
     { Limits: { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte, Pids: 5 }, SwapBytes: 0 },
-    // More than any host has.
+    // These limits exceed the resources of any host.
     { Limits: { NanoCPUs: 1e18, MemoryBytes: 2 ** 62, Pids: 2 ** 50 } },
     { Limits: { MemoryBytes: 2 ** 61 }, SwapBytes: 2 ** 62 + 2 ** 61 },
     { Limits: { MemoryBytes: 8 * mebibyte }, Reservations: { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte } },
@@ -170,7 +170,7 @@ export const nodeDependentCases: readonly BoundCase[] = [
   ...mountCases([
     { Type: "bind", Target: "/b", Source: "/not/there", BindOptions: { Propagation: "shared" } },
     { Type: "volume", Target: "/v", Source: "of/a plugin" },
-    // The options only matter if the volume does not exist yet.
+    // The driver options matter only if the volume does not exist yet.
     { Type: "volume", Target: "/v", Source: "there", VolumeOptions: { DriverConfig: { Options: { type: "nfs" } } } },
     {
       Type: "volume",
