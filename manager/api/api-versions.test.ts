@@ -61,7 +61,7 @@ test("hides other stacks' objects in disk usage summaries", async () => {
   }
 });
 
-test("counts each image's containers from API 1.51 on", async () => {
+test("reports the number of containers per image for API 1.51 and later", async () => {
   expect((await endpoint.get("/v1.51/images/json")).value).toMatchObject([{ Containers: 2 }, { Containers: 0 }]);
   expect((await endpoint.get("/v1.50/images/json")).value).toEqual(documents["/images/json"]);
 });
@@ -73,7 +73,7 @@ test.each([
   ["GET", "/containers/a/logs?format=json", undefined, "format needs engine API 1.54"],
   ["POST", "/containers/a/update", { BlkioDeviceReadBps: [{ Path: "/dev/sda", Rate: 1 }] }, "BlkioDeviceReadBps needs"],
   ["POST", "/networks/a/connect", { EndpointConfig: { MacAddress: "02:00:00:00:00:01" } }, "MacAddress needs"],
-])("rejects %s %s, which the engine would ignore", async (method, path, body, message) => {
+])("rejects %s %s, because the older engine would silently ignore it", async (method, path, body, message) => {
   const reply = await endpoint.send(method, `/v1.55${path}`, body, { "content-type": "application/json" });
   expect(reply).toMatchObject({ status: 400, text: expect.stringContaining(message) });
 });
@@ -96,7 +96,7 @@ test.each([
   expect(Buffer.concat(await reply.toArray()).toString()).toBe(`${separator}{"a":1}\n${separator}{"a":2}\n`);
 });
 
-test("forwards a request in a version that an older leader accepts, and keeps the client's version for a new leader", async () => {
+test("caps the API version in a forwarded URL for older leaders, and passes the client's version to newer leaders", async () => {
   const leader = await FakeEndpoint.start();
   leader.manager.put("network", sample.network("n".repeat(25), "front"));
   const paths: string[] = [];

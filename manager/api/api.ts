@@ -78,8 +78,8 @@ export interface Api {
   listen(socket: ApiSocket, authenticate?: Authenticator): Promise<Server>;
   /**
    * Serves a request that a follower forwarded, and never forwards it again. Throws NO_LEADER if this manager is not
-   * the leader and did nothing, or OUTCOME_UNKNOWN. The call is canceled when `signal` aborts or the reader abandons
-   * the body.
+   * the leader and did nothing, or OUTCOME_UNKNOWN. The call is canceled when `signal` aborts or the caller stops
+   * reading the response body.
    */
   handle(request: ForwardedRequest, signal?: AbortSignal): Promise<ForwardedResponse>;
   /** Cancels all calls and closes all connections. */
@@ -103,8 +103,8 @@ export function createApi(options: ApiOptions): Api {
     const local = matchLocalRoute(call.method, call.path);
     requireRole(call.caller, (local ?? matchClusterRoute(call.method, call.path))?.route, call);
     if (local === undefined) return context.cluster(call);
-    // On NOT_FOUND, an earlier attempt of the same idempotent request may have removed the object. Only the managers
-    // have that result.
+    // If a retried request with an idempotency key gets NOT_FOUND locally, its first attempt may have removed the
+    // object. Ask the managers then, because they store the result of that attempt.
     const isShared = hasIdempotencyKey(call) && matchClusterRoute(call.method, call.path) !== undefined;
     const missing: readonly ErrorCode[] = isShared ? ["NOT_FOUND"] : [];
     const limited = { ...context, engine: context.engines.getLocalEngine(call.caller) };
@@ -209,7 +209,10 @@ interface ClusterRequest {
 
 type Follower = ClusterAccess & { readonly kind: "follower" };
 
-/** Returns undefined if the leader was lost and a retry is safe, because the call had no effect or is idempotent. */
+/**
+ * Makes one attempt to serve a cluster route. Returns undefined if the leader changed and a retry is safe, because the
+ * call had no effect or is idempotent.
+ */
 async function tryClusterRoute({ node, route, call, within }: ClusterRequest): Promise<ApiResponse | undefined> {
   const retryIfUnknown: readonly ErrorCode[] = isIdempotent(call) ? ["OUTCOME_UNKNOWN"] : [];
   const retryIfLeaderLost: readonly ErrorCode[] = ["NO_LEADER", ...retryIfUnknown];

@@ -43,8 +43,8 @@ export interface NodeBackend {
    */
   waitUntilSettled(): Promise<void>;
   /**
-   * Returns the destination for cluster calls. Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY, MANAGER_STARTING,
-   * or NO_LEADER after waiting for a leader.
+   * Returns where cluster API calls must be served: on this manager if it is the leader, or else through the leader.
+   * Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY, MANAGER_STARTING, or NO_LEADER after waiting for a leader.
    */
   access(signal: AbortSignal): Promise<ClusterAccess>;
   /**
@@ -52,7 +52,10 @@ export interface NodeBackend {
    * the leader's NOT_FOUND, FORBIDDEN or BAD_REQUEST error, NO_LEADER, NOT_IN_SWARM, or the signal's reason.
    */
   attach(request: AttachmentRequest, signal: AbortSignal): Promise<Attachment>;
-  /** Removes an attachment whose container was not created. Never rejects: without a leader, the node retries later. */
+  /**
+   * Removes the network attachment of a container that could not be created. Never rejects: without a leader, the node
+   * retries later.
+   */
   detach(id: ServiceId): Promise<void>;
   /**
    * Finds a local container's attachment by the container's ID and its `skein.attachment` label, without contacting a
@@ -86,10 +89,10 @@ export interface AttachmentRequest {
   readonly Container?: string;
   /** The networks by ID or name, in the container's order, each with the container's aliases. */
   readonly Networks: readonly NetworkAttachmentConfig[];
-  /** For leaders of older versions, which ignore `Bindings`. */
+  /** The published ports, for leaders that run an older version and ignore `Bindings`. */
   readonly Ports: readonly AttachedPort[];
   readonly Bindings?: readonly PortBinding[];
-  /** See the "attach" command. */
+  /** Whether the container is about to start or remains stopped. See the "attach" command. */
   readonly Phase?: "start" | "stopped";
 }
 
@@ -97,7 +100,7 @@ export interface AttachmentRequest {
 export interface AttachedPort {
   readonly Protocol: PortConfig["Protocol"];
   readonly TargetPort: number;
-  /** 0 lets the managers choose. */
+  /** The port on the host, or 0 to let the managers choose a port. */
   readonly PublishedPort: number;
 }
 
@@ -108,7 +111,10 @@ export interface Attachment {
   readonly networking: ContainerNetworking;
 }
 
-/** An unconfirmed leader. Its state may be stale, because another leader may have been elected. */
+/**
+ * A manager that considers itself the leader, without confirmation from a quorum. Its state may be stale, because
+ * another leader may have been elected.
+ */
 export interface PresumedLeader {
   readonly manager: ManagerBackend;
   /**
@@ -225,8 +231,8 @@ export interface ManagerBackend extends ReadBackend {
   /** Resolves when committed. Throws SkeinError. */
   submit(command: Command, signal: AbortSignal): Promise<CommandResult>;
   /**
-   * Records a no-op update. The record is lost on a leader change, which is harmless because tools check right after
-   * their update.
+   * Records that an update changed nothing. The record is lost on a leader change, which is harmless because tools
+   * inspect the service right after updating it.
    */
   recordNoOpUpdate(service: Service): void;
   /** The moves that would spread a service's tasks evenly. */
@@ -235,7 +241,7 @@ export interface ManagerBackend extends ReadBackend {
   explain(service: Service): readonly NodeFit[];
   /** Predicts what would happen to each service's tasks on the node if the node failed. */
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
-  /** Returns undefined while the node has no session. */
+  /** Returns a client for sending queries to the node, or undefined while the node has no session. */
   questionsOf(node: NodeId): NodeClient | undefined;
   /** Generates a join token for this cluster's root CA. */
   mintToken(): string;
@@ -272,7 +278,7 @@ export interface LogsRequest {
   readonly resume?: LogResume;
 }
 
-/** The progress of a client that follows logs. */
+/** How far a client has read the logs that it follows, so that the stream can resume after a leader change. */
 export interface LogResume {
   readonly startedAt: Instant;
   /** False in the client's first request. */
@@ -297,7 +303,7 @@ export type LogRecord =
       /** The line without its timestamp, including the newline. */
       readonly text: Uint8Array;
     })
-  /** The docker CLI exits on an error, and continues after a warning. */
+  /** The docker CLI exits when it receives an error, but continues after a warning. */
   | { readonly kind: "error"; readonly message: string }
   | (LogOrigin & {
       readonly kind: "warning";
@@ -306,7 +312,7 @@ export type LogRecord =
       /** Set if this record resolves the previous warning for the same node. */
       readonly isResumed?: boolean;
     })
-  /** Informs the resuming manager that the task's log is complete or that the task no longer exists. */
+  /** Notifies the manager that serves the client that the task's log is complete, or that the task no longer exists. */
   | { readonly kind: "finished" | "removed"; readonly taskId: TaskId }
   | { readonly kind: "heartbeat" };
 
@@ -342,8 +348,8 @@ export interface NodeClient {
 export type UsageSubject = { readonly service: ServiceId } | { readonly node: NodeId; readonly task?: TaskId };
 
 /**
- * Provides the resource usage of nodes and tasks. Nodes that are unresponsive or too old are omitted. It does no access
- * control, so routes must request only objects that the caller may see.
+ * Provides the resource usage of nodes and tasks. Nodes that do not respond or run an older version are omitted. There
+ * is no access control here, so routes must request only objects that the caller may see.
  */
 export interface UsageBackend {
   /** Requests the usage over the last few seconds from these nodes. */

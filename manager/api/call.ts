@@ -13,7 +13,7 @@ export interface Call {
   readonly query: URLSearchParams;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
-  /** Replaces `body` with a stream for backup uploads. */
+  /** For backup uploads, the request body as a stream. It is used instead of `body`. */
   readonly upload?: AsyncIterable<Uint8Array>;
   /** The requested API version is 1.<minor>. */
   readonly minor: number;

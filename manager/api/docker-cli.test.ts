@@ -119,7 +119,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     expect(out).toContain("PublishedPort = 8080");
   });
 
-  test("reports an identical previous spec after a no-op update, which tools use to detect it", async () => {
+  test("reports a previous spec equal to the current spec after a no-op update, because tools detect no-op updates that way", async () => {
     const image = (spec: string): string => `{{.${spec}.TaskTemplate.ContainerSpec.Image}}`;
     const format = `${image("PreviousSpec")} ${image("Spec")}`;
     expect((await run("service", "inspect", "shop_web", "--format", format)).code).toBe(1);
@@ -192,7 +192,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     ]);
   });
 
-  test("service scale sends the version that it read", async () => {
+  test("service scale sends the object version from its earlier inspect request", async () => {
     await run("service", "scale", "--detach", "shop_web=5");
     expect(endpoint.manager.commands).toMatchObject([
       {

@@ -8,8 +8,8 @@ import type { Labels } from "../../model/cluster/meta.ts";
 export type Filters = ReadonlyMap<string, readonly string[]>;
 
 /**
- * Reads `?filters=`: {"key":{"value":true}} or the older {"key":["value"]}. Throws BAD_REQUEST, also for keys not
- * in `known`.
+ * Reads `?filters=`, in the format {"key":{"value":true}} or the older {"key":["value"]}. Throws BAD_REQUEST if it is
+ * malformed or has a key that is not in `allowedKeys`.
  */
 export function readFilters(query: URLSearchParams, allowedKeys: readonly string[]): Filters {
   const filters = parseFilters(query.get("filters") ?? "");
@@ -55,14 +55,14 @@ export function hasLabels(filters: Filters, key: string, labels: Labels): boolea
 }
 
 /**
- * Like hasLabels, but "key=" matches only an empty value. Used for object types that engines also have, because engines
- * filter this way.
+ * Like hasLabels, but "key=" matches only an empty value, as in Docker Engine. Used for object types that also exist on
+ * an engine, such as networks.
  */
 export function hasExactLabels(filters: Filters, key: string, labels: Labels): boolean {
   return (filters.get(key) ?? []).every((selector) => hasExactLabel(selector, labels));
 }
 
-/** Whether the labels match any filter value. Prune skips such objects. */
+/** Whether the labels match at least one value of the filter. Prune uses this for `label!`, to skip such objects. */
 export function hasAnyLabel(filters: Filters, key: string, labels: Labels): boolean {
   return (filters.get(key) ?? []).some((named) => hasExactLabel(named, labels));
 }

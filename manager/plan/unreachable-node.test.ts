@@ -55,7 +55,7 @@ test.each([
   ["overlay", { meshReach: "probing", localAddress: "172.31.0.5" }, undefined, false],
   ["overlay", {}, behindRouter, true],
 ] as const)(
-  "for a task with %s on a node that reports %j from %s, allows placement: %s",
+  "decides whether a task with %s is placed on a node that reports %j from %s: %s",
   (uses, part, address, expected) => {
     const world = withWorker();
     report(world, part, address);

@@ -37,7 +37,7 @@ test.each([
   ["GET", "/networks/NAME"],
   ["DELETE", "/services/NAME"],
   ["POST", "/services/create"],
-])("reports another stack's object as not found: %s %s", async (method, path) => {
+])("reports an object of another stack as not found: %s %s", async (method, path) => {
   endpoint.caller = authenticate("shop");
   const labels = { Labels: getLabels("bank") };
   const json = { "content-type": "application/json" };
@@ -68,7 +68,7 @@ test.each([
   }
 });
 
-test("explains why a node does not fit without naming other stacks' services", async () => {
+test("omits the services of other stacks when explaining why a node cannot run a task", async () => {
   endpoint.caller = authenticate("shop");
   endpoint.manager.put("service", sample.service("shopweb", sample.spec("shop_web", { Labels: getLabels("shop") })));
   const [verdict] = endpoint.manager.explain(sample.service("x", sample.spec("x")));

@@ -39,15 +39,16 @@ export function withAuthorization(route: ClusterRoute): ClusterRoute {
 }
 
 function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
-  // Older managers forward only root's requests and send no caller name.
+  // An empty name comes from a manager with an older version, which forwards only root's requests and sends no caller
+  // name.
   const by = name === "" ? "root" : name;
   return from === undefined ? { by } : { by, askedFrom: from };
 }
 
 /**
- * Hides other stacks' names in the leader's errors, such as the service that already publishes a port. The leader
- * validates against the full cluster state. Errors without hidden names pass unchanged, because rewriting them would
- * reveal that something exists.
+ * Redacts the names of other stacks' objects from the leader's errors, such as the service that already publishes a
+ * port. Such names can appear because the leader validates against the full cluster state. Errors without such names
+ * are not rewritten, because a changed error would itself reveal that something is hidden.
  */
 async function withRedactedErrors<Result>(caller: Caller, all: View, work: () => Promise<Result>): Promise<Result> {
   try {

@@ -22,8 +22,8 @@ export const deniedRequestsRoute: ClusterRoute = {
 
 const flushIntervalMs = 5_000;
 /**
- * Batch limits. Each caller gets a line for each of `kindsMax` distinct requests, and then one per further reason, up
- * to `linesMax`.
+ * The limits of one batch. Each caller gets its own audit entry for up to `kindsMax` distinct requests. Further
+ * requests are merged into one entry per reason, up to `linesMax` entries in total.
  */
 const callersMax = 20;
 const kindsMax = 5;
@@ -36,7 +36,8 @@ function getKey({ asked: requested, reason }: Line): string {
 }
 
 /**
- * Returns the line under which a denied request is counted. Requests with different reasons never share a reason text.
+ * Returns the audit entry under which a denied request is counted. A request is never counted under the reason of a
+ * different request.
  */
 function selectLine(lines: ReadonlyMap<string, unknown>, line: Line): Line {
   if (lines.has(getKey(line)) || lines.size < kindsMax) return line;
@@ -71,7 +72,7 @@ export class DeniedRequestRecorder {
     if (!(error instanceof PermissionDeniedError)) return;
     const by = this.#pending.has(name) || this.#pending.size < callersMax ? name : "other callers";
     const kinds = this.#pending.get(by) ?? new Map<string, DeniedRequest>();
-    // The query is omitted, because some clients put the whole request content there.
+    // Omit the query string, because some clients put the whole request content in it.
     const route = `${method} ${splitVersion(splitUrl(url).path).path}`.slice(0, limits.auditedTextMax);
     const reason = error.message.slice(0, limits.auditedTextMax);
     const line = selectLine(kinds, { asked: route, reason });

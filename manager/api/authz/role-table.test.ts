@@ -78,7 +78,7 @@ beforeAll(async () => {
   const service = sample.service("s1", sample.spec("web"));
   endpoint.manager.put("task", sample.task("t1", service));
   endpoint.node.rows = endpoint.manager.view();
-  // The fake engine reports every object as belonging to a task's container.
+  // The fake engine reports every object as belonging to the container of a swarm task.
   const Config = { Labels: { "com.docker.swarm.task.id": "t1" } };
   endpoint.engine.replyTo = () => ({ status: 200, value: { Id: "c1", ContainerID: "c1", Config } });
 });
@@ -128,7 +128,10 @@ test.each([
   for (const path of paths.split(" ")) expect(await getMissingRole("view", `GET ${path}`)).toBeUndefined();
 });
 
-/** Returns the missing role from the error, or undefined if the route was allowed, regardless of its response. */
+/**
+ * Calls the route with this role. Returns the required role named in the error, or undefined if access was granted,
+ * regardless of the response.
+ */
 async function getMissingRole(role: AccessRole, route: string): Promise<string | undefined> {
   endpoint.caller = { name: "someone", role };
   const [method = "", path = ""] = route.split(" ");
@@ -140,7 +143,7 @@ async function getMissingRole(role: AccessRole, route: string): Promise<string |
     reply.destroy();
     return undefined;
   }
-  // A HEAD response has no body, and would otherwise match the GET response.
+  // The response to HEAD has no body from which to read the error. Apart from that, it is the same as for GET.
   const parts: unknown[] = [];
   for await (const part of method === "HEAD" ? await endpoint.open("GET", requested) : reply) parts.push(part);
   return /requires the \w+ role/.exec(parts.join(""))?.[0];

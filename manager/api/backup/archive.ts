@@ -113,7 +113,10 @@ async function* prependChunk(first: Uint8Array, rest: AsyncIterator<Uint8Array>)
   yield* { [Symbol.asyncIterator]: () => rest };
 }
 
-/** `pipeline` also destroys its last stream with the error, so that stream's reader receives it. */
+/**
+ * Errors can be ignored here, because `pipeline` also destroys its last stream with the error, so the reader of that
+ * stream receives it.
+ */
 function ignoreError(): void {}
 
 function notBackupError(): SkeinError {

@@ -27,7 +27,7 @@ export function localBackupRoutes(): readonly LocalRoute[] {
 
 /** The leader encrypts the backup, so that the cluster's keys never leave it in plaintext. */
 async function backUp(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
-  // Imported on first use, because the cryptography would add to the memory of every idle node.
+  // Imported on first use, because the cryptography library would increase the memory usage of every idle node.
   const { backupFormat, createEncrypter: encrypterFor } = await import("./archive.ts");
   const recipients = query.getAll("recipient");
   const encrypt = encrypterFor(recipients);

@@ -63,7 +63,7 @@ describe("service conversion", () => {
     }
   });
 
-  test("omits stored nameservers that are not IP addresses, which Go clients cannot parse", () => {
+  test("omits stored nameservers that are not IP addresses, because Go clients cannot parse them", () => {
     const spec = sample.spec("web");
     const container = { ...spec.TaskTemplate.ContainerSpec, DNSConfig: { Nameservers: ["dns.lan", "9.9.9.9"] } };
     const stored = { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: container } };
@@ -197,7 +197,7 @@ describe("task conversion", () => {
     expect(shown["NetworksAttachments"]).toEqual([{ Network: expect.objectContaining({ ID: "net1" }) }]);
   });
 
-  test("omits the slot of a global task and the node of an unassigned task, and includes a failed task's error and exit code", () => {
+  test("converts a failed global task without a slot or node, including its error and exit code", () => {
     const { nodeId: _, ...unplaced } = sample.task("t1", web, {
       slot: 0,
       status: { state: "failed", timestamp: 0, message: "started", error: "boom", exitCode: 3 },
@@ -225,7 +225,7 @@ describe("task conversion", () => {
     },
   );
 
-  test("shows the requested subnet and driver options in the spec of its network", () => {
+  test("shows the requested subnet and driver options in the spec of a task's network", () => {
     const IPAM = { Driver: "default", Config: [{ Subnet: "10.0.1.0/24", IPRange: "10.0.1.128/25" }] };
     const network = sample.network("net1", "shop", { spec: { IPAM, Options: { encrypted: "" } } });
     const attachments = [{ networkId: network.id, address: "10.0.1.130/24", aliases: [] }];
@@ -248,7 +248,7 @@ test.each([
   [{ away: sample.at - 30_000 }, { "skein.on-lost": "keep" }, "running"],
   [{ away: sample.at - 30_000 }, { "skein.on-lost": "fence" }, "running"],
 ] as const)(
-  "reports a task as shut down while it is replaced because its node is down: %j %j",
+  "reports the desired state as shutdown while a task on a down node is being replaced: %j %j",
   (part, labels, shown) => {
     const task = sample.task("t1", web, { ...part, serviceLabels: labels });
     expect(convertTask(task, { networkOf: () => undefined, now: sample.at })["DesiredState"]).toBe(shown);

@@ -35,7 +35,8 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
     case "keyedChange":
       return undefined;
     case "cluster":
-      // This row also holds internal state that managers update automatically. Only user changes produce an event.
+      // The cluster row also holds internal state that managers update automatically. Only changes by users produce an
+      // event.
       return by === undefined
         ? undefined
         : describeRowChange(

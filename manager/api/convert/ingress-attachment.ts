@@ -5,9 +5,9 @@ import type { NetworkAttachment, Task } from "../../../model/task/task.ts";
 export type IngressLookup = (task: Task) => NetworkAttachment | undefined;
 
 /**
- * Prometheus creates targets only for tasks with an address, so a task that is reachable only through the routing mesh
- * reports its mesh address on `ingress`. Tasks with another address do not, because proxies such as Traefik may pick
- * any of a task's addresses.
+ * Returns a lookup that reports a task's mesh address as an attachment to `ingress`, if the task is reachable only
+ * through the routing mesh. Prometheus needs this, because it creates targets only for tasks with an address. Tasks
+ * that have another address get no such attachment, because proxies such as Traefik may pick any of a task's addresses.
  */
 export function createIngressLookup(view: View): IngressLookup {
   const ingress = [...view.networks()].find(({ kind, removedAt }) => kind === "ingress" && removedAt === undefined);

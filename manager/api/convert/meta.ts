@@ -50,5 +50,5 @@ export function formatOptionalRfc3339(at: Instant | undefined): string | undefin
 /** Go's zero time, which Docker uses for an unset timestamp. */
 export const zeroTime = "0001-01-01T00:00:00Z";
 
-/** The option under which container and network drivers see a network's VXLAN identifier. */
+/** The driver option that reports a network's VXLAN ID. */
 export const vniOption = "com.docker.network.driver.overlay.vxlanid_list";

@@ -112,7 +112,7 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
         );
     }
   };
-  // Counts each slot or node once, because both a task on a failed node and its replacement may have completed.
+  // Count each slot or node only once, because a task on a failed node and its replacement may both have completed.
   const completed = (): number => {
     const complete = isJob ? counted.filter((task) => task.status.state === "complete") : [];
     return new Set(complete.map((task) => getCompletionKey(mode.kind, task))).size;

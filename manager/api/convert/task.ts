@@ -74,7 +74,7 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
   // An exited task has no PID or ports, although its row keeps the last reported values.
   const { hostPorts = [], pid = 0 } = isTerminal(task) ? {} : status;
   const error = describeRetry(task, now) ?? ((status.error ?? "") === "" ? describeWait(task, now) : status.error);
-  // Docker's clients show a task's error, but not its message.
+  // An image warning is also reported as the error, because Docker clients show a task's error but not its message.
   const imageWarning = isTerminal(task) && status.state !== "complete" ? undefined : status.imageWarning;
   const hasContainer = status.containerId !== undefined || status.exitCode !== undefined;
   return buildResponse<answer.TaskStatus>({
@@ -91,7 +91,8 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
 }
 
 /**
- * Returns the restart message for a task that failed before its start time. The managers retry its slot at that time.
+ * Returns the restart message for a task that failed before its scheduled start time. The managers create the next
+ * attempt at that time.
  */
 function describeRetry(
   { desiredState, status, startAfter = 0, restart, away }: Task,

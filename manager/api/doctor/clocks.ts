@@ -12,7 +12,9 @@ export interface ClockReading {
 const toleranceMs = 2_000;
 const fix = "synchronize the clock, for example with `timedatectl set-ntp true`";
 
-/** Compares all clocks with the median, because the wrong one may be the leader's. */
+/**
+ * Compares all clocks with the median clock rather than with the leader, because the leader's own clock may be wrong.
+ */
 export function checkClocks(readings: readonly ClockReading[], report: Report): void {
   const sorted = readings.toSorted((left, right) => left.aheadMs - right.aheadMs);
   const middle = sorted.slice(Math.floor((sorted.length - 1) / 2), Math.floor(sorted.length / 2) + 1);

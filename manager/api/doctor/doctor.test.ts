@@ -42,7 +42,7 @@ function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }
 
 const doctor = (...args: readonly string[]) => skein(["doctor", ...args], { host: `unix://${endpoint.socketPath}` });
 
-test("groups senders with the same finding on one line and tests only the requested nodes", async () => {
+test("prints nodes with the same finding on one line, and tests only the requested nodes", async () => {
   for (const name of ["a", "b"]) addNode(name);
   addNode("c", { failure: "filtered" });
   const { exitCode, stdout } = await doctor();
@@ -73,7 +73,7 @@ test("warns about a low neighbour table limit, and names the fix", async () => {
   expect(await doctor()).toMatchObject({ exitCode: 0, stdout });
 });
 
-test("blames the leader's clock when the other nodes agree with each other", async () => {
+test("reports the leader's clock as wrong when the other nodes agree with each other", async () => {
   addNode("leader");
   for (const name of ["a", "b"]) addNode(name, { aheadMs: 630_000 });
   expect((await doctor()).stdout.match(/^error: .*/gm)).toEqual([
@@ -81,7 +81,7 @@ test("blames the leader's clock when the other nodes agree with each other", asy
   ]);
 });
 
-test("each of 1,024 nodes is tested with 31 others, and the report stays short", async () => {
+test("tests each of 1,024 nodes against 31 peers and keeps the report short", async () => {
   for (let at = 0; at < 1_024; at += 1) addNode(`n${at}`, { failure: "no answer" });
   const report = JSON.parse((await doctor("--format", "json")).stdout) as DoctorReport;
   expect(report).toMatchObject({ Nodes: 1_024, Groups: 32, Omitted: 1_024 * 31 - 200 });

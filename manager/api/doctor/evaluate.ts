@@ -14,7 +14,10 @@ import { getNodeName, type Problem, type Report } from "./report.ts";
 type Results = ReadonlyMap<Node, readonly ProbeResult[]>;
 type Pair = readonly [from: Node, to: Node];
 
-/** Converts a group's probe results to findings. Failures that are only a consequence of a closed port are omitted. */
+/**
+ * Converts the probe results of a group of nodes to findings. Failures that are only a consequence of a closed port are
+ * omitted.
+ */
 export function evaluateProbes(results: Results, view: View, report: Report): void {
   const isMeshUnencrypted = !isMeshEncrypted(view.cluster());
   const needsDataPort =
@@ -64,7 +67,8 @@ function evaluatePair(
     };
     report.add("data-port", pair, isMeshUnencrypted ? data : limited);
   }
-  // WireGuard works if either peer is reachable, so the port is checked only to explain a failure.
+  // WireGuard works as long as one of the two peers is reachable, so the port is checked only to explain a WireGuard
+  // failure.
   const wireguard = resultOf("wireguard");
   const broken = describeProbeFailure(wireguard, getNodeName(pair[1]));
   const closed = broken && portProblem("Encrypted", pair);

@@ -11,8 +11,8 @@ export interface Problem {
 }
 
 /**
- * The limit applies per check and severity, so that a fault affecting every pair of nodes does not crowd out other
- * findings.
+ * The maximum number of findings for each check and severity, so that a fault affecting every pair of nodes does not
+ * displace other findings.
  */
 const findingsMax = 200;
 

@@ -113,7 +113,10 @@ class DoctorRun {
   async test(group: readonly Node[]): Promise<void> {
     const { manager, egress } = this.#options;
     const results = new Map<Node, ProbeResult[]>(group.map((node) => [node, []]));
-    /** A node that fails a step is dropped from the run, and other nodes' results about it are discarded. */
+    /**
+     * A node that fails a step is excluded from the rest of the run, and the probe results of other nodes about that
+     * node are discarded.
+     */
     const runOnAll = async (work: (node: Node) => Promise<readonly ProbeResult[]>): Promise<void> => {
       const runOnNode = async ([node, nodeResults]: [Node, ProbeResult[]]): Promise<void> => {
         try {
@@ -154,7 +157,10 @@ class DoctorRun {
     return readDocument(reply, await this.#request(node, "doctor", step, stepTimeoutsMs[step.step])).results;
   }
 
-  /** Ignores client disconnects, so that nodes can still clean up their test resources. */
+  /**
+   * Sends a request to a node. It is not cancelled if the client disconnects, so that nodes still clean up their test
+   * resources.
+   */
   async #request({ id }: Node, topic: string, body: unknown, ms: number): Promise<unknown> {
     const client = this.#options.manager.questionsOf(id);
     if (client === undefined) throw new Error("the node lost its connection to the leader");

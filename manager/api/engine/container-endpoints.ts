@@ -42,8 +42,8 @@ export function withPrimaryEndpoint(body: Document, { network, endpoint }: Endpo
 }
 
 /**
- * Builds a container's attachment request for a swarm network: its DNS names, as on an engine network, and optionally
- * an address and driver options.
+ * Builds a container's request to attach to a swarm network. It contains the same DNS names as on a Docker Engine
+ * network, and optionally an address and driver options.
  */
 export function toAttachmentRequest(
   { endpoint }: Endpoint,
@@ -52,7 +52,8 @@ export function toAttachmentRequest(
   const Address = asString(getField(endpoint["IPAMConfig"], "IPv4Address"));
   const Aliases = [containerName ?? "", ...asArray(endpoint["Aliases"]).map(asString)].filter((name) => name !== "");
   const IPv6Address = asString(getField(endpoint["IPAMConfig"], "IPv6Address"));
-  // Tools that clone a container also send Skein's internal options, which hold the original container's mesh address.
+  // Drop Skein's internal options. Tools that clone a container copy them, and they hold the mesh address of the
+  // original container.
   const options = Object.entries(asObject(endpoint["DriverOpts"])).filter(([key]) => !key.startsWith("skein."));
   const addresses = { ...(Address !== "" && { Address }), ...(IPv6Address !== "" && { IPv6Address }) };
   const request = JSON.stringify({ Aliases: asArray(endpoint["Aliases"]).map(asString), ...addresses });
@@ -108,8 +109,8 @@ export function buildEndpoints(
 }
 
 /**
- * Engine-local drivers also get the user's endpoint settings. On an overlay network, the MAC address is derived from
- * the IP address.
+ * Builds an endpoint, including the user's endpoint settings if the network uses a Docker Engine driver such as
+ * macvlan. Overlay networks do not take them, because the MAC address there is derived from the IP address.
  */
 function toEndpointWithUserSettings(attachment: EngineAttachment, requested: readonly Endpoint[]): Endpoint {
   const connection = toEndpoint(attachment);

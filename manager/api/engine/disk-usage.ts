@@ -2,7 +2,7 @@ import { asArray, asString, getField } from "../json.ts";
 import type { Document } from "./container-endpoints.ts";
 
 interface ObjectType {
-  /** The field of `GET /system/df` before API 1.52, and the field that replaces it. */
+  /** `list` is the field of `GET /system/df` before API 1.52, and `summary` is the field that replaces it. */
   readonly list: string;
   readonly summary: string;
   isActive(item: unknown): boolean;
@@ -46,12 +46,12 @@ export function convertDiskUsage(lists: Document, isVerbose: boolean): Document 
       const unused = items.filter((item) => !isActive(item));
       const sum = (subset: readonly unknown[]): number =>
         subset.reduce<number>((total, item) => total + ownBytes(item), 0);
-      // Images share layers, so their total is not a sum.
+      // Images share layers, so their total size is not the sum of their sizes.
       const TotalSize = list === "Images" ? readCount(lists, "LayersSize") : sum(items);
       const usage = {
         ActiveCount: items.length - unused.length,
         TotalCount: items.length,
-        // With containerd's store, the images' own sizes can add up to more than the total.
+        // With the containerd image store, the unshared sizes of the images can add up to more than the total.
         Reclaimable: Math.min(sum(unused), TotalSize),
         TotalSize,
         ...(isVerbose && { Items: items }),

@@ -63,7 +63,7 @@ export function createEngine(connect: () => Duplex): Engine {
     };
   };
   const versions = (): Promise<ApiVersionRange> => {
-    // The cached versions expire, because the engine may have been upgraded and failures on raw connections do not
+    // The cached versions must expire. The engine may have been upgraded, and a failure on a raw connection does not
     // reset the cache.
     if (performance.now() > cachedUntil) cachedVersions = undefined;
     if (cachedVersions === undefined) cachedUntil = performance.now() + versionCacheMs;
@@ -127,7 +127,7 @@ class SingleUseAgent extends Agent {
 }
 
 export function toEngineUnavailableError(error: unknown): SkeinError {
-  if (error instanceof SkeinError) return error; // This error comes from another node's engine and already names that node.
+  if (error instanceof SkeinError) return error; // A SkeinError comes from the tunnel to another node's engine and already names that node.
   const reason = `the Docker Engine on this node is not responding: ${getErrorMessage(error)}`;
   return new SkeinError("UNAVAILABLE", { reason }, error);
 }
@@ -153,8 +153,8 @@ function sendRequest(
 }
 
 /**
- * With "Connection: close", the engine may close the socket between Node's last two writes, which fails a call that
- * already has a response. So Skein closes the connection itself.
+ * Requests keep-alive, and Skein then closes the connection itself. With "Connection: close", the engine may close the
+ * socket between the last two writes of Node.js, which fails a call that has already received its response.
  */
 export const keepAliveHeader = { Connection: "keep-alive" } as const;
 

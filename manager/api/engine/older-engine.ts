@@ -6,15 +6,15 @@ import { asArray, asObject, asString, getField } from "../json.ts";
 import { type Document, type Endpoint, getRequestedEndpoints } from "./container-endpoints.ts";
 
 /*
- * Clients use the newest API version with Skein, regardless of the local engine's version. Parameters that an older
- * engine would silently ignore are rejected here, just as the docker CLI would reject them.
+ * Clients negotiate the API version with Skein, so they may use a newer version than the local engine supports.
+ * Parameters that an older engine would silently ignore are rejected here, just as the docker CLI would reject them.
  */
 
 interface Parameter {
   readonly path: RegExp;
   readonly name: string;
   readonly minor: number;
-  /** Whether these values need that version. By default, any value does. */
+  /** Whether these values of the parameter need API version `minor`. By default, any value does. */
   isNew?(values: readonly string[]): boolean;
 }
 
@@ -95,7 +95,7 @@ const deviceLimits = [
 
 /** Throws BAD_REQUEST for a container update with per-device I/O limits, which engines before API 1.55 ignore. */
 export function rejectUnsupportedUpdateFields(body: Document, engineMinor: number): void {
-  // Many clients send empty lists for limits that the user did not mention.
+  // Empty lists are accepted, because many clients send them for limits that the user did not set.
   const field = deviceLimits.find((name) => engineMinor < 55 && asArray(body[name]).length > 0);
   if (field !== undefined) throw badRequest(formatEngineTooOld(field, { minor: 55, spoken: engineMinor }));
 }

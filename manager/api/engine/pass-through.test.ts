@@ -45,7 +45,8 @@ describe("plain requests", () => {
 
   test("succeed when the engine responds and closes the connection immediately", async () => {
     await endpoint.engine.close();
-    // The engine runs in a separate thread, so that it can respond between two writes in a single event loop iteration.
+    // The fake engine runs in a separate thread, so that it can respond between two writes that Skein makes in the same
+    // event loop iteration.
     const engineThread = new Worker(fastClosingEngine, { eval: true, workerData: endpoint.engineSocket });
     await once(engineThread, "message");
     const statuses = new Set<number>();
@@ -149,7 +150,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("with Upgrade, close after an error so that the connection cannot bypass Skein", async () => {
+  test("with Upgrade, are closed after an error so that the client cannot reuse the connection to bypass Skein", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.41/exec/missing/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,
@@ -170,7 +171,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("are not used for Skein's own routes when the client offers an upgrade", async () => {
+  test("are not used for Skein's own routes, even if the client requests an upgrade", async () => {
     const socket = await dial(
       endpoint.socketPath,
       "GET /v1.41/services HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n",

@@ -137,7 +137,7 @@ const bodyOnRequest = Number(process.versions.node.split(".")[0]) >= 26;
 async function tunnel(proxyRequest: ProxyRequest, { socket, head, open }: Tunnel): Promise<void> {
   const { request, caller } = proxyRequest;
   if (caller.role !== "admin" && !isHijack(request)) {
-    // The engine's response would reach the caller unfiltered.
+    // Reject the upgrade, because the engine's response would reach the caller unfiltered.
     throw new SkeinError("BAD_REQUEST", { reason: "this request does not support a protocol upgrade" });
   }
   const { engine, path } = await resolveTarget(proxyRequest);

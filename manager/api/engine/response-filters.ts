@@ -19,7 +19,10 @@ export const filterContainer: ResponseFilter = (container, objects) =>
     ? withoutHiddenNetworks(container, objects)
     : undefined;
 
-/** An admin may have connected a service to a network of another stack. */
+/**
+ * Removes the networks that the caller may not see. An admin may have connected a service to a network of another
+ * stack.
+ */
 function withoutHiddenNetworks(container: unknown, objects: VisibleObjects): unknown {
   const settings = asObject(getField(container, "NetworkSettings"));
   const networks = Object.entries(asObject(settings["Networks"]));
@@ -63,7 +66,7 @@ function withVisibleNames(image: unknown, visibleNames: ReadonlySet<string>): un
   if (!getImageNames(image).some((name) => visibleNames.has(name))) return undefined;
   const visible = (key: string): readonly unknown[] =>
     asArray(getField(image, key)).filter((name) => visibleNames.has(asString(name)));
-  // `Identity` lists every repository that the image was pulled from.
+  // Drop `Identity`, because it lists every repository that the image was pulled from.
   const { Identity: _, Manifests, ...rest } = asObject(image);
   const manifests = Array.isArray(Manifests) && { Manifests: Manifests.map(withoutIdentity) };
   return { ...rest, ...manifests, RepoTags: visible("RepoTags"), RepoDigests: visible("RepoDigests") };
@@ -155,7 +158,7 @@ function getId(container: unknown): string {
 /** A `parseExact` reviver that redacts potentially sensitive values from an engine response. */
 export function redactValues(key: string, value: unknown): unknown {
   if (key === "Env" && Array.isArray(value)) return value.map(redactEnvValue);
-  // A step's description is its command line.
+  // Redact the description of each build step, because it is the step's command line.
   if (key === "BuildCache") return asArray(value).map((step) => ({ ...asObject(step), Description: "" }));
   if (typeof value !== "object" || value === null) return value;
   // These options can hold network file system passwords and log server tokens.

@@ -33,7 +33,9 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-/** Adds a container with the service's spec. The service controls the container's labels. */
+/**
+ * Adds a task and its container. The container gets these labels, because a service can set arbitrary container labels.
+ */
 function addTask(name: string, Labels: Readonly<Record<string, string>>, more: Partial<ContainerSpec> = {}): void {
   const spec = sample.spec(name, { Labels });
   const { TaskTemplate } = spec;
@@ -149,7 +151,7 @@ describe("a read-only user", () => {
     expect(endpoint.engine.requests.filter((line) => line.startsWith("UPGRADE"))).toEqual([]);
   });
 
-  test("cannot create local networks, and neither can a deployer", async () => {
+  test("cannot create networks on the local engine, and neither can a deployer", async () => {
     for (const caller of [shopDeployer, { name: "ci", role: "deploy" } as const]) {
       endpoint.caller = caller;
       const reply = await endpoint.post("/v1.41/networks/create", { Name: "shop_local", Driver: "bridge" });
@@ -169,7 +171,7 @@ test.each([
   "/containers/db/%6cogs",
   "/v1.41/containers/db/json",
   "/v01.41/containers/%64b/json",
-])("applies the same permissions to any spelling of a container path: %s", async (path) => {
+])("applies the same permissions to every equivalent encoding of a container path: %s", async (path) => {
   endpoint.caller = shopDeployer;
   expect(await endpoint.get(`${path}?stdout=1`)).toMatchObject({
     status: 404,

@@ -129,8 +129,8 @@ function notFoundResponse(path: string): ApiResponse {
 }
 
 /**
- * Applies `limit` here, because the engine would count other stacks' containers toward it, and would reveal them
- * through `before` and `since`.
+ * Lists containers and applies `limit` after filtering. Docker Engine would count the containers of other stacks toward
+ * the limit. `before` and `since` are not passed on either, because they would reveal those containers.
  */
 async function listContainers(
   engine: Engine,

@@ -10,8 +10,8 @@ import { type EngineTarget, normalizeUrl, targetUrlPattern } from "./target.ts";
 import { VisibleObjects } from "./visible-objects.ts";
 
 /**
- * The number of exec sessions to cache. Each is used three or four times in quick succession, unless it is an
- * interactive shell.
+ * The number of exec sessions whose node is remembered. A session is normally used three or four times in quick
+ * succession, unless it is an interactive shell.
  */
 const sessionsMax = 1_000;
 
@@ -76,7 +76,8 @@ export class EngineRouter {
     if (found.unreachableError !== undefined) throw found.unreachableError;
     if (found.status !== 200) return local; // The managers cannot find the container either, so let the local engine return 404.
     const named = { engine: local.engine, url: `${version}/containers/${id}${rest}` };
-    // The container may be local after all, if the client used a name that the engine does not recognize.
+    // The container may be on this node after all, if the client used a task name that Docker Engine does not
+    // recognize.
     return nodeId === this.#context.node.state().nodeId ? named : { ...named, engine: this.#getEngine(nodeId), nodeId };
   }
 

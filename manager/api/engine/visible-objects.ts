@@ -22,7 +22,9 @@ export class VisibleObjects {
   readonly caller: Caller;
   readonly #rows: () => View | undefined;
 
-  /** `rows` returns undefined on workers, where callers see either all stacks or none. */
+  /**
+   * `rows` returns the cluster state. It returns undefined on workers, where a caller sees either all stacks or none.
+   */
   constructor(caller: Caller, rows: () => View | undefined) {
     this.caller = caller;
     this.#rows = rows;
@@ -48,7 +50,7 @@ export class VisibleObjects {
     if (task !== undefined) return isVisible(this.caller, "task", task);
     const service = this.#rows()?.service(asId(labels[serviceLabel] ?? ""));
     if (service !== undefined) return isVisible(this.caller, "service", service);
-    return isOfOwnStack(this.caller, labels); // Falls back to the labels for the final events of a removed service.
+    return isOfOwnStack(this.caller, labels); // The service has been removed, so use the container's labels. This happens for its final events.
   }
 
   hasNetwork(network: unknown): boolean {

@@ -7,14 +7,14 @@ import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
 export const callerHeader = "skein-caller";
 
 /**
- * The URL prefix for non-admin clients. Older leaders without access control would run their requests as root, and the
- * prefix makes those leaders return 404 instead.
+ * The URL prefix for forwarding the requests of non-admin clients. A leader with an older version has no access control
+ * and would run these requests as root. With the prefix, it returns 404 instead.
  */
 const nonAdminPrefix = "/skein/v1/as/";
 
 /**
- * Older leaders reject a URL with an API version above 1.50. So a forwarded URL has at most that version, and this header
- * has the client's minor version.
+ * The header that carries the client's minor API version. Leaders with an older version reject URLs with an API version
+ * above 1.50, so the version in a forwarded URL is capped at that.
  */
 const minorHeader = "skein-api-minor";
 const forwardedMinorMax = 50;

@@ -116,7 +116,7 @@ function failLeaderOnce(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
   };
 }
 
-test("retries at the next leader when the change was definitely not applied", async () => {
+test("retries a change on the next leader when it was definitely not applied", async () => {
   failLeaderOnce("NO_LEADER");
   expect((await change("POST /services/create", body, {})).status).toBe(201);
 });
@@ -130,7 +130,7 @@ test("retries a change with an unknown outcome only if it has an idempotency key
   expect(reply.headers["retry-after"]).toBeUndefined();
 });
 
-test("tells the client when a retry is safe", async () => {
+test("sends Retry-After when the client can safely retry", async () => {
   endpoint.node.route = () => {
     throw new SkeinError("NO_LEADER", {});
   };

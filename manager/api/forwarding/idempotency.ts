@@ -74,7 +74,10 @@ function parseIdempotencyKey(call: ClientRequest): IdempotencyKey | undefined {
   return { id, digest: call.headers[digestHeader] ?? hashRequest(call) };
 }
 
-/** The digest includes the key, so that it cannot reveal whether two secrets are equal. */
+/**
+ * Hashes the request. The idempotency key is included, so that stored digests cannot reveal whether two secrets are
+ * equal.
+ */
 function hashRequest({ method, url, headers, body }: ClientRequest): string {
   const head = JSON.stringify([headers[keyHeader], method, url]);
   return createHash("sha256").update(head).update(body).digest("base64url").slice(0, 22);

@@ -3,7 +3,10 @@ import { SkeinError } from "../../../base/error.ts";
 import { FakeEndpoint } from "../test/fake-endpoint.ts";
 
 let endpoint: FakeEndpoint;
-/** Records whether the quorum check ran before or after the rows were read. `isLeader` is the check's result. */
+/**
+ * Records whether the quorum check ran before or after the cluster state was read. `isLeader` is the result of the
+ * check.
+ */
 let quorumChecks: string[];
 let isLeader: boolean;
 
@@ -27,7 +30,7 @@ afterEach(() => endpoint.stop());
 
 const secret = { Name: "s1", Labels: {}, Data: "YQ==" };
 
-describe("a write on an unconfirmed leader", () => {
+describe("a write on a leader that has not confirmed its leadership", () => {
   test("needs no quorum check because its commit confirms leadership", async () => {
     const reply = await endpoint.post("/secrets/create", secret);
     expect(reply.status).toBe(201);
@@ -35,13 +38,13 @@ describe("a write on an unconfirmed leader", () => {
     expect(endpoint.manager.commands.map(({ kind }) => kind)).toEqual(["createSecret"]);
   });
 
-  test("confirms leadership with a quorum before returning an error raised before submission", async () => {
+  test("confirms leadership with a quorum before returning an error that occurred before the write was submitted", async () => {
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
     expect(quorumChecks).toEqual(["after"]);
   });
 
-  test("is retried from scratch when the leader turns out to be stale", async () => {
+  test("is retried from the start when the manager turns out to have lost leadership", async () => {
     isLeader = false;
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
@@ -49,7 +52,7 @@ describe("a write on an unconfirmed leader", () => {
     expect(endpoint.manager.commands).toEqual([]);
   });
 
-  test("is not retried when the commit rejects it", async () => {
+  test("is not retried when the submitted command is rejected", async () => {
     isLeader = false;
     endpoint.manager.nextResult = () => {
       throw new SkeinError("OUTCOME_UNKNOWN", {});

@@ -2,10 +2,10 @@ import type { ManagerBackend, NodeBackend, PresumedLeader } from "../backend.ts"
 import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
 
 /**
- * Runs a write on this node if it considers itself the leader. Returns undefined if nothing was done and the call must
- * take the normal path, which confirms leadership with a quorum before reading. A write can skip that check: if its
- * entry was proposed after the read and commits in the leader's own term, no other leader had committed anything by
- * then (docs/adr/0007). A response without such an entry, such as a validation error, is confirmed with a quorum first.
+ * Runs a write on this node if it considers itself the leader, without first confirming leadership with a quorum. This
+ * is safe because, if the write's Raft entry commits in this leader's term, no other leader had committed anything when
+ * the state was read (docs/adr/0007). If no entry is submitted, as with a validation error, leadership is confirmed
+ * before responding. Returns undefined if nothing was done, and the call must then take the normal path.
  */
 export async function writeOnPresumedLeader(
   node: NodeBackend,
@@ -27,7 +27,7 @@ export async function writeOnPresumedLeader(
   return (await isLeadershipConfirmed()) ? response : undefined;
 }
 
-/** Records whether the route submitted a command. If so, its response or error is based on up-to-date rows. */
+/** Records whether the route submitted a command. If it did, its response or error is based on an up-to-date state. */
 class SubmitTracker {
   hasSubmitted = false;
   readonly manager: ManagerBackend;

@@ -42,7 +42,8 @@ export async function tryClusterUnparsed(
     const error = isTimeout(cause) && !call.signal.aborted ? createTimeoutError(context) : cause;
     if (!(error instanceof SkeinError)) throw error;
     const response = await bufferResponse(Promise.resolve(json(error.http, { message: error.clientText })));
-    // Any other error is the cluster's response to the call, just as if a remote leader had sent it.
+    // Status 503 means that the managers were unreachable. Any other error is treated as the cluster's regular
+    // response.
     return error.http === 503 ? { ...response, unreachableError: error } : response;
   }
 }

@@ -38,7 +38,10 @@ function isTooDeep(text: string): boolean {
   return depth > limits.jsonDepthMax;
 }
 
-/** Character codes, which are fast to compare: this runs for every request. */
+/**
+ * The character codes of JSON punctuation. Comparing codes is fast, which matters because the depth check runs for
+ * every request.
+ */
 const code = { quote: 34, list: 91, backslash: 92, listEnd: 93, object: 123, objectEnd: 125 } as const;
 
 function badRequest(reason: string): SkeinError {

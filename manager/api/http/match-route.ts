@@ -10,7 +10,7 @@ interface RouteMatch<Route> {
 }
 
 /**
- * Finds the first route that matches a method and path. List routes with literal segments before routes with
+ * Finds the first route that matches a method and path. Routes with literal segments must be listed before routes with
  * parameters.
  */
 export type RouteMatcher<Route> = (method: string, path: string) => RouteMatch<Route> | undefined;

@@ -119,7 +119,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     servers.set(server, listenerOptions);
     server.on("clientError", (error, socket) => {
       const plain = isPlaintextRequestError(error) ? listenerOptions.unauthenticated?.getTcpSocket(socket) : undefined;
-      // Incoming bytes go to the TLS layer, so a close by the client would otherwise go unnoticed.
+      // Destroy the socket once the response is sent. Incoming bytes go to the TLS layer, so a close by the client
+      // would not be detected.
       plain?.once("finish", () => plain.destroy());
       if (plain === undefined) inner.emit("clientError", error, socket);
       else writeRawError(plain, tlsRequiredResponse);
@@ -239,8 +240,8 @@ function registerRoutes(
   authenticate: (request: IncomingMessage) => Caller,
 ): void {
   app.removeAllContentTypeParsers();
-  // Nearly every body is JSON. That type is listed explicitly, because with only "*" Fastify parses the Content-Type of
-  // every request again.
+  // Nearly every body is JSON. That type is listed explicitly for speed, because with only "*" Fastify would parse the
+  // Content-Type again for every request.
   app.addContentTypeParser(["application/json", "*"], { parseAs: "buffer" }, (_request, body, done) =>
     done(null, body),
   );

@@ -13,8 +13,8 @@ async function* endless(): AsyncGenerator<Item> {
   for (;;) yield new Item();
 }
 
-test("does not retain the items of one stream while the other stream is silent", async () => {
-  // Like a socket, this reference keeps the silent stream's pending read alive.
+test("does not keep the items of an active stream in memory while the other stream is idle", async () => {
+  // This reference keeps the pending read of the idle stream alive, as a real socket would.
   const { promise } = Promise.withResolvers<IteratorResult<Item>>();
   const merged = mergeStreams(endless(), { [Symbol.asyncIterator]: () => ({ next: () => promise }) });
   for (let count = 0; count < 1_000; count += 1) await merged.next();
@@ -23,7 +23,7 @@ test("does not retain the items of one stream while the other stream is silent",
   await merged.return(undefined);
 });
 
-test("fails when the side stream fails", async () => {
+test("fails when the secondary stream fails", async () => {
   const failing = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new Error("cut")) }) };
   await expect(mergeStreams(silent(), failing).next()).rejects.toThrow("cut");
 });

@@ -1,8 +1,9 @@
 type Result<Item> = IteratorResult<Item> | { readonly error: unknown };
 
 /**
- * Merges two streams as their items arrive. Ends with `main`, or when either of them fails. Does not use `Promise.race`: the pending
- * promise of a silent stream would retain every item of the other stream, for as long as a client follows the events.
+ * Merges two streams as their items arrive. The result ends when `main` ends, or when either stream fails.
+ * `Promise.race` is avoided because it leaks memory: the pending promise of an idle stream would retain every item of
+ * the other stream.
  */
 export async function* mergeStreams<Item>(main: AsyncIterable<Item>, side: AsyncIterable<Item>): AsyncGenerator<Item> {
   const mainItems = main[Symbol.asyncIterator]();
@@ -35,7 +36,10 @@ export async function* mergeStreams<Item>(main: AsyncIterable<Item>, side: Async
 
 const newline = 10;
 
-/** Regroups the chunks of a stream so that each has only whole lines. Two such streams can be merged. */
+/**
+ * Regroups the chunks of a stream so that each chunk contains only whole lines. Two such streams can be merged without
+ * mixing up their lines.
+ */
 export async function* chunkByLines(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const pending: Uint8Array[] = [];
   for await (const part of parts) {

@@ -16,7 +16,8 @@ const handshakeMs = 30_000;
 
 /**
  * Creates an HTTPS server whose certificate can change at run time. Client certificates are requested but not verified
- * here. Given a CA list, the server would advertise it, and Go clients would then withhold certificates from other CAs.
+ * here. Verification would need a CA list, which the server would advertise, and Go clients would then not send
+ * certificates from other CAs.
  */
 export function createTlsServer(options: ServerOptions, certificate: CertificateSource): Server {
   const server = createServer({

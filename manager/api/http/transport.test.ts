@@ -146,7 +146,7 @@ describe("the API socket", () => {
     const stale = `${endpoint.directory}/stale.sock`;
     const dead = createServer();
     await new Promise<void>((resolve) => dead.listen(`${stale}.first`, resolve));
-    await rename(`${stale}.first`, stale); // Node removes only the original path on close, so this second path stays behind.
+    await rename(`${stale}.first`, stale); // On close, Node.js removes only the original socket path, so this second path stays behind as a stale socket.
     await new Promise((resolve) => dead.close(resolve));
     expect((await stat(stale)).isSocket()).toBe(true);
     await apiOn(stale);

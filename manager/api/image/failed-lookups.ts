@@ -4,8 +4,8 @@ const keepMs = 60_000;
 const sizeMax = 100;
 
 /**
- * Recent failures of `GET /distribution`. After such a failure, clients send an update with the tag alone and drop the
- * registry's error, so this is the only record of why the update has no digest.
+ * Remembers recent failures of `GET /distribution`. After such a failure, clients discard the registry's error and send
+ * the service update with only the image tag, so this is the only record of why the update has no digest.
  */
 export class FailedLookups {
   readonly #failures = new Map<string, { readonly reason: string; readonly until: number }>();

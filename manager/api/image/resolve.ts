@@ -9,12 +9,13 @@ import type { LocalContext } from "../local-route.ts";
 import { listVisibleServices } from "../rows.ts";
 
 const registryTimeoutMs = 30_000;
-/** Registries lock an account after many failed logins. */
+/** The maximum number of stored credentials to try, because registries lock an account after many failed logins. */
 const storedAttemptsMax = 3;
 
 /**
- * Relays `GET /distribution/{image}/json` to the engine. If the client sent no credentials and the request fails, retries
- * with the stored credentials of the caller's services in the same repository, `serviceId`'s first.
+ * Relays `GET /distribution/{image}/json` to the engine. If the client sent no credentials and the request fails,
+ * retries with credentials stored in the caller's services that use the same repository, starting with the service
+ * `serviceId`.
  */
 export async function inspectDistribution(
   context: LocalContext,
@@ -45,7 +46,10 @@ export async function inspectDistribution(
   );
 }
 
-/** Engines silently ignore credentials in any other base64 variant, which older `skein` versions and some SDKs send. */
+/**
+ * Converts credentials to padded base64url. Docker Engine silently ignores any other base64 variant, which older
+ * `skein` versions and some SDKs send.
+ */
 function toPaddedBase64Url(auth: string): string {
   return auth
     .replaceAll("+", "-")

@@ -22,7 +22,7 @@ function leaderWithLine(text: string): ForwardedResponse {
   return response(200, `${JSON.stringify(line)}\n`, { [recordsHeader]: JSON.stringify(info) });
 }
 
-/** Follows the logs on a follower whose requests to the leader get these outcomes in order. */
+/** Follows the logs through a follower manager, whose requests to the leader get these outcomes in order. */
 async function follow(...outcomes: (ForwardedResponse | Error)[]): Promise<{ text: string; paths: string[] }> {
   const paths: string[] = [];
   endpoint.node.route = () => ({
@@ -38,11 +38,11 @@ async function follow(...outcomes: (ForwardedResponse | Error)[]): Promise<{ tex
   return { text, paths };
 }
 
-test("passes on the stream of an older leader", async () => {
+test("passes the log stream through unchanged when the leader runs an older version", async () => {
   expect((await follow(response(200, "as Docker has it\n"))).text).toBe("as Docker has it\n");
 });
 
-test("retries by id while there is no leader, and fails when the service was removed", async () => {
+test("retries with the service ID while there is no leader, and fails if the service was removed", async () => {
   const removed = response(404, '{"message":"service fullid not found"}');
   const { text, paths } = await follow(
     leaderWithLine("a\n"),
@@ -54,12 +54,12 @@ test("retries by id while there is no leader, and fails when the service was rem
   expect(paths).toEqual(["/services/web/logs", ...Array(3).fill("/services/fullid/logs")]);
 });
 
-test("fails instead of repeating lines when the new leader is older", async () => {
+test("fails instead of repeating lines when the new leader runs an older version", async () => {
   const { text } = await follow(leaderWithLine("a\n"), response(200, "a\n"));
   expect(text).toMatch(/^a\n.*lost.*\n.*the new leader runs an older version of Skein\n$/);
 });
 
-test("fails when the client's manager is demoted", async () => {
+test("fails when the manager that the client is connected to is demoted", async () => {
   expect((await follow(leaderWithLine("a\n"))).text).toContain(
     "failed to resume the log stream: This node is not a swarm manager",
   );

@@ -12,7 +12,10 @@ import { getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 import { decodeRecords, type RecordStreamInfo, recordsHeader, toRecordRequest } from "./record-stream.ts";
 
-/** The leader sends a heartbeat every second. A partition closes no connection, so only silence reveals it. */
+/**
+ * The leader sends a heartbeat every second. A network partition closes no connection, so only missing heartbeats
+ * reveal it.
+ */
 const heartbeatTimeoutMs = 8_000;
 const reconnectDelayMs = 500;
 /** Errors that mean that this node is no longer a manager. */
@@ -20,7 +23,9 @@ const permanentErrors: readonly ErrorCode[] = ["NOT_MANAGER", "WORKER_ONLY", "NO
 
 type Collection = "services" | "tasks";
 
-/** Serves followed logs on the manager that the client is connected to, so that the stream survives a leader change. */
+/**
+ * Serves `logs --follow` on the manager that the client is connected to, so that the stream survives a leader change.
+ */
 export function localLogRoutes(clock: Clock): readonly LocalRoute[] {
   return (["services", "tasks"] as const).map((collection) => ({
     method: "GET",
@@ -49,13 +54,15 @@ async function connect(context: LocalContext, call: Call): Promise<Connection> {
   return { response, close: () => closed.abort() };
 }
 
-/** The records of a connection in batches. Ends when the connection ends, fails or goes silent. */
+/**
+ * Yields the log records of a connection in batches. Ends when the connection closes or fails, or when heartbeats stop.
+ */
 async function* readRecords({ response: { body }, close }: Connection): AsyncGenerator<readonly LogRecord[]> {
   if (body instanceof Uint8Array) return;
   let timer = setTimeout(close, heartbeatTimeoutMs);
   try {
     for await (const lines of chunkByLines(body)) {
-      // Time spent waiting for a slow client is not silence.
+      // Pause the heartbeat timeout while waiting for a slow client.
       clearTimeout(timer);
       yield decodeRecords(lines);
       timer = setTimeout(close, heartbeatTimeoutMs);
@@ -82,7 +89,10 @@ class FollowedLog {
   readonly #options: FollowedLogOptions;
   readonly #positions = new Map<TaskId, LogPosition>();
   readonly #finished = new Set<TaskId>();
-  /** The origin of the last line. The docker CLI has cached its names, and could not look up other names without a leader. */
+  /**
+   * The node, service and task of the last line, which are reused for warnings. The docker CLI has cached their names,
+   * and could not look up any other names without a leader.
+   */
   #origin: LogOrigin | undefined;
 
   constructor(options: FollowedLogOptions) {
@@ -137,7 +147,7 @@ class FollowedLog {
 
   #warn(message: string, { isResumed = false } = {}): Generator<Uint8Array> {
     const { clock, format } = this.#options;
-    // A client that requests details rejects a line without a valid origin.
+    // Skip the warning, because a client that requested details rejects a line without a valid node, service and task.
     if (this.#origin === undefined && format.details) return this.#render([]);
     return this.#render([{ kind: "warning", ...(this.#origin ?? noOrigin), at: clock.now(), message, isResumed }]);
   }

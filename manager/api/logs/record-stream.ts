@@ -6,8 +6,9 @@ import type { Call } from "../call.ts";
 import { readJson } from "../http/body.ts";
 
 /*
- * The protocol between the manager that a client is connected to and the leader, for followed logs. The request carries the client's
- * positions, and the response has one JSON record per line. An older leader ignores the request header and responds in Docker's format.
+ * The header that selects the resumable protocol for `logs --follow`, between the client's manager and the leader. The
+ * request carries the client's position in each log, and the response has one JSON record per line. A leader with an
+ * older version ignores the header and responds in Docker's format.
  */
 
 export const recordsHeader = "skein-log-records";
@@ -49,7 +50,10 @@ export function toRecordRequest(call: Call, resume?: LogResume): Call {
   return { ...call, headers, body: Buffer.from(JSON.stringify(body)) };
 }
 
-/** Reads a request for records. A first request starts at `now`. Throws BAD_REQUEST. */
+/**
+ * Parses the resume state in a request for log records. For a client's first request, the start time is `now`. Throws
+ * BAD_REQUEST.
+ */
 export function parseResume(call: Call, now: number): LogResume {
   const { startedAt, isReconnect, finished, positions } = readDocument(resumeBody, readJson(call));
   return {

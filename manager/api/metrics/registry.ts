@@ -96,7 +96,8 @@ export class Metrics {
 
   #readCluster(manager: ManagerBackend, view: View): void {
     const gauges = this.#gauges;
-    // The previous entry of a rejoined host must not overwrite the samples of the live node.
+    // A host that rejoined has two node entries with the same hostname. Label the old entry by ID, so that it does not
+    // overwrite the samples of the live node.
     const previous = findPreviousEntries(view.nodes());
     const nameOf = (node: Node): string => (previous.has(node) ? node.id : (node.description?.hostname ?? node.id));
     for (const [id, { reachable }] of manager.managerStates()) {

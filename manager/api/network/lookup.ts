@@ -34,7 +34,7 @@ export async function listSwarmNetworksOnEngine(engine: Engine, signal: AbortSig
   return asArray((await engine.get(`/networks?filters=${filters}`, signal)).value);
 }
 
-/** Presents an engine network as its swarm network. Used when no manager is reachable. */
+/** Converts the engine's local copy of a swarm network to the swarm's format. Used when no manager is reachable. */
 export function toSwarmNetwork(network: unknown): Readonly<Record<string, unknown>> {
   const engineNetwork = asObject(network);
   const ipam = { ...asObject(engineNetwork["IPAM"]), Driver: "default" };
@@ -74,7 +74,8 @@ export async function resolveNetwork(context: LocalContext, call: Call): Promise
     throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
   if (scope === "local") return { kind: "engine" };
   if (local.status === 200 && isSwarmNetwork(local.value)) {
-    // The engine matched the key as an ID prefix, but it may also be another network's name.
+    // The engine matched the key as an ID prefix, but the key may also be the name of a different swarm network, which
+    // takes precedence.
     const named = getRank(local.value, key) === ranks.start ? await requestSwarmNetwork(context, call, key) : undefined;
     if (named?.status === 200) return toFoundNetwork(named, key);
     const swarm = await requestSwarmNetwork(context, call, getSwarmId(local.value));

@@ -8,8 +8,8 @@ import type { LocalContext } from "../local-route.ts";
 import { gatewayLabel, isPrivateGateway, isSwarmNetwork, predefinedNetworks } from "./lookup.ts";
 
 /**
- * Removes unused swarm networks and local engine networks. The engine's own prune would also remove the networks that
- * Skein manages, because its filters can exclude only one kind of them.
+ * Removes unused swarm networks and local engine networks. The engine's own prune cannot be used, because it would also
+ * remove networks that Skein manages. They have several different labels, and its filters can exclude only one.
  */
 export async function pruneNetworks(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {
   const filters = readFilters(call.query, ["label", "label!", "until"]);

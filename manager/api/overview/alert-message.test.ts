@@ -25,7 +25,7 @@ test.each([
     '{"content":"web is not running\\n<!everyone> & @everyone\\nskein service logs web","allowed_mentions":{"parse":[]}}',
   ],
   ["https://ntfy.sh/cluster", "ntfy", "web is not running\n<!everyone> & @everyone\nskein service logs web"],
-])("formats messages for %s as %s without triggering mentions", (url, format, body) => {
+])("formats messages for %s as %s without triggering chat mentions", (url, format, body) => {
   expect(detectAlertFormat(url)).toBe(format);
   expect(buildWebhookRequest({ url, format: detectAlertFormat(url) }, { kind: "begins", problem }).body).toBe(body);
 });

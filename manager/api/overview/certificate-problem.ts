@@ -32,7 +32,10 @@ function checkRootExpiry(certificate: string, now: Instant): readonly Problem[] 
   ];
 }
 
-/** Grants that last less than a month are expected to expire, so they are not reported. */
+/**
+ * Warns about a grant that expires soon. Grants issued for less than a month are meant to expire, so they are not
+ * reported.
+ */
 function checkGrantExpiry(
   { id, name, meta, role, stacks = [], privileged, credential, expiresAt }: Grant,
   now: Instant,

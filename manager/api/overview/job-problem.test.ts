@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";
 
-test("reports a job while it is unschedulable, and after a failure until a retry completes", () => {
+test("reports a job while it is unschedulable, and from a failure until a retry completes", () => {
   const script = new ScenarioRunner();
   const after = (...lines) => {
     for (const line of lines) script.run(line);

@@ -4,7 +4,9 @@ import { formatFullDiskMessage } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { getDisabledControllers } from "../../../model/service/unsupported-limits.ts";
 
-/** Reports a full or nearly full disk. These are separate problems, so that each sends its own alert. */
+/**
+ * Reports a full or nearly full disk. The two conditions are separate problems, so that each triggers its own alert.
+ */
 export function findDiskProblems(node: Node): readonly Problem[] {
   const message = formatFullDiskMessage(node);
   const nearlyFull = node.description?.fullDisks ?? [];

@@ -47,7 +47,7 @@ describe("service problems", () => {
     expect(found(fill)).toMatchObject([{ title: "A new task of web cannot be scheduled" }]);
   });
 
-  test("are not reported for a new service until a minute has passed", () => {
+  test("are not reported during the first minute of a new service", () => {
     const fill = (manager) => {
       manager.put("service", web);
       for (const id of ["1", "2"]) manager.put("task", task(id, "preparing"));
@@ -56,7 +56,7 @@ describe("service problems", () => {
     expect(found(fill)).toMatchObject([{ level: "error", title: "web is not running", cause: /preparing/ }]);
   });
 
-  test("date from the first failure rather than the latest", () => {
+  test("start at the time of the first failure rather than the latest", () => {
     const manager = new FakeManager();
     manager.put("service", web);
     const ended = (id, state, minutes) =>

@@ -38,7 +38,10 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
   ];
 }
 
-/** An unconfirmed restore would otherwise stop nightly jobs, such as database backups, without any sign. */
+/**
+ * Warns while scheduled jobs are suspended after a restore. Otherwise nightly jobs, such as database backups, would
+ * stay stopped without anyone noticing.
+ */
 function checkRestore(view: View): readonly Problem[] {
   const since = view.cluster()?.schedulesSuspendedAt;
   if (since === undefined) return [];
@@ -121,7 +124,7 @@ export function findServiceProblems(view: View, service: Service, now: Instant):
   if (update === "paused" || update === "rollback_paused") {
     const title = update === "paused" ? `The update of ${name} is paused` : `The rollback of ${name} is paused`;
     const { message: cause = "", startedAt: since = now } = updateStatus ?? {};
-    // A second rollback would bring back the spec that failed.
+    // Do not suggest a rollback if the rollback itself is paused, because that would restore the spec that failed.
     const command = `skein service ${update === "paused" ? "rollback" : "ps --no-trunc"} ${name}`;
     return [{ id: `update/${id}`, level: "error", about, title, cause, since, command }];
   }

@@ -27,8 +27,8 @@ export function findTaskProblems(view: View, service: Service, now: Instant): re
 }
 
 /**
- * Counts running and desired tasks. Docker's count for a global service omits nodes whose task has failed, so a broken
- * service would show a healthy "0/0".
+ * Counts running and desired tasks. Docker's own count for a global service omits nodes whose task has failed, so a
+ * broken service would appear healthy as "0/0".
  */
 export function countRunning(
   view: View,
@@ -92,14 +92,17 @@ function getError({ status, restart }: Task): string {
   return status.error ?? restart?.error ?? "";
 }
 
-/** A task that never had a container has no logs. */
+/**
+ * Returns the `skein service` subcommand that best explains the failure. A task that never had a container has no logs.
+ */
 function suggestCommand({ status, away }: Task): string {
   if (status.state === "pending") return "explain";
   return status.state === "rejected" || away !== undefined ? "ps --no-trunc" : "logs";
 }
 
 /**
- * Returns the last task of each slot that the restart policy leaves empty. Tasks that exited with code 0 are excluded.
+ * Returns the last task of each replica slot that stays empty because the restart policy allows no more restarts. Tasks
+ * that exited with code 0 are excluded.
  */
 function findExhaustedTasks(view: View, { spec }: Service, tasks: readonly Task[]): readonly Task[] {
   const { Condition = "any", MaxAttempts = 0 } = spec.TaskTemplate.RestartPolicy ?? {};

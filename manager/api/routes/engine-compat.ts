@@ -6,7 +6,10 @@ import { readJson } from "../http/body.ts";
 import { asArray, asObject, getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
-/** Engine routes whose bodies changed after API 1.50. Clients negotiate with Skein, so older engines need a translation. */
+/**
+ * Engine routes whose request or response bodies changed after API 1.50. Clients negotiate the API version with Skein,
+ * so these bodies must be translated for older engines.
+ */
 export function engineCompatRoutes(): readonly LocalRoute[] {
   return [
     { method: "GET", path: "/system/df", handle: getDiskUsage },
@@ -18,13 +21,13 @@ export function engineCompatRoutes(): readonly LocalRoute[] {
 /** API 1.52 replaced the lists of objects with one summary for each type. */
 async function getDiskUsage({ engine }: LocalContext, call: Call): Promise<ApiResponse> {
   if (call.minor < 52) return engine.relay(call);
-  // For other roles the summaries must be computed from the filtered lists.
+  // For non-admin roles, the summaries must be computed from the filtered lists.
   if (call.caller.role === "admin" && (await engine.getApiMinor()) >= 52) return engine.relay(call);
   const response = await bufferResponse(engine.relay(call, `/v1.51/system/df?${call.query}`));
   if (response.status !== 200) return response;
   const lists = asObject(parseExact(response.body.toString("utf8")));
   const isVerbose = !["", "0", "no", "false", "none"].includes((call.query.get("verbose") ?? "").trim().toLowerCase());
-  // Docker Engine 29 keeps the lists unless `verbose` is set, for clients that send no version.
+  // Like Docker Engine 29, keep the old lists unless `verbose` is set. Clients that send no API version rely on them.
   return json(200, { ...(!isVerbose && lists), ...convertDiskUsage(lists, isVerbose) });
 }
 

@@ -58,7 +58,7 @@ test.each([
   ["shop", 2],
   ["blog", 1],
 ])(
-  "a failed lookup by a caller of stack %s is retried only with the credentials of that stack",
+  "retries a failed registry lookup by a caller limited to stack %s only with the credentials of that stack",
   async (stack, requests) => {
     const spec = {
       ...sample.spec("web", work("registry.example/app:1")),

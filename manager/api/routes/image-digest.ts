@@ -23,7 +23,10 @@ export function digestRoutes(): readonly LocalRoute[] {
   ];
 }
 
-/** Clients pin a service's image to the digest in this response. After an error they send the tag alone. */
+/**
+ * Serves `GET /distribution`. Clients pin a service's image to the digest in this response. If it fails, they send only
+ * the tag.
+ */
 async function getDistribution(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
   const image = call.path.replace(/^\/distribution\/|\/json$/g, "");
   const response = await inspectDistribution(context, call, image);
@@ -32,8 +35,9 @@ async function getDistribution(context: LocalContext, call: Call, failures: Fail
 }
 
 /**
- * Resolves the tag if a client sends a tag without a digest for a pinned service, as docker 29 always does. The leader
- * treats the same tag as no change, so without this step a moved tag would leave the old image running.
+ * Resolves an image tag to a digest when a client updates a pinned service with only a tag, as docker 29 always does.
+ * The leader treats the same tag as no change, so without this step, the old image would keep running after the tag has
+ * moved.
  */
 async function updateService(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
   const container = asObject(asObject(asObject(readJson(call))["TaskTemplate"])["ContainerSpec"]);
@@ -57,8 +61,8 @@ async function updateService(context: LocalContext, call: Call, failures: Failed
 }
 
 /**
- * The leader sees no change if an unpinned service gets the same tag again, so the user gets a warning. `lookupError` is
- * set if the client has tried to resolve the tag.
+ * Updates a service whose image is not pinned to a digest. If the tag is unchanged, the leader restarts no tasks, so
+ * the user gets a warning. `lookupError` is set if the client tried and failed to resolve the tag.
  */
 async function updateUnpinned(
   context: LocalContext,
@@ -92,7 +96,10 @@ interface UnresolvedTag {
   readonly reason: string;
 }
 
-/** A stack deploy or an update with other changes must work during a registry outage, so they only get a warning. */
+/**
+ * Updates a service whose image tag could not be resolved. A stack deploy, or an update with other changes, succeeds
+ * with a warning, because it must work during a registry outage.
+ */
 async function updateUnresolved(
   context: LocalContext,
   call: Call,
@@ -110,22 +117,31 @@ async function updateUnresolved(
   return withWarning(response, `${failure}. ${unpinned}`);
 }
 
-/** `service update` sends at least one of these parameters; `stack deploy` sends neither. */
+/**
+ * Whether the request comes from `docker service update`, which sends at least one of these parameters. `stack deploy`
+ * sends neither.
+ */
 function isServiceUpdateCommand({ query }: Call): boolean {
   return query.has("registryAuthFrom") || query.has("rollback");
 }
 
-/** False for a job or a paused update, which the same spec reruns or resumes. */
+/**
+ * Whether the update would have no effect. False for a job or a paused update, because submitting the same spec reruns
+ * the job or resumes the update.
+ */
 function isUnchanged(call: Call, { Spec, UpdateStatus, JobStatus }: answer.Service): boolean {
   if (JobStatus !== undefined || UpdateStatus?.State?.endsWith("paused")) return false;
   try {
     return isSameSpec(Spec, adjustSpec(parseServiceSpec(readJson(call)), call.minor));
   } catch {
-    return false; // The leader reports an invalid spec.
+    return false; // The spec is invalid, and the leader will report that.
   }
 }
 
-/** Undefined if there is no such service, which the leader then reports. Waits for a leader as long as the update would. */
+/**
+ * Fetches the service. Returns undefined if it does not exist, and the leader then reports that for the update. Waits
+ * for a leader as long as the update itself would.
+ */
 async function readService(context: LocalContext, call: Call): Promise<answer.Service | undefined> {
   const path = `/services/${encodeURIComponent(call.params["id"] ?? "")}`;
   const { status, body } = await bufferResponse(context.cluster(asGet(call, path)));

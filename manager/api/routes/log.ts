@@ -30,7 +30,7 @@ async function getTaskLogs(manager: ManagerBackend, call: Call): Promise<ApiResp
   return streamLogs(manager, call, { request: { ...options, target: { kind: "task", id: task.id } }, isTerminal });
 }
 
-/** Responds with records to a manager that can resume the stream, and otherwise in Docker's format. */
+/** Streams logs as resumable JSON records if another manager requested them, and otherwise in Docker's format. */
 function streamLogs(
   manager: ManagerBackend,
   call: Call,

@@ -69,15 +69,15 @@ async function* streamSwarmEvents(
     } catch (error) {
       if (!call.signal.aborted) log.warn("swarm event stream was interrupted", { error: String(error) });
     }
-    await wait(resubscribeDelayMs, call.signal).catch(() => undefined); // An abort ends the loop.
+    await wait(resubscribeDelayMs, call.signal).catch(() => undefined); // The error can be ignored, because an abort also ends the loop.
     const nextCall = { ...call, query, url: `/v1.${call.minor}/events?${query}` };
     stream = call.signal.aborted ? undefined : (await requestSwarmEvents(context, nextCall))?.body;
   }
 }
 
 /**
- * Returns the `since` value for the next leader. It is just after the last event, so that no event is missed or
- * repeated.
+ * Returns the `since` value to use when resubscribing after a leader change. It is just after the last event, so that
+ * no event is missed or repeated.
  */
 function getNextSince(lines: Uint8Array): string {
   const text = Buffer.from(lines).toString("utf8");

@@ -97,7 +97,7 @@ describe("network inspect", () => {
     expect(await endpoint.get("/networks/bbbb")).toMatchObject({ status: 200, value: { Name: "bridge" } });
   });
 
-  test("prefers the engine network when both have the name, unless the swarm scope is requested", async () => {
+  test("prefers the engine network when a swarm network has the same name, unless the swarm scope is requested", async () => {
     expect(await endpoint.get("/networks/host")).toMatchObject({ value: { Scope: "local" } });
     expect(await endpoint.get("/networks/host?scope=swarm")).toMatchObject({
       value: { Id: "hosthosthosthosthosthosth", Scope: "swarm" },
@@ -222,7 +222,7 @@ describe("network create", () => {
     expect(endpoint.manager.commands).toMatchObject([{ kind: "createNetwork", spec: { Name: "a", Attachable: true } }]);
   });
 
-  test("creates any other network on the engine, with duplicate names disallowed", async () => {
+  test("creates non-overlay networks on the engine, with duplicate names disallowed", async () => {
     await endpoint.post("/v1.50/networks/create", { Name: "a", Driver: "bridge" });
     await endpoint.post("/v1.41/networks/create", { Name: "b" });
     expect(endpoint.engine.bodies).toEqual(['{"CheckDuplicate":true,"Name":"a","Driver":"bridge"}', '{"Name":"b"}']);
@@ -238,7 +238,7 @@ describe("network create", () => {
     expect(endpoint.manager.commands).toEqual([]);
   });
 
-  test("rejects a name that is taken in the other scope", async () => {
+  test("rejects a name that is already used by a network in the other scope (swarm or local)", async () => {
     endpoint.engine.networks.push({ Name: "own", Id: "4".repeat(64), Labels: {} });
     for (const settings of [{ Name: "shop" }, { Name: "own", Driver: "overlay" }]) {
       const reply = await endpoint.post("/networks/create", settings);

@@ -126,7 +126,8 @@ async function createNetwork(manager: ManagerBackend, call: Call): Promise<ApiRe
 async function getNetwork(manager: ReadBackend, { params, query, minor }: Call): Promise<ApiResponse> {
   const view = manager.view();
   const key = params["id"] ?? "";
-  // As in Swarm, names in the scope "swarm" match in any letter case. The docker CLI sends `--network name=Name` in lower case.
+  // As in Swarm, names in the scope "swarm" are case-insensitive. This matters because the docker CLI lowercases the
+  // name in `--network name=Name`.
   const isNamed = ({ spec, removedAt }: Network): boolean =>
     removedAt === undefined && spec.Name !== key && spec.Name.toLowerCase() === key.toLowerCase();
   const named = query.get("scope") === "swarm" ? [...view.networks()].find(isNamed) : undefined;

@@ -65,7 +65,10 @@ async function removeNode(manager: ManagerBackend, { params, query, signal }: Ca
   return empty(200);
 }
 
-/** Users who remove a rejoined host by its hostname usually mean the previous entry, but the hostname refers to the current node. */
+/**
+ * Rejects removing a rejoined host by hostname. The user usually means the host's old node entry, but the hostname
+ * refers to the current node.
+ */
 function rejectRejoined(
   view: View,
   node: Node,

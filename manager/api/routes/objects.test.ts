@@ -284,7 +284,7 @@ describe("nodes", () => {
     manager.put("node", sample.node("n3aaaaaaaaaaaaaaaaaaaaaaa", "same"));
   });
 
-  test("outage reports where tasks would move, which cannot and why, and whether quorum holds", async () => {
+  test("outage reports where tasks would move, why some tasks cannot move, and whether quorum is kept", async () => {
     const { manager } = endpoint;
     manager.put("service", sample.service("web1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web")));
     const moves = new Map([[asId<"node">("n2aaaaaaaaaaaaaaaaaaaaaaa"), 2]]);

@@ -13,7 +13,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-/** Stores a node entry with the hostname w1. The entry "new" joined last. */
+/** Stores a node with the hostname w1. The node "new" joined later than the node "old". */
 function putEntry(id: "old" | "new", state: Node["status"]["state"], dataPathAddress = "192.168.9.11"): void {
   const node = sample.node(id, "w1", { dataPathAddress });
   const meta = { ...node.meta, createdAt: id === "new" ? 2 : 1 };
@@ -26,18 +26,21 @@ test.each([
   ["the previous entry is not marked down yet", "ready", "unknown", "192.168.9.11", "new"],
   ["the host has failed since", "down", "down", "192.168.9.11", "new"],
   ["the newer of two hosts is down", "ready", "down", "192.168.9.12", "old"],
-] as const)("a hostname refers to the current entry when %s", async (_, oldState, newState, address, ID) => {
-  putEntry("old", oldState);
-  putEntry("new", newState, address);
-  expect((await endpoint.get("/nodes/w1")).value).toMatchObject({ ID });
-});
+] as const)(
+  "resolves a hostname to the newer of two node entries when %s",
+  async (_, oldState, newState, address, ID) => {
+    putEntry("old", oldState);
+    putEntry("new", newState, address);
+    expect((await endpoint.get("/nodes/w1")).value).toMatchObject({ ID });
+  },
+);
 
-test("a hostname is ambiguous when two live hosts have it", async () => {
+test("rejects a hostname as ambiguous when two live nodes have it", async () => {
   putEntry("old", "ready", "192.168.9.12");
   expect(await endpoint.get("/nodes/w1")).toMatchObject({ status: 400, text: expect.stringContaining("ambiguous") });
 });
 
-test("node update and the task filter use the live node, and ids still refer to the previous entry", async () => {
+test("resolves a hostname to the live node in node update and the task filter, while the old entry stays available by ID", async () => {
   const service = sample.service("web", sample.spec("web"));
   endpoint.manager.put("service", service);
   for (const id of ["old", "new"]) endpoint.manager.put("task", sample.task(`on-${id}`, service, { nodeId: asId(id) }));
@@ -52,7 +55,7 @@ test("node update and the task filter use the live node, and ids still refer to 
   ]);
 });
 
-test("node rm with the hostname removes nothing and names the previous entry", async () => {
+test("node rm with the hostname removes nothing, and the error gives the ID of the old node entry", async () => {
   const { text } = await endpoint.send("DELETE", "/nodes/w1", undefined, {});
   expect(text).toContain(
     "node new is not down and can't be removed; to remove the previous entry of w1, use its id: old",
@@ -63,7 +66,7 @@ test("node rm with the hostname removes nothing and names the previous entry", a
 test.each([
   ["with --force", "ready", "?force=1"],
   ["while the host is down", "down", ""],
-] as const)("node rm %s requires an ID when the hostname has a previous entry", async (_, state, query) => {
+] as const)("node rm %s requires an ID when an old node entry has the same hostname", async (_, state, query) => {
   putEntry("new", state);
   expect(await endpoint.send("DELETE", `/nodes/w1${query}`, undefined, {})).toMatchObject({
     status: 400,
@@ -82,7 +85,7 @@ test("reports the live node's metrics under the shared hostname", async () => {
   expect(text).toContain('reachable{node="old"} 0');
 });
 
-test("reports the previous entry as a warning with a removal command, not as a down node", () => {
+test("reports the old node entry as a warning with a removal command, not as a down node", () => {
   const problems = findNodeProblems(endpoint.manager.view(), sample.at).filter(({ about }) => about.kind === "node");
   expect(problems).toMatchObject([{ level: "warning", command: "skein node rm old" }]);
 });

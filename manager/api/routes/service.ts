@@ -130,16 +130,17 @@ function parseSpec(call: Call): ServiceSpec {
 }
 
 /**
- * Parses `overwrite`, a Skein extension. `skein stack deploy` sends "false" after it has waited, because a newer deploy
- * may have finished by then.
+ * Parses `overwrite`, a Skein extension. `skein stack deploy` sends "false" if it had to wait, so that it does not
+ * overwrite a newer deploy that finished in the meantime.
  */
 function parseOverwrite({ query }: Call): { readonly overwrite?: false } {
   return query.get("overwrite") === "false" ? { overwrite: false } : {};
 }
 
 /**
- * Swarm runs a job again on every update, and Docker's clients expect that. Every version of `skein` sends an idempotency key, and expects
- * an unchanged job to run again only with Skein's parameter `rerun`.
+ * Whether an update with an unchanged spec must rerun the job. Docker clients expect a rerun on every update, as in
+ * Swarm. The `skein` CLI, which is recognized by its idempotency key, expects a rerun only if it sends the `rerun`
+ * parameter.
  */
 function rerunsJob(call: Call): boolean {
   return call.query.has("rerun") ? parseStrictBoolean(call.query, "rerun") : !hasIdempotencyKey(call);

@@ -15,7 +15,7 @@ afterEach(() => endpoint.stop());
 const web = sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web"));
 
 describe("events", () => {
-  /** Opens the event stream. Also returns the engine's side of it. */
+  /** Opens the event stream. Also returns the fake engine's response, to which the test can write engine events. */
   async function watch(
     query = "",
   ): Promise<{ readonly lines: AsyncIterator<unknown>; readonly engine: ServerResponse }> {
@@ -119,7 +119,7 @@ describe("events", () => {
     engine.end();
   });
 
-  test("stop being watched when the client disconnects", async () => {
+  test("are no longer subscribed to after the client disconnects", async () => {
     const reply = await endpoint.open("GET", "/events");
     expect(endpoint.manager.watchers).toBe(1);
     reply.destroy();

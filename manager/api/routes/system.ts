@@ -80,7 +80,8 @@ function withSkeinApiVersions(component: unknown): unknown {
 
 async function getInfo(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {
   const [engine, swarm] = await Promise.all([getEngineInfo(context, call, clock), getSwarmInfo(context, call)]);
-  // Unlike the warnings in `Swarm`, this warning is available without quorum.
+  // This warning comes from the local node, so unlike the warnings in the `Swarm` field, it is available without a
+  // quorum.
   const { fullDisks } = context.node.state();
   const localWarnings = [...(fullDisks ? [fullDisks] : []), ...getControllerWarnings(engine)].map(
     (text) => `WARNING: ${text}`,

@@ -10,7 +10,7 @@ import { readJson } from "../http/body.ts";
 import { getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
-/** Routes that unlock this manager after a restart and return the unlock key. */
+/** Routes for `docker swarm unlock` and `docker swarm unlock-key`. */
 export function localUnlockRoutes(): readonly LocalRoute[] {
   return [
     { method: "POST", path: "/swarm/unlock", handle: unlock },

@@ -117,7 +117,7 @@ test.each([
   ["network=net skein.publish-ipv6=relay", "relay"],
   ["network=inner", undefined],
   ["network=net,bridge", undefined],
-])("for a service with %s, publishes ports over IPv6: %s", (args, variant) => {
+])("decides whether a service with %s has its ports published over IPv6: %s", (args, variant) => {
   const harness = upgraded();
   create(harness, [], { EnableIPv6: true });
   create(harness, [], { Name: "inner", EnableIPv6: true, Internal: true });

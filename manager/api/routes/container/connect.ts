@@ -40,7 +40,7 @@ type NetworkAction = (change: NetworkChange, target: string) => Promise<ApiRespo
  * The managers update the attachment first, and then the engine's connections are reconciled with it.
  */
 export function connectRoutes(): readonly LocalRoute[] {
-  // Requests are serialized per container, because each depends on the result of the previous request.
+  // Requests for the same container run one at a time, because each depends on the result of the previous request.
   const queues = new Map<string, Promise<unknown>>();
   const route = (path: string, action: NetworkAction): LocalRoute => ({
     method: "POST",
@@ -67,7 +67,7 @@ async function runAction(
   id: string,
   action: NetworkAction,
 ): Promise<ApiResponse> {
-  // A client that disconnects must not leave the container partially connected.
+  // Ignore client disconnects, which would otherwise leave the container partially connected.
   const call = { ...clientCall, signal: AbortSignal.timeout(4 * times.requestMs) };
   const container = await inspectContainer(context, call, id);
   const attachedTask = await context.node.findAttachment(
@@ -81,7 +81,8 @@ async function runAction(
   try {
     if (target !== undefined) return await action(change, target);
   } catch (error) {
-    // The swarm has no such network. The engine either matches the key as an ID prefix or reports the error.
+    // The swarm has no such network, so pass the request to the engine. It either matches the key as an ID prefix or
+    // reports the error.
     if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
   }
   const response = await relay(context, call);
@@ -104,7 +105,8 @@ async function connect(change: NetworkChange, target: string): Promise<ApiRespon
     });
   }
   const before = getSwarmNetworks(change);
-  // Drops leftovers from an interrupted request, which would otherwise keep their address and aliases.
+  // First drop any networks left over from an interrupted request, which would otherwise keep their address and
+  // aliases.
   if (before.length < (change.attachedTask?.task.attachments.length ?? 0)) await attach(change, before);
   const endpoint = asObject(body["EndpointConfig"]);
   const added = { Target: target, ...toAttachmentRequest({ network: target, endpoint }, container.name) };
@@ -169,8 +171,8 @@ function findConnection({ connections }: Container, target: string): Container["
 }
 
 /**
- * Returns the container's swarm networks. Networks missing from its attachment are requested with their current
- * addresses.
+ * Returns the attachment requests for the container's current swarm networks. If the managers have no record of a
+ * network, the request asks for the container's current address on it.
  */
 function getSwarmNetworks({ container, attachedTask }: NetworkChange): readonly NetworkAttachmentConfig[] {
   const swarmConnections = container.connections.filter(({ swarmId }) => swarmId !== "");

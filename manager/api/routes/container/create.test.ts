@@ -101,7 +101,7 @@ test("gives a container an address from the managers and the same network settin
 });
 
 test.each(["lan", "idoflan"])(
-  "a container keeps its MAC address and driver options on the macvlan %s",
+  "keeps a container's MAC address and driver options on the macvlan network %s",
   async (name) => {
     const network = { ...engineNetwork("lan"), driver: "macvlan", labels: { "skein.network": "idoflan000" } };
     const attachments = [{ network, address: "192.168.1.53" }, ...place.networking.attachments];
@@ -132,7 +132,7 @@ test("returns the engine's error unchanged and releases the attachment when crea
 
 const publishing = (PortBindings: object) => ({ HostConfig: { NetworkMode: "shop", PortBindings } });
 
-test("a port with a HostIp is not sent in the field that older leaders publish on all addresses", async () => {
+test("omits a port with a HostIp from the legacy Ports field, because older leaders would publish it on all addresses", async () => {
   await run(publishing({ "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8000-8010" }] }));
   expect(endpoint.node.attached).toMatchObject([
     { Ports: [], Bindings: [{ PublishedPort: 8000, LastPublishedPort: 8010, HostIps: ["127.0.0.1"] }] },
@@ -208,7 +208,7 @@ test("lets the engine report an unknown network", async () => {
   expect(JSON.parse(endpoint.engine.bodies[0] ?? "")).toEqual(onShop);
 });
 
-test("does not query the managers for an ID prefix of an engine network", async () => {
+test("does not contact the managers when the network is given as an ID prefix of an engine network", async () => {
   const PortBindings = { "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8080" }] };
   const reply = await run({ Image: "busybox", HostConfig: { NetworkMode: "eeeee", PortBindings } });
   expect(reply.status).toBe(201);

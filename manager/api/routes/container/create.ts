@@ -78,7 +78,10 @@ type SwarmTargets = ReadonlyMap<string, string>;
 /** The predefined engine networks. Clients send "default" if the user specified no network. */
 const predefinedNetworkNames: ReadonlySet<string> = new Set(["default", "bridge", "host", "none"]);
 
-/** A name of this length matches an ID prefix by chance at most once in a million times. */
+/**
+ * The minimum length at which a key is trusted as an ID prefix. A name of this length matches an ID prefix by chance at
+ * most once in a million times.
+ */
 const shortIdLength = 5;
 
 export async function findSwarmTargets(
@@ -94,7 +97,7 @@ export async function findSwarmTargets(
       const local = await context.engine.get(`/networks/${encodeURIComponent(network)}`, call.signal);
       if (local.status !== 200) return [[network, network]];
       const isName = getField(local.value, "Name") === network;
-      // The engine treats an unknown name, such as "db", as an ID prefix.
+      // The engine may have matched a short name, such as "db", as an ID prefix by chance, so look it up in the swarm.
       if (!isName && network.length < shortIdLength) return [[network, network]];
       if (!isSwarmNetwork(local.value)) return [];
       // If the user gave a name, look up that name in the swarm. The engine removes a network slightly later than the
@@ -128,7 +131,7 @@ async function attachToSwarm(
       const Target = targets.get(connection.network);
       return Target === undefined ? [] : [{ Target, ...toAttachmentRequest(connection, call.query.get("name")) }];
     }),
-    // A leader of an older version would publish a port with a HostIp on all addresses.
+    // Omit ports with a specific HostIp, because a leader with an older version would publish them on all addresses.
     Ports: Bindings.filter(({ HostIps }) => HostIps?.includes("0.0.0.0") ?? true).map(
       ({ Protocol, TargetPort, PublishedPort }) => ({ Protocol, TargetPort, PublishedPort }),
     ),
@@ -163,7 +166,7 @@ async function createOnSwarm(
       ...asObject(body["Labels"]),
       [managedLabel]: "",
       [attachmentLabel]: attachment.taskId,
-      [portsLabel]: ports ?? "", // Overrides the label of an image that `docker commit` made from a container with ports.
+      [portsLabel]: ports ?? "", // Always set the label. An image created by `docker commit` from a container with ports would otherwise pass on that container's label.
     },
     HostConfig: {
       ...host,
@@ -185,7 +188,10 @@ async function createOnSwarm(
   }
 }
 
-/** Only warns, because tools that recreate a container send the previous container's MAC addresses. */
+/**
+ * Returns warnings for MAC addresses that have no effect. They are not errors, because tools that recreate a container
+ * send the MAC addresses of the previous container.
+ */
 function getMacWarnings(requestedEndpoints: readonly Endpoint[], endpoints: readonly Endpoint[]): readonly string[] {
   const macOf = ({ endpoint }: Endpoint): string => asString(endpoint["MacAddress"]);
   return requestedEndpoints

@@ -21,7 +21,7 @@ async function listContainers({ engine, node }: LocalContext, call: Call): Promi
   const filters = parseFilters(call.query.get("filters") ?? "");
   const isTask = parseBooleanFilter(filters, "is-task");
   const hostPorts = node.hostPorts();
-  // The engine is unaware of the ports that Skein publishes.
+  // Docker Engine has no record of the ports that Skein publishes, so port filters are applied here.
   const hasPort = hostPorts.size === 0 ? undefined : parsePortFilter(filters);
   const url = buildEngineUrl(call, networks, { isTask, filtersPorts: hasPort !== undefined });
   const response = await bufferResponse(engine.relay(call, url));

@@ -15,7 +15,10 @@ import { checkHostPorts } from "../../standalone/host-port-check.ts";
 import { parseBindings, parsePortsLabel } from "../../standalone/port-bindings.ts";
 import { inspectContainer, reconcileConnections } from "./connect.ts";
 
-/** How long a start waits for the leader if the container still has its addresses and could start without a leader. */
+/**
+ * How long `docker start` waits for the leader when the container still has its addresses, and can therefore also start
+ * without a leader.
+ */
 const optionalReservationMs = 5_000;
 
 /**
@@ -56,7 +59,10 @@ function toContainerKey({ id, labels }: Container): StandaloneContainer {
   return { id, taskId: asString(labels[attachmentLabel]) };
 }
 
-/** Reserves the container's addresses and published ports, and attaches the container again if it has lost them while it was stopped. */
+/**
+ * Reserves the container's addresses and published ports before it starts. If its addresses were released while it was
+ * stopped, attaches the container again.
+ */
 async function reserve(context: LocalContext, call: Call, container: Container): Promise<ApiResponse | undefined> {
   if (container.isRunning) return undefined;
   const hostConfig = parsePortsLabel(container.labels);
@@ -77,9 +83,10 @@ async function reserve(context: LocalContext, call: Call, container: Container):
       );
       return undefined;
     } catch (error) {
-      // The ports are published when a leader gets the node's report.
+      // No leader responded, so start the container anyway. Its ports are published once a leader receives the node's
+      // report.
       if (!call.signal.aborted && !(error instanceof SkeinError && leaderErrorCodes.has(error.code))) return undefined;
-      // NOT_FOUND: the addresses were released a moment ago.
+      // NOT_FOUND means that the addresses have just been released, so the container is attached again below.
       if (!(error instanceof SkeinError && error.code === "NOT_FOUND")) throw error;
     }
   }
@@ -89,7 +96,10 @@ async function reserve(context: LocalContext, call: Call, container: Container):
 /** Error codes that come from the leader itself, as opposed to codes that mean that no leader responded. */
 const leaderErrorCodes: ReadonlySet<string> = new Set(["NOT_FOUND", "UNKNOWN", "BAD_REQUEST", "INVALID", "CONFLICT"]);
 
-/** True for a container that was created while another container had its static address. */
+/**
+ * Whether the container has not received its requested static address yet, because another container held that address
+ * when it was created.
+ */
 function lacksStaticAddress({ task }: AttachedTask): boolean {
   return (task.spec.Networks ?? []).some(({ Address, DriverOpts }) => {
     const wanted = toOriginalRequest({ network: "", endpoint: { DriverOpts } }, "");
@@ -108,7 +118,8 @@ async function reattach(
   { attachedTask, bindings, requestAttachment }: Reattachment,
 ): Promise<ApiResponse | undefined> {
   const { context, container } = request;
-  // Requests networks by name, because the engine removes a swarm network when none of its containers is attached.
+  // Request the networks by name, because the engine's copy of a swarm network is removed when no container is attached
+  // to it.
   const Networks = container.connections
     .filter(({ isSkeins, network }) => isSkeins && !network.startsWith("skein_gateway_"))
     .map(
@@ -122,7 +133,7 @@ async function reattach(
   try {
     // Ports are reserved in a second request, because they need the task that the first request creates.
     const { networking } = await requestAttachment({ Id: id, Networks }, times.requestMs);
-    // A client that disconnects must not leave the container without its networks.
+    // Ignore client disconnects, which would otherwise leave the container without its networks.
     const call = { ...request.call, signal: AbortSignal.timeout(4 * times.requestMs) };
     const change = { context, call, container, body: {}, attachedTask: undefined };
     // Disconnects first, because the old connections may refer to a removed network whose name has been reused.

@@ -37,7 +37,7 @@ async function command(name = "Docker-Client/28.2.2 (linux)") {
   };
 }
 
-test("docker stats lists other nodes' tasks, but a concurrent docker ps does not", async () => {
+test("docker stats lists tasks on other nodes, but a concurrent docker ps does not", async () => {
   const stats = await command();
   await stats.events();
   expect(await (await command()).list()).toEqual([]);
@@ -50,7 +50,7 @@ test("lists only local containers for other clients that send the same requests"
   expect(await other.list()).toEqual([]);
 });
 
-test("docker stats follows the tasks of the caller's stacks only", async () => {
+test("docker stats includes only tasks of the caller's stacks", async () => {
   endpoint.caller = { name: "ann", role: "view", stacks: ["shop", "blog"] };
   const stats = await command();
   const events = await stats.events();

@@ -15,8 +15,8 @@ import type { LocalContext, LocalRoute } from "../../local-route.ts";
  */
 const listWindowMs = 2_000;
 /**
- * Limits the remote containers, because the CLI holds a connection for each, and all connections pass through the
- * leader.
+ * The maximum number of containers on other nodes. The CLI opens one connection per container, and all of these
+ * connections pass through the leader.
  */
 const remoteContainersMax = 200;
 
@@ -28,10 +28,12 @@ interface EventSubscription {
 }
 
 /**
- * Lets `docker stats` on a manager include other nodes' tasks. It requests the same list as `docker ps`, which must
- * stay local because scripts remove the containers it lists. The two commands differ in how they use connections. Every
- * docker command pings first and sends its next request on the same connection. For `stats`, that request is the
- * endless event stream, so only its list request arrives first on a new connection.
+ * Makes `docker stats` on a manager include tasks on other nodes. `docker stats` requests the same container list as
+ * `docker ps`, but the list for `ps` must stay local, because scripts remove the containers in it.
+ *
+ * The two commands are distinguished by how they use connections. Every docker command pings first and sends its next
+ * request on the same connection. For `stats`, that request is the endless event stream, so its list request must open
+ * a new connection. The list request of `ps` never does.
  */
 export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): LocalRoute[] {
   const watches = new Set<EventSubscription>();

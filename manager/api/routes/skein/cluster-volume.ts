@@ -25,7 +25,10 @@ export function clusterVolumeRoutes(): readonly ClusterRoute[] {
 /** A node spends at most eight seconds measuring volume sizes. */
 const usageTimeoutMs = 10_000;
 
-/** `node` selects one node's copies. `size=true` requests the sizes from the nodes. */
+/**
+ * Lists the volume copies on all nodes. The `node` parameter selects a single node, and `size=true` requests the sizes
+ * from the nodes.
+ */
 async function listVolumes(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
   const isMeasured = parseStrictBoolean(query, "size");
   const all = listCopies(manager.view(), manager.now());
@@ -38,7 +41,8 @@ async function listVolumes(manager: ManagerBackend, { query, signal }: Call): Pr
 async function inspectVolume(manager: ManagerBackend, { params, caller, signal }: Call): Promise<ApiResponse> {
   const name = params["id"] ?? "";
   const copies = requireCopies(manager, name);
-  // Containers of other stacks may mount the volume, too.
+  // Omit the containers for a caller limited to certain stacks, because containers of other stacks may also mount the
+  // volume.
   const usage = await requestUsage(manager, copies, { withContainers: caller.stacks === undefined, signal });
   const details: VolumeDetails = { Name: name, Copies: convertCopies(manager.view(), copies, usage) };
   return json(200, details);
@@ -58,7 +62,7 @@ async function forgetVolume(manager: ManagerBackend, { params, query, signal }: 
   const name = params["id"] ?? "";
   const node = requireNode(query);
   const found = filterCopiesOnNode(manager.view(), requireCopies(manager, name), node);
-  // A new host may have the hostname of a removed host.
+  // Prefer the copy that is unavailable, because a new host may have the same hostname as a removed host.
   const lost = found.filter((copy) => holdsData(copy) && getAvailability(manager.view(), copy) !== "available");
   const [copy, other] = lost.length > 0 ? lost : found;
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
@@ -82,7 +86,10 @@ function requireCopies(manager: ManagerBackend, name: string): readonly Volume[]
   return copies;
 }
 
-/** If a member has the hostname, omits the copies of previous nodes with that hostname. */
+/**
+ * Returns the volume copies on the given node. If a current node has this hostname, omits the copies of earlier nodes
+ * with the same hostname.
+ */
 function filterCopiesOnCurrentNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
   const members = new Set(findCurrentEntries(view.nodes(), node).map(({ id }) => id));
   return members.size === 0
@@ -112,7 +119,7 @@ async function requestUsage(
     for (const candidate of parseVolumeUsage(reply ?? [])) usage.set(volumeId(nodeId, candidate.name), candidate);
   };
   const available = copies.filter((copy) => getAvailability(manager.view(), copy) === "available");
-  // The copies of a node that does not respond have no size.
+  // Failures are ignored. If a node does not respond, its volumes are listed without a size.
   await Promise.allSettled([...Map.groupBy(available, ({ nodeId }) => nodeId)].map(request));
   return usage;
 }

@@ -27,7 +27,9 @@ export function liveRoutes(clock: Clock): readonly LocalRoute[] {
 const batchDelayMs = 250;
 /** The keepalive interval. Keepalives confirm to clients that their data is current. */
 const keepaliveMs = 10_000;
-/** If more rows of a table are pending for a slow client, it gets a full snapshot instead. */
+/**
+ * If more changed rows of one table than this are waiting for a slow client, the client gets a full snapshot instead.
+ */
 const pendingRowsMax = 20_000;
 
 async function follow(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {
@@ -180,8 +182,8 @@ async function fetchManagerStatus(context: LocalContext, call: Call): Promise<ob
 }
 
 /**
- * A manager with a full disk applies no changes, so its data is stale. Without a leader nothing changes, and clients
- * get a separate warning.
+ * Returns why this manager's data is stale: with a full disk, it cannot apply changes. Without a leader there are no
+ * changes to miss, and clients get a separate warning.
  */
 function getStaleReason(context: LocalContext): string | undefined {
   const { isDiskFull, fullDisks, hasLeader } = context.node.state();

@@ -27,7 +27,7 @@ test("returns 404 for an unknown service", async () => {
   expect(reply).toMatchObject({ status: 404, value: { message: "service nobody not found" } });
 });
 
-test("lists each revision's changes newest first and rolls back to a revision", async () => {
+test("lists the changes of each revision, newest first, and rolls back to a given revision", async () => {
   const [first, second, third] = [sample.spec("web"), sample.spec("web", { Labels: { a: "b" } }), sample.spec("web")];
   const running = { number: 2, at: sample.at };
   const rest = [

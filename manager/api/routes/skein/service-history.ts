@@ -29,7 +29,8 @@ async function rollBack(manager: ManagerBackend, call: Call): Promise<ApiRespons
 }
 
 /**
- * Returns the revisions, newest first. The changes in the oldest stored revision are unknown unless it is revision 1.
+ * Returns the revisions, newest first. The oldest stored revision has no predecessor to compare with, so its changes
+ * are unknown unless it is revision 1.
  */
 function convertHistory(service: Service): readonly answer.Revision[] {
   const { number: running } = getCurrentRevision(service);

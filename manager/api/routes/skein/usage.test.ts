@@ -37,7 +37,7 @@ test("shows a caller limited to one stack only that stack's task usage", async (
   }
 });
 
-test("includes task usage in metrics on request, and denies metrics to callers limited to stacks", async () => {
+test("includes task usage in the metrics on request, and denies the metrics to callers limited to certain stacks", async () => {
   endpoint.node.presumed = { manager: endpoint.manager, confirm: async () => true };
   endpoint.manager.put("node", sample.node("n1", 'w"1'));
   expect((await get("metrics")).text).not.toContain("skein_task_");
