@@ -23,5 +23,6 @@ export function omit<Value extends object, Key extends keyof Value>(
   keys: readonly Key[],
 ): Omit<Value, Key> {
   const kept = Object.entries(value).filter(([key]) => !keys.some((dropped) => dropped === key));
-  return Object.fromEntries(kept) as Omit<Value, Key>; // The cast is safe because the remaining entries are exactly the fields of Value without the omitted keys.
+  // The cast is safe because the remaining entries are exactly the fields of Value without the omitted keys.
+  return Object.fromEntries(kept) as Omit<Value, Key>;
 }

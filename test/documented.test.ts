@@ -46,7 +46,8 @@ test("every flag in the guides is a flag of skein or skeind", () => {
 });
 
 test("every npm script in the docs exists", () => {
-  const { scripts } = JSON.parse(readFileSync(`${root}/package.json`, "utf8")) as { scripts: object }; // npm validates this file.
+  // The cast is safe because npm validates package.json.
+  const { scripts } = JSON.parse(readFileSync(`${root}/package.json`, "utf8")) as { scripts: object };
   const mentions = pages.flatMap(({ path, text }) =>
     [...text.matchAll(/npm run (?:--silent )?([a-z:-]+)/g)].map(([, name = ""]) => ({ path, name })),
   );

@@ -16,7 +16,7 @@ const setup: Step = {
   skipReason: needsRoot,
 };
 
-/** Soak tests run a sample in `npm test`, and run at full size here (see `soakSize`). */
+/** Soak tests run at a small size in `npm test`, and at full size here (see `soakSize`). */
 const soakParts = [
   soak("mutants", "every injected Raft bug is detected", ["raft/test/mutant/mutant.test.ts"]),
   soak("simulation", "500 seeds of the Raft simulation", ["raft/test/sim/simulation.test.ts"]),

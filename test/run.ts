@@ -3,8 +3,8 @@ import { needsRoot, type Outcome, runSteps, type Step } from "./runner/step.ts";
 import { exitWithSummary } from "./runner/summary.ts";
 
 /*
- * `npm test` runs all steps and prints one summary. The exit code is 0 only if no step failed. Arguments select steps by
- * name, `quick` for the inner loop, `e2e` for all end-to-end suites, or end-to-end files by path.
+ * `npm test` runs all steps and prints one summary. The exit code is 0 only if no step failed. An argument can be a
+ * step name, `quick` for the fast checks, `e2e` for all end-to-end suites, or the path of an end-to-end test file.
  */
 
 const setup: Step = {
@@ -40,7 +40,7 @@ const groups: Readonly<Record<string, readonly Step[]>> = {
   e2e: suites,
 };
 
-/** A file of `test:long` can be selected by its path as well. */
+/** Includes the suites of `test:long`, so that their files can also be selected by path. */
 const allSuites = [...suites, ...longSuites];
 const selected = process.argv.slice(2);
 const steps = [setup, ...staticChecks, unitQuick, unitIntegration, ...suites];

@@ -5,13 +5,16 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 
 /*
- * Checks the rules of docs/internals/directories.md that a machine can check. It scans plain text on purpose, because that needs
- * no compiler API and its mistakes are easy to see.
+ * Checks the rules of docs/internals/directories.md that can be checked automatically. It deliberately scans the source
+ * as plain text, because that needs no compiler API and makes false matches easy to understand.
  */
 
 const root = fileURLToPath(new URL("../", import.meta.url));
 
-/** Which folders each folder may import, from docs/internals/directories.md. The longest folder that matches a file counts. */
+/**
+ * The directories that each directory may import from, as listed in docs/internals/directories.md. If several
+ * directories match a file, the longest path applies.
+ */
 const mayImport: Record<string, readonly string[]> = Object.fromEntries(
   [...(read("docs/internals/directories.md") ?? "").matchAll(/^- \*\*`([a-z/-]+)\/`\*\*: .* Imports (.*)\.$/gm)].map(
     ([, folder = "", imports = ""]) => [
@@ -22,7 +25,8 @@ const mayImport: Record<string, readonly string[]> = Object.fromEntries(
 );
 
 /**
- * Code in these folders may touch the clock, chance, disk, network and processes; all other is pure and synchronous.
+ * Code in these directories may use the clock, random numbers, the disk, the network and child processes. All other
+ * code must be pure and synchronous.
  */
 const shell =
   /(^|\/)io\/|^(cli|daemon|node(?!\/role\/)|dashboard|deploy|test|manager\/api|worker\/engine|raft\/test|raft\/bench)\//;
@@ -38,13 +42,13 @@ const files = execFileSync("git", ["ls-files", "--cached", "--others", "--exclud
   .map((file) => ({ file, text: read(file) }))
   .filter((entry): entry is { file: string; text: string } => entry.text !== undefined);
 
-test("the rules look at the whole project", () => {
+test("scans every source directory of the project", () => {
   expect(files.length).toBeGreaterThan(100);
   const seen = new Set(files.map(({ file }) => areaOf(file)));
   expect([...seen].sort()).toEqual(Object.keys(mayImport).sort());
 });
 
-describe("imports point where the table allows", () => {
+describe("imports only from the directories that the table allows", () => {
   test.each(Object.keys(mayImport))("%s", (area) => {
     const wrong = files
       .filter(({ file }) => areaOf(file) === area && !isTest(file))
@@ -55,7 +59,7 @@ describe("imports point where the table allows", () => {
   });
 });
 
-test("the command takes only types from model, so that it loads none of it", () => {
+test("the CLI imports only types from model/, so that it loads no model code at run time", () => {
   const command = files.filter(({ file }) => areaOf(file) === "cli" && !isTest(file));
   expect(command.some(({ file, text }) => importsOf(file, text).some(isOfModel))).toBe(true);
   const wrong = command.flatMap(({ file, text }) =>
@@ -66,7 +70,7 @@ test("the command takes only types from model, so that it loads none of it", () 
   expect(wrong).toEqual([]);
 });
 
-test("pure code touches no clock, no dice, no world, and is synchronous", () => {
+test("pure code is synchronous and does not use the clock, random numbers or I/O", () => {
   const banned = [
     /\bDate\.now\(/,
     /\bnew Date\(\)/,
@@ -89,14 +93,14 @@ test("pure code touches no clock, no dice, no world, and is synchronous", () => 
   expect(wrong).toEqual([]);
 });
 
-test("raft-ts knows nothing of Skein", () => {
+test("raft-ts has no dependency on Skein", () => {
   const members = files.filter(({ file }) => file.startsWith("raft/"));
   expect(members.length).toBeGreaterThan(10);
   const wrong = members.filter(({ file, text }) => importsOf(file, text).some((target) => !target.startsWith("raft/")));
   expect(wrong.map(({ file }) => file)).toEqual([]);
 });
 
-test("nothing is left over", () => {
+test("no file contains a to-do marker, a suppressed type error, or a focused or skipped test", () => {
   const marks = /\b(TODO|FIXME|XXX|HACK)\b|@ts-(ignore|expect-error|nocheck)|\b(test|describe|it)\.(only|skip|todo)\(/;
   const wrong = files.filter(({ file, text }) => file !== "test/tidy.test.ts" && marks.test(text));
   expect(wrong.map(({ file }) => file)).toEqual([]);
@@ -110,7 +114,7 @@ test("tests do not sleep", () => {
   expect(wrong).toEqual([]);
 });
 
-/** `node:crypto` hashes are functions of their input: the CA's pure part may use them. */
+/** Allows `node:crypto` in the pure code of the certificate authority, because hashes depend only on their input. */
 function isPureCrypto(file: string, pattern: RegExp): boolean {
   if (pattern.source !== 'from "node:' || !/^manager\/ca\//.test(file)) return false;
   const used = [...(read(file) ?? "").matchAll(/from "(node:[a-z/]+)"/g)].map((match) => match[1]);
@@ -131,7 +135,7 @@ function areaOf(file: string): string {
 function importsOf(file: string, text: string): string[] {
   const found = [...text.matchAll(/(?:from|import\()\s*"(\.[^"]+)"/g)];
   const targets = found.map((match) => relative(root, join(root, dirname(file), match[1] ?? "")));
-  return targets.filter((target) => target !== "package.json"); // Imported for the version.
+  return targets.filter((target) => target !== "package.json"); // Only the version is read from it.
 }
 
 function isOfModel(target: string): boolean {
@@ -150,6 +154,6 @@ function read(file: string): string | undefined {
   try {
     return readFileSync(join(root, file), "utf8");
   } catch {
-    return undefined; // Deleted in the work tree, but still in git's index.
+    return undefined; // The file was deleted from the work tree, but is still in git's index.
   }
 }

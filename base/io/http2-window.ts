@@ -46,7 +46,8 @@ function nextWindow(current: number, { bytes, rttMs }: WindowSample): number {
 const windows = new WeakMap<Http2Session, ReceiveWindow>();
 
 function watchStream(message: unknown): void {
-  const { stream } = message as { readonly stream: Http2Stream }; // Both diagnostics channels publish messages of this type.
+  // Both diagnostics channels publish messages of this type.
+  const { stream } = message as { readonly stream: Http2Stream };
   const { session } = stream;
   if (session === undefined) return;
   const window = windows.get(session) ?? new ReceiveWindow(session);

@@ -12,7 +12,8 @@ export async function replaceFile(path: string, text: string): Promise<void> {
     await writeFile(temporary, text, { mode: 0o600, flush: true });
     await rename(temporary, path);
   } catch (error) {
-    await rm(temporary, { force: true }); // Remove the partial file, because it may contain a key, and because the disk may be full.
+    // Remove the partial file, because it may contain a key, and because the disk may be full.
+    await rm(temporary, { force: true });
     throw error;
   }
   await syncDirectory(dirname(path));

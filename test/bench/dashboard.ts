@@ -65,7 +65,8 @@ try {
   }
   const managerBefore = process.cpuUsage();
   const pageBefore = await scriptSeconds(devtools);
-  await sleep(60_000); // During this minute, the overview page stays open and polls the nodes' resource usage several times.
+  // During this minute, the overview page stays open and polls the nodes' resource usage several times.
+  await sleep(60_000);
   const { user, system } = process.cpuUsage(managerBefore);
   report("manager CPU usage with an idle page", ((user + system) / 1e6 / 60) * 100, "% of a core");
   report(

@@ -15,7 +15,10 @@ import { countStartedProcesses } from "./strace.ts";
 const host = "w1";
 const idleTasks = 20;
 const idleSeconds = 60;
-/** Time for the work that follows a task's removal: the drift check, and the removal of the unused network. */
+/**
+ * How long to wait for the work that follows a task's removal: the network drift check, and the removal of the unused
+ * network.
+ */
 const afterwardsMs = 5_000;
 
 /**
@@ -36,7 +39,7 @@ async function forOneTask(isOnOverlay: boolean): Promise<readonly Row[]> {
   await deployment.running(1);
   await deployment.remove();
   await pause(afterwardsMs);
-  const where = isOnOverlay ? "the first task of an overlay" : "a task without a network";
+  const where = isOnOverlay ? "the first task on an overlay network" : "a task without a network";
   return Promise.all(traces.map((trace) => trace.end(`processes started by ${trace.name} for ${where}`)));
 }
 
@@ -86,7 +89,7 @@ async function startTrace(name: string, pid: number): Promise<Trace> {
   return {
     name,
     async end(what) {
-      child.kill("SIGINT"); // Detaches strace. The traced process keeps running.
+      child.kill("SIGINT"); // SIGINT detaches strace. The traced process keeps running.
       await ended;
       const counts = countStartedProcesses(readFileSync(file, "utf8"));
       rmSync(file);

@@ -63,7 +63,7 @@ try {
   await lab.up({ managers: 3, workers: 2, agents: true, images, steps });
   const rows = [...(await runAll(own.filter(isWanted)))];
   const comparisons = comparisonBenchmarks.filter(isWanted);
-  // Start the second lab only now, so that it does not affect the benchmarks above.
+  // Start the Docker Swarm lab only now, so that it does not affect the benchmarks above.
   if (comparisons.length > 0) await startSwarm({ images, steps });
   rows.push(...(await runAll(comparisons)));
   print(rows);

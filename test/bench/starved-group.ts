@@ -1,9 +1,12 @@
 import { existsSync, mkdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** A short period throttles the group evenly, instead of alternating between full speed and long pauses. */
+/**
+ * The CPU quota period. A short period throttles the cgroup evenly, instead of alternating between full speed and long
+ * pauses.
+ */
 const periodUs = 20_000;
-/** A high weight ensures that the group gets its full quota, regardless of other load on the host. */
+/** A high CPU weight ensures that the cgroup gets its full quota, regardless of other load on the host. */
 const weightFactor = 10;
 const emptyWithinMs = 10_000;
 

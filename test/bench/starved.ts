@@ -45,7 +45,7 @@ const managersCount = 5;
 const writeEveryMs = 2_000;
 const payloadEveryMs = 3_000;
 const responseTimeoutMs = 60_000;
-/** Writes slower than this are counted. A user would hardly notice a shorter delay. */
+/** The report counts the writes that take longer than this. A user would hardly notice a shorter delay. */
 const slowMs = 2_000;
 
 const { values } = parseArgs({
@@ -63,7 +63,8 @@ const busy = Math.round(cores * Number(values.busy));
 exitOnSignals();
 const workshop = new RunScope("skein-starved-");
 const group = new StarvedGroup(`skein-starved-${process.pid}`, cores);
-// Registered after the exit handler that kills the processes, because the cgroup must be empty.
+// This handler is registered after the exit handler that kills the processes, because only an empty cgroup can be
+// removed.
 process.on("exit", () => group.remove());
 
 const waits: number[] = [];
@@ -110,7 +111,7 @@ async function startManagers(): Promise<readonly Manager[]> {
   for (let number = 1; number <= managersCount; number += 1) started.push(await startManager(`m${number}`));
   const first = assertPresent(started[0], "the first manager");
   await first.rest.requestOk("POST", "/swarm/init", {});
-  // The cast follows the API's response type.
+  // The cast matches the API's response type.
   const { JoinTokens } = (await first.rest.requestOk("GET", "/swarm")) as { JoinTokens: { Manager: string } };
   for (const { rest } of started.slice(1)) {
     await rest.requestOk("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens.Manager });
@@ -154,7 +155,7 @@ async function write({ rest }: Manager, config: object, path = "/configs/create"
   const begun = performance.now();
   try {
     const { status, body } = await rest.request("POST", path, config, responseTimeoutMs);
-    // The cast follows the API's response type.
+    // The cast matches the API's response type.
     const { ID, message } = body as { ID?: string; message?: string };
     if (status >= 300) count(`${status} ${message}`);
     return ID;
@@ -191,7 +192,7 @@ function count(reason: string): void {
 }
 
 function getLines(file: string): readonly LogLine[] {
-  // The cast follows the logger's output format.
+  // The cast matches the logger's output format.
   return readFileSync(file, "utf8")
     .split("\n")
     .filter(Boolean)

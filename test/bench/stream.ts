@@ -24,7 +24,8 @@ function send(): void {
   const server = createServer((socket) => {
     server.close();
     const write = (error?: Error | null): void => void (error ?? socket.write(buffer, write));
-    socket.on("error", () => {}); // The receiver disconnects when its time is up.
+    // Ignore the error that occurs when the receiver disconnects at the end of the measurement.
+    socket.on("error", () => {});
     write();
   });
   server.listen(port, "0.0.0.0", () => console.log("listening"));

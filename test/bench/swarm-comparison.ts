@@ -11,14 +11,14 @@ import type { Benchmarks, Row } from "./run.ts";
 
 const restSeconds = 20;
 /**
- * The engines and the kernel keep cleaning up networks after they disappear from the lists, which would slow down the
- * next run.
+ * The pause between runs. The engines and the kernel keep cleaning up a network after the API stops listing it, which
+ * would slow down the next run.
  */
 const cleanUpMs = 3_000;
 
 interface Scenario {
   readonly name: string;
-  /** The equivalent containers for the run on bare engines. */
+  /** The equivalent containers for the baseline run, which uses Docker Engines without an orchestrator. */
   readonly bare: { readonly tasks: number; readonly isOnOverlay: boolean; readonly replace?: boolean };
   /** Returns the duration of the measured part in seconds. */
   readonly time: (deployment: Deployment) => Promise<number>;
@@ -46,8 +46,8 @@ export function swarmComparisons(rounds: number): Benchmarks {
 }
 
 /**
- * Measures the idle CPU usage of each cluster's hosts, which is the overhead that one cluster adds while the other is
- * measured.
+ * Measures the idle CPU usage of each cluster's hosts. This is the background load that the idle cluster adds while the
+ * second cluster is being measured.
  */
 async function measureIdle(): Promise<Row> {
   const clusters = [skeinCluster, swarmCluster];
@@ -59,7 +59,10 @@ async function measureIdle(): Promise<Row> {
   return { what: "five idle hosts without tasks", result: skein, details: `of one core; Swarm ${swarm}` };
 }
 
-/** Includes exited processes, through their parents' accounting. */
+/**
+ * Returns the total CPU seconds of all processes on the lab's hosts. Exited processes are included, because their CPU
+ * time is added to their parents.
+ */
 function secondsOfAll(lab: Lab): number {
   const table = readProcesses();
   const pids = lab.nodes.flatMap((host) => findHostProcesses(table, host).all.map(({ pid }) => pid));
@@ -78,7 +81,8 @@ async function compare(scenario: Scenario, { rounds, reportProgress }: CompareOp
   const runs = [
     async () => times.skein.push(await timeOn(skeinCluster, scenario)),
     async () => times.swarm.push(await timeOn(swarmCluster, scenario)),
-    // Use Swarm's engines, because skeind reacts to changes on Skein's engines.
+    // Run the baseline on the Swarm lab's engines, because on the Skein lab's engines skeind would react to the new
+    // containers.
     async () => times.bare.push(await runOnBareEngines(swarmCluster.lab, { ...bare, network })),
   ];
   for (let round = 0; round < rounds; round += 1) {

@@ -89,7 +89,10 @@ async function taskOn({ lab }: Cluster, host: string): Promise<End> {
   }
 }
 
-/** Uses Swarm's hosts, because skeind reacts to network changes on Skein's hosts. */
+/**
+ * Measures a plain VXLAN link. It uses the Swarm lab's hosts, because on the Skein lab's hosts skeind would react to
+ * the network changes.
+ */
 async function overBareVxlan(): Promise<StreamReport> {
   const { lab } = swarmCluster;
   const end = async (host: string, other: string, address: string): Promise<End> => {
@@ -110,7 +113,7 @@ async function measure(from: End, to: End): Promise<StreamReport> {
   try {
     await once(sender.stdout, "readable");
     const { stdout } = await run([...to.enter, ...stream, from.address, `${streamSeconds}`]);
-    return JSON.parse(stdout) as StreamReport; // The cast follows the output of stream.ts.
+    return JSON.parse(stdout) as StreamReport; // The cast matches the output of stream.ts.
   } finally {
     sender.kill();
   }

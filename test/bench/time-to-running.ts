@@ -8,8 +8,8 @@ import type { Row } from "./run.ts";
 const rounds = 3;
 
 /**
- * Measures the time from `service create` until all tasks are running, compared with the same create and start calls on
- * bare engines.
+ * Measures the time from `service create` until all tasks are running, compared with creating and starting the same
+ * containers directly on the engines.
  */
 export async function timeToRunning(): Promise<readonly Row[]> {
   const rows: Row[] = [];

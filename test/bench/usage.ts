@@ -58,7 +58,8 @@ async function measure(what: string, rounds: number, work: () => Promise<unknown
 async function heldBytes(): Promise<number> {
   if (globalThis.gc === undefined) throw new Error("start node with --expose-gc");
   globalThis.gc();
-  await setImmediate(); // Buffers are freed only after the garbage collection that finds them.
+  // Collect twice, because unreachable buffers are freed only after the garbage collection that finds them.
+  await setImmediate();
   globalThis.gc();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;

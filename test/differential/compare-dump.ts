@@ -12,7 +12,7 @@ for (const file of process.argv.slice(2)) {
     .split("\n")
     .filter((line) => line !== "");
   for (const [index, line] of lines.entries()) {
-    const record = JSON.parse(line) as StepRecord; // The cast follows the output of run-sequence.ts.
+    const record = JSON.parse(line) as StepRecord; // The cast matches the output of run-sequence.ts.
     const differences = unexpectedDifferences(record);
     if (differences.length === 0) continue;
     console.log([`${file}:${index + 1}: ${record.step.line}`, ...differences.map(describeDifference)].join("\n"));

@@ -17,8 +17,8 @@ export interface StepOptions {
   /** How long a cluster may take to converge. */
   readonly convergenceMs: number;
   /**
-   * How long a difference may persist after both clusters have converged. Swarm's gossip, for example, exposes no
-   * status.
+   * How long a difference may persist after both clusters have converged. Some changes take longer and cannot be
+   * observed directly, such as the spread of Swarm's gossip.
    */
   readonly agreementMs: number;
   /** Whether an earlier step already reported the difference, so that this step does not wait for it to disappear. */
@@ -42,7 +42,8 @@ export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options
   const deadline = realClock.monotonic() + options.agreementMs;
   for (let isLate = false; ; record = await observeBoth()) {
     const differences = unexpectedDifferences(record).filter((difference) => !options.isReported(difference));
-    // A command's result cannot change, and a cluster that has not converged has already timed out.
+    // Stop polling if waiting cannot help: a command's result never changes, and a cluster that has not converged has
+    // already timed out.
     const isFinal = differences.some(({ path }) => /^(command|convergence):/.test(path));
     if (differences.length === 0 || isFinal || isLate) return record;
     await wait(pollMs, new AbortController().signal);

@@ -118,7 +118,7 @@ const examples = blocks.flatMap((block) => {
       { block, plan: planBlock(block), title: `${block.location}: ${block.text.split("\n", 1)[0]?.slice(0, 60)}` },
     ];
   } catch {
-    return []; // The first test in this file reports the error.
+    return []; // The first test in this file reports this error.
   }
 });
 

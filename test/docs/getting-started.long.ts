@@ -72,7 +72,7 @@ test("every command of the tutorial prints the documented output", async () => {
       const poll = async (): Promise<string> => normalize(await runOnHost(host, command));
       await expect.poll(poll, { message: command, timeout: 60_000, interval: 500 }).toBe(normalize(output));
     } else {
-      // The lab has no registry.
+      // Do not resolve images, because the lab has no registry.
       const offline = command.replace("stack deploy", "$& --resolve-image never");
       const actual = await runOnHost(host, offline.replace(tokenPlaceholder, joinToken));
       expect(normalize(actual), command).toBe(normalize(output));

@@ -16,7 +16,7 @@ export async function readCliHelp(): Promise<ReadonlyMap<string, string>> {
       signal: new AbortController().signal,
       connect: () => undefined,
     };
-    // --help uses no other part of the context.
+    // The cast is safe because --help uses no other part of the context.
     const code = await run(name === "" ? ["help"] : [...name.split(" "), "--help"], context as never);
     if (code !== 0) throw new Error(`skein ${name} --help exited with code ${code}`);
   }

@@ -83,7 +83,8 @@ type ComposeSection = Readonly<Record<string, { readonly external?: boolean; rea
 
 /** Returns a script that creates the compose file's external objects and then deploys the file. */
 function buildComposeScript(compose: string): Script {
-  const file = parse(compose) as Readonly<Record<string, ComposeSection | undefined>>; // The deploy validates the file.
+  // The cast is unchecked, because `stack deploy` validates the file later.
+  const file = parse(compose) as Readonly<Record<string, ComposeSection | undefined>>;
   const listExternalNames = (section: string): readonly string[] =>
     Object.entries(file[section] ?? {}).flatMap(([key, object]) =>
       object?.external === true ? [object.name ?? key] : [],

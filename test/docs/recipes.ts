@@ -47,14 +47,14 @@ export const recipes: readonly Recipe[] = [
     matches: /service rollback web$/,
     before: ["skein service update --detach --no-resolve-image --env-add N=1 web"],
   },
-  // In-memory engines do not run health checks.
+  // Replace the health check, because in-memory engines do not run health checks.
   { matches: /--health-cmd 'curl /, replace: [[/--health-cmd '[^']*'/, "--detach --health-cmd true"]] },
   { matches: /service logs .*(--follow|-f) /, replace: [[/^.* service logs .*(--follow|-f) .*/, "follow $&"]] },
   {
     matches: /^skein service update --force migrate/,
     before: [`docker service create --detach --no-resolve-image --name migrate --mode replicated-job ${idleContainer}`],
   },
-  // In-memory containers never exit on their own, so a job would never complete.
+  // Add --detach, because in-memory containers never exit, so a job would never complete.
   { matches: /^skein service (create|update) .*\bmigrate\b/, replace: [[/service (create|update)/, "$& --detach"]] },
   {
     matches: /skein\.affinity=service==db/,

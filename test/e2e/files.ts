@@ -3,7 +3,10 @@
  * file is in no suite.
  */
 
-/** The suite on the cluster of `npm start`. The quick start comes first, because it checks the untouched cluster. */
+/**
+ * The suite that runs on the cluster that `npm start` creates. The quick start comes first, because it checks the
+ * untouched cluster.
+ */
 export const clusterFiles = toPaths([
   "install/quick-start",
   "services/lifecycle",
@@ -40,7 +43,10 @@ export const featureFiles = toPaths([
   "services/volumes",
 ]);
 
-/** Slow files on a shared cluster. They mostly wait for timers and cover code that rarely changes, so `test:long` runs them. */
+/**
+ * Slow test files that run on a shared cluster. They mostly wait for timers and cover code that rarely changes, so only
+ * `test:long` runs them.
+ */
 export const operationsFiles = toPaths([
   "services/registry",
   "install/package",

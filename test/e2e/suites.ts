@@ -23,7 +23,10 @@ const networkFiles = find("overlay-net/io/*.e2e.ts");
 /** The firewall tests are slow and cover code that rarely changes, so `test:long` runs them. */
 const isFirewallTest = (file: string): boolean => /\/firewalld?\.e2e\.ts$/.test(file);
 
-/** The suites of `npm test`, in the order in which they start. Short suites come last, so that the lanes finish together. */
+/**
+ * The suites of `npm test`, in the order in which they start. Short suites come last, so that the parallel lanes finish
+ * at about the same time.
+ */
 export const suites: readonly Suite[] = [
   suite("cluster", "services, stacks and faults on the cluster of `npm start`", {
     config: "test/e2e/vitest.config.ts",
@@ -77,7 +80,10 @@ export const suites: readonly Suite[] = [
   }),
 ];
 
-/** The suites of `npm run test:long`. `install` rebuilds `dist/skein`, so it comes after the suites that may read it. */
+/**
+ * The suites of `npm run test:long`. The `install` suite rebuilds `dist/skein`, so it comes after the suites that may
+ * read that directory.
+ */
 export const longSuites: readonly Suite[] = [
   suite("systemd", "the Debian package under systemd, wrong clocks, NAT", {
     config: "test/e2e/own-lab.config.ts",
@@ -112,7 +118,10 @@ export const longSuites: readonly Suite[] = [
 
 checkAssignments([...suites, ...longSuites]);
 
-/** More than two concurrent labs overload two cores. LANES=1 runs the suites sequentially. */
+/**
+ * The number of suites that run in parallel. More than two concurrent labs overload two CPU cores. LANES=1 runs the
+ * suites sequentially.
+ */
 const lanes = process.env["LANES"] === "1" ? 1 : 2;
 
 /** Builds the files that the suites share, and runs the suites. */

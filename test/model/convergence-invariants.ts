@@ -36,7 +36,7 @@ export function checkConverged(state: State): void {
 function checkDesiredState(state: State, task: Task): void {
   const { id, desiredState, status } = task;
   if (isLive(task)) {
-    if (task.status.error !== undefined) return; // The task is pending with a reason.
+    if (task.status.error !== undefined) return; // The task is pending and reports why.
     if (isUnreachable(state, task) || waitsForWriter(state, task)) return;
     if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // Its predecessor must keep running.
     assertInvariant(
@@ -76,14 +76,17 @@ function isHeldBack(state: State, task: Task): boolean {
   return otherTasks.some((item) => isTerminal(item) || !isActive(state, item));
 }
 
-/** Whether the service is at or below its minimum availability, so that no task may be stopped. */
+/** Whether the service is at or below its minimum number of available tasks, so that no task may be stopped. */
 function isAtMinimum(state: State, serviceId: ServiceId): boolean {
   const service = state.service(serviceId);
   const needed = service === undefined ? 0 : getMinAvailable(service.spec);
   return needed > 0 && state.tasksOfService(serviceId).filter(isAvailable).length <= needed;
 }
 
-/** Whether a fenced task must wait because another task in its slot may still be running on a down node. */
+/**
+ * Whether a task of a fenced service (skein.on-lost=fence) must wait, because an earlier task in the same replica slot
+ * may still be running on a node that is down.
+ */
 function waitsForWriter(state: State, task: Task): boolean {
   const service = state.service(task.serviceId);
   if (service === undefined || !isFenced(service)) return false;
@@ -98,7 +101,7 @@ function isUnreachable(state: State, task: Task): boolean {
   return !isTerminal(task) && task.nodeId !== undefined && state.node(task.nodeId)?.status.state === "down";
 }
 
-/** Checks that every slot has a task, or that its last task terminated and must not be restarted. */
+/** Checks that every replica slot has a task, unless the slot's last task has terminated and must not be restarted. */
 function checkSlotsFilled(state: State, service: Service, tasks: readonly Task[]): void {
   // A scheduled job has no desired tasks between runs.
   if (isStopped(service.spec) || (service.runs !== undefined && findActiveRun(service.runs) === undefined)) return;
@@ -150,7 +153,7 @@ function checkUpdateFinished(state: State, service: Service, tasks: readonly Tas
   assertInvariant(isKept || left === undefined, `${left?.id} of ${spec.Name} is still pending with an old spec`);
   if (tasks.some((task) => isLive(task) && !isActive(state, task))) return;
   if (isStopped(spec)) return;
-  // Some tasks have exhausted their restart attempts, so all other tasks must keep running.
+  // Some tasks have exhausted their restart attempts, so the update cannot stop any of the remaining tasks.
   if (isAtMinimum(state, service.id)) return;
   assertInvariant(step !== "updating" && step !== "rollback_started", `${spec.Name} is stuck in the state ${step}`);
   if (step.endsWith("paused")) return;

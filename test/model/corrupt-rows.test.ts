@@ -11,8 +11,8 @@ import { corruptRows } from "./corrupt-rows.ts";
 import { getRows, Leader } from "./leader.ts";
 
 /*
- * A leader takes over a state with corrupt rows. It must keep running, and all unrelated objects must work normally.
- * `SEED=n` replays one case, and `RUNS=n` sets how many are tried.
+ * A leader takes over a cluster state that contains corrupt records (rows). The leader must keep running, and all
+ * unrelated objects must work normally. `SEED=n` replays one case, and `RUNS=n` sets how many are tried.
  */
 
 const seed = process.env["SEED"];
@@ -48,15 +48,21 @@ for (const line of [
 }
 const rows = getRows(script.world);
 const healthyService = script.world.state.serviceByName("calm")?.id ?? asId("");
-/** Returns false for the rows of the service that must keep working, and of the node that can always run it. */
+/**
+ * Returns false for the records that must stay intact: those of the service that must keep working, and of the node
+ * that can always run that service.
+ */
 const mayBeCorrupted = (change: (typeof rows)[number]): boolean =>
   change.id !== "m1" &&
   change.id !== healthyService &&
   (change.table !== "task" || change.row?.serviceId !== healthyService);
 
-test.each(starts)("keeps planning healthy objects despite corrupt rows, from seed %i", (start) => {
-  for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkOthers(item);
-});
+test.each(starts)(
+  "keeps planning for healthy objects when other stored objects are corrupt, starting from seed %i",
+  (start) => {
+    for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkOthers(item);
+  },
+);
 
 function checkOthers(item: number): void {
   const random = new Random(item);
@@ -85,7 +91,7 @@ function checkOthers(item: number): void {
   ).toEqual([]);
 }
 
-/** The maximum number of cycles per hour, even if the leader keeps retrying something that never succeeds. */
+/** The maximum number of planning cycles per hour, even if the leader keeps retrying something that never succeeds. */
 const cyclesMax = 300;
 
 /** Simulates an ordinary hour: a service and a network are created, a service is updated, and a node fails. */

@@ -3,7 +3,8 @@ import type { Change } from "../../model/cluster/view.ts";
 import type { Random } from "../../raft/test/random.ts";
 
 /**
- * Corrupts random rows by removing fields or changing their values. Returns all rows and a description of each change.
+ * Corrupts random stored objects (rows) by removing fields or changing their values. Returns all rows and a description
+ * of each change.
  */
 export function corruptRows(
   rows: readonly Change[],
@@ -13,7 +14,7 @@ export function corruptRows(
   let result = rows;
   const corruptions: string[] = [];
   for (let left = 1 + random.below(4); left > 0; left -= 1) {
-    // Pick the table first, because there are many more tasks than nodes.
+    // Pick the table first, so that tasks, which far outnumber nodes, are not picked almost every time.
     const table = random.pick(["node", "service", "task", "network"]);
     const victim = random.pick(result.filter((change) => change.table === table && mayBeCorrupted(change)));
     if (victim?.row === undefined) continue;

@@ -25,7 +25,7 @@ import { countGeneric, getName } from "../../scheduler/generic-resources.ts";
 import { getDemand, getHostPorts, Load } from "../../scheduler/load.ts";
 import { assertDistinct, assertInvariant } from "./invariant.ts";
 
-/** Checks the invariants that must hold after every entry. */
+/** Checks the invariants that must hold after every Raft entry. */
 export function checkEntry(world: TestLeader, changes: readonly AppliedChange[]): void {
   for (const { change, before } of changes) {
     if (change.table !== "task" || change.row === undefined) continue;
@@ -59,7 +59,7 @@ function checkStartTime({ state, now }: TestLeader, task: Task): void {
   const before = task.startAfterTask === undefined ? undefined : state.task(task.startAfterTask);
   if (before === undefined || isTerminal(before) || before.nodeId === undefined) return;
   const service = state.service(task.serviceId);
-  // The predecessor never ran.
+  // A task of a fenced service need not wait for a predecessor that never ran.
   if (before.neverStarted === true && service !== undefined && isFenced(service)) return;
   const node = state.node(before.nodeId);
   const isLost = node === undefined || node.status.state === "down";
@@ -68,7 +68,10 @@ function checkStartTime({ state, now }: TestLeader, task: Task): void {
   assertInvariant(isLost || isUnkillable || isForgotten, `${task.id} did not wait for ${before.id}`);
 }
 
-/** Checks that an update stops a running task only when its successor is as prepared as it can be. */
+/**
+ * Checks that an update stops a running task only when the replacement task is ready to start, or cannot get an
+ * address.
+ */
 function checkSuccessorPrepared({ state }: TestLeader, old: Task): void {
   const service = state.service(old.serviceId);
   const node = old.nodeId === undefined ? undefined : state.node(old.nodeId);
@@ -122,15 +125,18 @@ function checkPlacement(state: State, task: Task): void {
       `${node.id} has no ${kind} left for ${task.id}`,
     );
   }
-  // Ignore tasks with a different spec. They may have a different limit, and may have been placed later in the same
-  // cycle.
+  // Ignore tasks with a different spec. They may have a different MaxReplicas limit, and may have been placed later in
+  // the same planning cycle.
   const isSibling = (other: Task) => other.serviceId === task.serviceId && other.specVersion === task.specVersion;
   const siblings = state.tasksOfNode(node.id).filter((other) => isSibling(other) && isLive(other));
   const max = Placement.MaxReplicas ?? 0;
   assertInvariant(max === 0 || siblings.length <= max, `${node.id} has more than ${max} tasks of ${task.serviceName}`);
 }
 
-/** Returns the predecessor that a task waits for, if it is on the same node. The two share ports and resources. */
+/**
+ * Returns the predecessor that a task waits for, if both tasks are on the same node. Such tasks share their host ports
+ * and reserved resources.
+ */
 function findColocatedPredecessor(state: State, task: Task): Task | undefined {
   const predecessor = isPlaced(task) && isSuccessor(task) ? state.task(task.startAfterTask) : undefined;
   return predecessor !== undefined && predecessor.nodeId === task.nodeId && isPlaced(predecessor)
@@ -219,8 +225,8 @@ function checkTaskCounts(state: State, service: Service): void {
 }
 
 /**
- * Whether a task replaces one of these tasks, directly or transitively. A replaced task whose row was deleted also
- * counts, because the chain is then unknown.
+ * Whether `task` replaces one of the `live` tasks, directly or through a chain of replacements. Also true if a replaced
+ * task has been deleted, because the chain is then unknown.
  */
 function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
   if (task.replaces === undefined) return false;
@@ -229,8 +235,8 @@ function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
 }
 
 /**
- * Returns how many extra tasks a slot may have. When failed nodes return, their tasks coexist with the replacements
- * until one is running.
+ * Returns how many extra tasks a replica slot may have. When failed nodes return, their tasks coexist with the
+ * replacement tasks until one task in the slot is running.
  */
 function countExtraTasks(live: readonly Task[]): number {
   return live.some((task) => task.status.state === "running") ? 0 : 2;
@@ -263,7 +269,7 @@ function updateOrder({ spec, updateStatus }: Service): string {
   return getUpdateOrder(spec, isBack ? spec.RollbackConfig : spec.UpdateConfig);
 }
 
-/** The name of a task's slot: its number, or the node for global services. */
+/** Returns the name of a task's replica slot: the slot number, or the node ID for a global service. */
 export function slotName(service: Service, task: Task): string {
   const { kind } = getMode(service.spec.Mode);
   return kind === "global" || kind === "global-job" ? `${task.nodeId}` : `${task.slot}`;
@@ -291,7 +297,10 @@ function checkNodeAllowed(state: State, task: Task): void {
   );
 }
 
-/** Whether a task may keep running on a drained node until its successor, or enough other tasks, are running. */
+/**
+ * Whether a task may keep running on a drained node until its replacement is running, or until enough other tasks are
+ * running.
+ */
 function lingers({ spec }: Service, task: Task): boolean {
   return (startsReplacementFirst(spec) || getMinAvailable(spec) > 0) && task.status.state === "running";
 }

@@ -12,13 +12,13 @@ import { compareStates, isLive, type Task } from "../../model/task/task.ts";
 import { assertInvariant } from "./invariant.ts";
 
 /**
- * Checks the invariants of Skein's extensions after every entry. It keeps history that the rows do not: where slots
- * ran, and which job runs happened.
+ * Checks the invariants of Skein's extensions after every Raft entry. It tracks history that the cluster state does not
+ * keep: the node on which each replica slot ran, and which scheduled job runs happened.
  */
 export class ExtensionInvariants {
-  /** The node of the newest task that ran, by service and slot, while a volume pins the slot to that node. */
+  /** For each service and replica slot that a volume pins to a node, the node of the newest task that ran. */
   readonly #homes = new Map<ServiceId, Map<number, Home>>();
-  /** The due time and iteration of every run, by service. */
+  /** The due time and the job iteration of every scheduled run, by service. */
   readonly #runs = new Map<ServiceId, Map<number, number>>();
 
   check({ state, now }: TestLeader, changes: readonly AppliedChange[]): void {
@@ -102,7 +102,7 @@ function checkAffinity(state: State, service: Service, task: Task, node: NodeId)
     (other) => other.id !== task.id && isLive(other) && isPlaced(other),
   );
   const exists = (id: ServiceId | undefined): boolean => otherTasks.some(({ serviceId }) => serviceId === id);
-  // The task that it replaces will not run at the same time.
+  // Ignore the task that is being replaced, because it will not run at the same time as its replacement.
   const staying = otherTasks.filter(({ id }) => id !== task.startAfterTask);
   const isFree = (id: ServiceId): boolean => !staying.some(({ serviceId }) => serviceId === id);
   for (const term of getNeeds(service)) {
@@ -134,7 +134,7 @@ function checkNothingDue({ spec, runs, removedAt }: Service, now: number): void 
   assertInvariant((runs?.due ?? now + 1) > now, `${spec.Name} has been due since ${runs?.due} but has not run`);
 }
 
-/** Checks how a passed due time, or a run that left the queue, was handled. */
+/** Checks that a scheduled run was handled correctly when its due time passed or when it left the queue. */
 function checkDueTimeHandled(
   { spec: { Name: name } }: Service,
   runs: { readonly before: JobRuns; readonly after: JobRuns; readonly schedule: Schedule; readonly now: number },

@@ -14,7 +14,7 @@ export const extensionOptions = [
   "label=skein.volume-affinity",
 ];
 
-/** Only jobs accept these labels. Other services are rejected. */
+/** Only jobs accept these labels. Creating or updating any other service with them is rejected. */
 export const scheduleOptions = [
   "label=skein.schedule=*~*~*~*~*",
   "label=skein.schedule=*/7~*~*~*~*",

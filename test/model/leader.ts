@@ -10,7 +10,7 @@ import type { Command } from "../../model/cluster/command.ts";
 import type { Observation } from "../../model/cluster/observation.ts";
 import type { Change, TableName } from "../../model/cluster/view.ts";
 
-/** Returns all rows of a test cluster, as an older version might have left them. */
+/** Returns all stored objects (rows) of a test cluster, as an older version might have left them. */
 export function getRows({ state }: Pick<TestLeader, "state">): Change[] {
   return state.tableNames.flatMap((table) =>
     [...state.all(table)].map((row) => ({ table, id: row.id, row }) as Change),
@@ -31,7 +31,7 @@ function merged(value: unknown, part: unknown): unknown {
   return { ...old, ...Object.fromEntries(changed) };
 }
 
-/** A leader that takes over these rows. It runs planning cycles and computes the workers' assignments. */
+/** A leader that takes over the given cluster state. It runs planning cycles and computes the workers' assignments. */
 export class Leader {
   readonly state: State;
   now: Instant;
@@ -82,7 +82,7 @@ export class Leader {
     return outcomes;
   }
 
-  /** Runs all cycles that the plan requests within `untilMs`, and returns their number. */
+  /** Runs all planning cycles that the planner requests within `untilMs`, and returns how many ran. */
   runUntilIdle(untilMs = 0): number {
     const until = this.now + untilMs;
     let turns = 0;

@@ -7,7 +7,8 @@ import { isAvailable, isTerminal, type Task } from "../../model/task/task.ts";
 import { assertInvariant } from "./invariant.ts";
 
 /**
- * Checks that an entry which voluntarily stops a task leaves at least the service's minimum number of tasks running.
+ * Checks that a Raft entry that voluntarily stops a task leaves the service with at least its minimum number of running
+ * tasks.
  */
 export function checkAvailable(state: State, changes: readonly AppliedChange[]): void {
   for (const { change, before } of changes) {
@@ -24,7 +25,10 @@ export function checkAvailable(state: State, changes: readonly AppliedChange[]):
   }
 }
 
-/** Returns false if the user removed the slot or the service, or if the task exited or its node failed. */
+/**
+ * Returns true if the planner chose to stop the task. Returns false if the user removed the replica slot or the
+ * service, if the task exited, or if its node failed.
+ */
 function isStoppedOnPurpose(state: State, service: Service, task: Task): boolean {
   const node = task.nodeId === undefined ? undefined : state.node(task.nodeId);
   if (node === undefined || node.status.state === "down" || isImmediateDrain(node)) return false;

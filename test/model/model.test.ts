@@ -3,8 +3,9 @@ import { soakSize } from "../../raft/test/soak.ts";
 import { runSeed } from "./run.ts";
 
 /*
- * Simulates random cluster histories. The per-entry invariants must hold after every cycle, and the convergence
- * invariants once the cluster is idle. `SEED=n` replays one history, and `RUNS=n` sets how many are tried.
+ * Simulates random cluster histories. The per-entry invariants must hold after every planning cycle, and the
+ * convergence invariants must hold once the cluster is idle. `SEED=n` replays one history, and `RUNS=n` sets how many
+ * are tried.
  */
 
 const seed = process.env["SEED"];
@@ -13,7 +14,7 @@ const runs = seed === undefined ? Number(process.env["RUNS"] ?? soakSize({ sampl
 const perTest = 25;
 const starts = Array.from({ length: Math.ceil(runs / perTest) }, (_, index) => first + index * perTest);
 
-test.each(starts)("keeps all invariants in random histories from seed %i", (start) => {
+test.each(starts)("upholds all invariants in random histories, starting from seed %i", (start) => {
   for (let item = start; item < Math.min(start + perTest, first + runs); item += 1)
     expect(runSeed(item)).toBe(undefined);
 });

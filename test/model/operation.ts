@@ -135,7 +135,7 @@ function createScheduled(random: Random): string {
   return `create ${any(random, ["a", "d"])} ${any(random, jobs)} ${scheduleOptions[random.below(2)]} ${extra}`.trim();
 }
 
-/** Usually few nodes, so that tasks compete for them, and occasionally many. */
+/** Picks the number of nodes. It is usually small, so that tasks compete for nodes, and occasionally large. */
 function nodesCount(random: Random): number {
   if (random.chance(0.03)) return 10 + random.below(40);
   return 1 + random.below(5);

@@ -8,7 +8,7 @@ import type { Observation } from "../../model/cluster/observation.ts";
 import { getRows, Leader, withCorruptRow } from "./leader.ts";
 
 /*
- * Rows stored by older versions may not match the current types. They must neither crash the leader nor block other
+ * Objects stored by older versions may not match the current types. They must neither crash the leader nor block other
  * services and nodes.
  */
 
@@ -80,14 +80,14 @@ test("uses a quarantined node again as soon as it sends a new description", () =
   expect(leader.state.node(asId("w1"))?.status.message).toBe("");
 });
 
-test("creates networks despite a node's corrupt network list, and honors its readable entries", () => {
+test("creates networks when a node's stored network list is corrupt, and still honors the readable entries of that list", () => {
   const leader = leaderWith({ networks: ["x", 5, "10.0.0.0/24"] });
   leader.mustRun({ kind: "createNetwork", spec: networkSpec("front", []) });
   expect(leader.state.networkByName("front")?.subnet).toBe("10.1.0.0/24");
   expect(leader.log).toEqual([]);
 });
 
-test("publishes ports despite a node's corrupt port list", () => {
+test("publishes ports when a node's stored port list is corrupt", () => {
   const leader = leaderWith({ listening: 7 });
   leader.mustRun({ kind: "createService", spec: serviceSpec("web", ["port=8080:80"]) });
   expect(getPlaces(leader, "web")).toHaveLength(1);

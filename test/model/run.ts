@@ -4,11 +4,15 @@ import { InvariantViolation } from "./invariant.ts";
 import { generateOperations } from "./operation.ts";
 import { ClusterSimulation } from "./simulation.ts";
 
-/** The planning modes: normal, per slot, and per slot with a discarded plan before each cycle. */
+/**
+ * The planning modes under test: the default mode, planning each replica slot separately, and per-slot planning with an
+ * extra plan that is discarded before each cycle.
+ */
 const planningModes: readonly TestLeaderOptions[] = [{}, { wholeMax: 0 }, { wholeMax: 0, rehearse: true }];
 
 /**
- * Runs a seed and describes any invariant violation, with a shrunk history. Returns undefined if all invariants held.
+ * Runs one seed. Returns a description of the invariant violation with a minimized history, or undefined if all
+ * invariants held.
  */
 export function runSeed(seed: number): string | undefined {
   const lines = generateOperations(new Random(seed));
@@ -34,7 +38,10 @@ function findViolation(lines: readonly string[], mode: TestLeaderOptions): strin
   }
 }
 
-/** Removes the lines that the failure does not need, in chunks of decreasing size. */
+/**
+ * Minimizes a failing history by removing the lines that are not needed to reproduce the failure, in chunks of
+ * decreasing size.
+ */
 function shrink(lines: readonly string[], mode: TestLeaderOptions, rule: string): readonly string[] {
   let short = lines;
   let left = triesMax;

@@ -191,7 +191,7 @@ export class ClusterSimulation {
 
   #observe(all: readonly (Observation & { kind: "reports" })[]): number {
     const some = all.filter(({ reports }) => reports.length > 0);
-    this.#world.now += 1; // A report never arrives in the same millisecond as its cause.
+    this.#world.now += 1; // Advance the clock, so that a report never arrives in the same millisecond as its cause.
     if (some.length > 0) this.#world.observe(...some);
     return some.length;
   }
@@ -218,7 +218,7 @@ export class ClusterSimulation {
     if (this.#world.wakeAt > this.#world.now) this.#checkFullPlanExceptRebalance();
   }
 
-  /** Checks that a full plan with an empty cache changes no rows. */
+  /** Checks that planning the whole cluster from scratch, with an empty cache, changes nothing. */
   #checkFullPlan(more = this.#world.replan()): void {
     assertInvariant(
       more.length === 0,
@@ -227,8 +227,8 @@ export class ClusterSimulation {
   }
 
   /**
-   * The same check while operations are in progress. It allows for automatic rebalancing, which may start up to a
-   * minute after other services free capacity.
+   * Like `#checkFullPlan`, for use while operations are in progress. It tolerates automatic rebalancing, which may
+   * start up to a minute after other services free capacity.
    */
   #checkFullPlanExceptRebalance(): void {
     const more = this.#world.replan();
@@ -236,7 +236,7 @@ export class ClusterSimulation {
     if (!isMoved) this.#checkFullPlan(more);
   }
 
-  /** Skips operations on nonexistent objects, which the scenario files cover. */
+  /** Returns false for operations on objects that do not exist. The scenario files already test such operations. */
   #isApplicable(verb: string, name: string, line: string): boolean {
     const { state } = this.#world;
     const networks = ["front", "back"].filter((network) => line.includes(network));

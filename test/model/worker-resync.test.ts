@@ -12,14 +12,14 @@ import { buildInventory } from "../../worker/io/session/bucket-digests.ts";
 import { toText } from "./worker.ts";
 
 /*
- * Tests one worker under changing leaders. There are few items and states, so changes made while the worker is
- * disconnected often cancel out. `SEED=n` replays one run.
+ * Tests the assignment sync of one worker while the leader keeps changing. There are few items and few states, so
+ * changes made while the worker is disconnected often cancel each other out. `SEED=n` replays one run.
  */
 
 const seed = process.env["SEED"];
 const seeds = seed === undefined ? Array.from({ length: 1_500 }, (_, at) => at) : [Number(seed)];
 
-test("converges a worker to exactly its assignments despite dropped, lost or duplicated messages", () => {
+test("leaves a worker with exactly its assignments when messages are dropped, lost or duplicated", () => {
   for (const item of seeds) {
     const random = new Random(item);
     const simulation = new SyncSimulation(random);
@@ -39,7 +39,10 @@ interface Connection {
 
 class SyncSimulation {
   readonly #random: Random;
-  /** The rows of each part. All managers have the same rows, but each builds its own parts from them. */
+  /**
+   * The stored objects behind each part of the assignments. All managers have the same objects, but each manager builds
+   * its own parts from them.
+   */
   readonly #rows = new Map(partNames.map((name) => [name, new Map<string, AssignmentItem>()]));
   #parts = new Map<string, SharedPart>();
   readonly #own = new Map<string, AssignmentItem>();
@@ -48,7 +51,10 @@ class SyncSimulation {
   #undo: () => void = () => undefined;
   #held: Assignments = new Map();
   #connection: Connection;
-  /** The previous leader, whose messages still arrive until the new leader's first message. */
+  /**
+   * The connection to the previous leader. Its messages may still arrive until the first message from the new leader
+   * arrives.
+   */
   #previous: Connection | undefined;
 
   constructor(random: Random) {
@@ -109,7 +115,7 @@ class SyncSimulation {
     this.#networks = ["n1", "n2"].filter(() => this.#random.chance(0.5));
   }
 
-  /** Switches to another leader, which built its parts from the same rows in a different order. */
+  /** Switches to another leader, which built the assignments from the same objects in a different order. */
   #changeLeader(): void {
     this.#parts = new Map(partNames.map((name) => [name, new SharedPart()]));
     for (const [name, rows] of this.#rows)
@@ -120,7 +126,7 @@ class SyncSimulation {
   }
 
   #sendHello({ isRestart = false } = {}): Connection {
-    // A restart discards the items of an incomplete set.
+    // A restart discards the items of an assignment set that was only partly received.
     const held = (isRestart ? undefined : this.#connection?.reader.withPartialSet(this.#held)) ?? this.#held;
     const stream = new AssignmentStream(buildInventory(held), { isIncremental: this.#random.chance(0.8) });
     return { stream, reader: new AssignmentReader(held), messages: [] };

@@ -29,8 +29,8 @@ export class Worker {
 
   /**
    * Opens a new session, in which the leader sends everything that the worker lacks, and the worker reports all its
-   * tasks. The simulated cause rotates between a broken connection, a restart, and a late message from the previous
-   * leader.
+   * tasks. Successive calls simulate a broken connection, a worker restart, and a late message from the previous
+   * leader, in turn.
    */
   reconnect(): void {
     const mode = this.#returns++ % 3;
@@ -79,7 +79,7 @@ export class Worker {
     return moved;
   }
 
-  /** Terminates one running container, successfully or not. */
+  /** Makes one running container exit, either successfully or with a failure. */
   fault(random: Random): void {
     const running = [...this.#containers].filter(([, state]) => state === "running");
     const victim = random.pick(running);

@@ -34,8 +34,8 @@ import { alignColumns } from "../../cli/text/table.ts";
 import type { StressCase } from "./stress-case.ts";
 
 /**
- * Linux rejects an argument of 131,072 characters. Inputs are also tried at ten times this length, which is about four
- * times that limit.
+ * The input length for command-line arguments. Inputs are also tried at ten times this length, which is about four
+ * times Linux's limit of 131,072 characters per argument.
  */
 const argumentLength = 50_000;
 const setting = { directory: "/", variables: { A: "a", LONG: "long ".repeat(10_000) }, readText: () => undefined };
@@ -109,7 +109,9 @@ function compose(given: string, readText: (path: string) => string | undefined =
   return loadCompose({ ...setting, readText, files: [{ name: "compose.yml", text: given }], stack: "s" });
 }
 
-/** Short inputs that cause a lot of work. Each function generates the line with the given 1-based number. */
+/**
+ * Generators for short inputs that cause a lot of work. Each function returns the line with the given 1-based number.
+ */
 const lines: Readonly<Record<string, (line: number) => string>> = {
   "nested anchors": (line) => `x-${line}: &a${line} [${`*a${line - 1}, `.repeat(9)}]`,
   "chained merge keys": (line) => `x-${line}: &a${line} { <<: *a${line - 1}, k${line}: 1 }`,
@@ -129,8 +131,8 @@ const services: typeof lines = {
 };
 
 /**
- * Creates a case that passes the input length to `make` as a line count. It ignores the common patterns, which do not
- * apply.
+ * Creates a stress case that passes the input length to `make` as a line count. The case ignores the common input
+ * patterns, which do not apply to it.
  */
 function built(name: string, make: (count: number) => unknown): StressCase {
   const parse = (given: string): unknown => (given.startsWith("built") ? make(given.length) : undefined);
@@ -183,8 +185,8 @@ export const stressCases: readonly StressCase[] = [
   ...getRows(argumentsOf, argumentLength),
   ...getRows(files, 100_000),
   ...getRows(responseParsers, 100_000),
-  // Ten times this length is a tenth of the size limit. The YAML parser needs seconds for a million of certain
-  // characters.
+  // Inputs are tried at up to ten times this length, which is a tenth of the file size limit. The length is kept low
+  // because the YAML parser needs seconds for a million repetitions of certain characters.
   { name: "a compose file", length: 10_000, parse: (given) => compose(given), expectedError: CliError },
   ...few,
 ];

@@ -31,7 +31,7 @@ export async function findOverruns(
 
 interface Run {
   readonly found: readonly string[];
-  /** The index of the case after the one that killed the process, or undefined if all cases ran. */
+  /** The index of the case that follows the case that killed the process, or undefined if all cases ran. */
   readonly next: number | undefined;
 }
 
@@ -58,7 +58,7 @@ async function tryFrom(table: URL, first: number, { cpuMs, memoryMb }: ResourceL
   let latest = { at: first - 1, attempt: "loading the module" };
   for await (const line of createInterface(child.stdout)) {
     before = readCpuMs(child.pid);
-    const message = JSON.parse(line) as ChildMessage; // The cast follows the output of child.ts.
+    const message = JSON.parse(line) as ChildMessage; // The cast matches the output of child.ts.
     if ("over" in message) latest = { at: Number.POSITIVE_INFINITY, attempt: "" };
     else if ("wrong" in message) found.push(...message.wrong);
     else latest = message;
@@ -75,7 +75,7 @@ function readCpuMs(pid: number | undefined): number {
   try {
     const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ").at(-1)?.split(" ") ?? [];
     const [user, system] = fields.slice(11, 13).map(Number);
-    return ((user ?? 0) + (system ?? 0)) * 10; // Linux reports it in hundredths of a second.
+    return ((user ?? 0) + (system ?? 0)) * 10; // Linux reports CPU time in hundredths of a second.
   } catch {
     return 0;
   }

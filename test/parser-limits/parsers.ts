@@ -45,7 +45,9 @@ import { jsonLines } from "../../worker/engine/docker/json-lines.ts";
 import { LogFrames } from "../../worker/engine/docker/log-frames.ts";
 import type { StressCase } from "./stress-case.ts";
 
-/** For inputs that are limited only by the request size, or are unlimited streams. */
+/**
+ * The length for inputs that have no limit of their own, such as streams and fields that only the request size limits.
+ */
 const longLength = 100_000;
 
 /** The parsers for untrusted input in managers, workers and skeind. Add an entry here for every new parser. */

@@ -15,14 +15,14 @@ export interface StressCase {
   ) => Error;
 }
 
-/** The middle is repeated until the input is long enough. */
+/** An input pattern. `middle` is repeated until the input is long enough. */
 type InputPattern = readonly [start: string, middle: string, end: string];
 
 const middles = [
   ...' \t\n01aAé.,:;/\\-_+=%*@#&|"`$<>()[]{}',
   ...'😀 a. a- a: a/ a= a, 1, 0. :: {{ }} \\\\ \\" [[ {"a": %61'.split(" "),
 ];
-/** Space, tab, and every sixth remaining entry. */
+/** The subset that `npm test` uses: space, tab, and every sixth entry of `middles`. */
 const sample = middles.filter((_, index) => index < 2 || index % 6 === 0);
 
 /**

@@ -10,7 +10,7 @@ import { VmManager } from "./vm-manager.ts";
 
 const timeout = 1_800_000;
 const writers = 4;
-/** Older configs are removed, which tests removals and keeps snapshots at about 500 KB. */
+/** Only this many configs are kept. Removing older configs tests removals, and keeps snapshots at about 500 KB. */
 const configsKept = 60;
 
 let manager: VmManager;
@@ -46,7 +46,7 @@ describe("a manager whose power is cut", { timeout }, () => {
   });
 
   test("loses acknowledged writes when fsync is disabled, which shows that these tests can fail", async () => {
-    // Without snapshots the log stays readable, so that the check finds lost writes and not a damaged file.
+    // Disable snapshots so that the log stays readable. The check then finds lost writes instead of a damaged file.
     const { Version, Spec } = await manager.request<Swarm>("GET", "/swarm");
     const spec = { ...Spec, Raft: { ...Spec.Raft, SnapshotInterval: 10_000 } };
     await manager.request("POST", `/swarm/update?version=${Version.Index}`, spec);

@@ -9,13 +9,16 @@ import { freePort } from "../cluster/harness/cluster.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url)).replace(/\/$/, "");
 
-/** Preloaded into skeind to show that the test detects lost writes. */
+/** A script that turns fsync into a no-op. It is preloaded into skeind to show that the test detects lost writes. */
 const disableFsync = `
 const fs = require("node:fs");
 fs.fsync = fs.fdatasync = (file, done) => setImmediate(done, null);
 `;
 
-/** The built skeind in a virtual machine without a Docker Engine. Its state directory is on ext4 on a virtual disk. */
+/**
+ * Runs the built skeind in a virtual machine without a Docker Engine. The state directory is on an ext4 file system on
+ * a virtual disk.
+ */
 export class VmManager {
   readonly #directory: string;
   #vm: Vm | undefined;
@@ -24,7 +27,7 @@ export class VmManager {
   static async create(): Promise<VmManager> {
     const directory = await mkdtemp(`${tmpdir()}/skein-power-cut-`);
     await run(["sh", "deploy/run", "build"], { directory: root });
-    // A copy, because other tests replace the build.
+    // Use a copy of the build, because other tests replace the original.
     await cp(`${root}/dist/skein`, `${directory}/skein`, { recursive: true });
     // skeind calls the kernel through koffi, which is not bundled.
     await cp(`${root}/node_modules/@koromix`, `${directory}/node_modules/@koromix`, { recursive: true });
@@ -37,7 +40,7 @@ export class VmManager {
     this.#directory = directory;
   }
 
-  /** The console output of the last boot. It starts with the files in the Raft directory at that boot. */
+  /** The console output of the last boot. It starts with a listing of the Raft directory at that boot. */
   get output(): string {
     return this.#vm?.output ?? "";
   }
@@ -46,7 +49,7 @@ export class VmManager {
   async boot({ fsync = true }: { readonly fsync?: boolean } = {}): Promise<void> {
     const directory = this.#directory;
     const preload = fsync ? "" : `--require ${directory}/disable-fsync.cjs`;
-    // Neither the journal's timer nor background writeback may hide a missing fsync.
+    // Disable background writeback and delay ext4's journal commits, because either could hide a missing fsync.
     const script = `
       echo 0 >/proc/sys/vm/dirty_writeback_centisecs
       mount -t ext4 -o commit=3600,noauto_da_alloc /dev/vda /mnt

@@ -9,11 +9,11 @@ import { run } from "../../deploy/tools/command.ts";
 import { DebianMachine } from "../e2e/harness/debian-machine.ts";
 import { buildPackages } from "./build-package.ts";
 
-/* The RPM and the npm package on a host with systemd and Docker Engine. Each test builds on the previous test. */
+/* Tests the RPM and the npm package on a host with systemd and Docker Engine. Each test builds on the previous test. */
 
 const machine = new DebianMachine(process.env["SKEIN_LAB"] ?? "e2erpm");
 const polling = { timeout: 120_000, interval: 500 };
-/** The machine sees the repository at /mnt. */
+/** The repository is mounted at /mnt inside the simulated host. */
 const inMachine = (path: string): string => `/mnt/${relative(repositoryRoot, path)}`;
 
 let rpms: readonly string[];
@@ -29,7 +29,7 @@ describe("RPM contents", () => {
     { index: 0, architecture: "x86_64", node: "x64" },
     { index: 1, architecture: "aarch64", node: "arm64" },
   ])("includes only the $node binaries in the $architecture package", async ({ index, architecture, node }) => {
-    // Debian's rpm would create a database in the home directory.
+    // Set --dbpath, because Debian's rpm would otherwise create a database in the home directory.
     const rpm = ["rpm", "--dbpath", `${cacheDirectory}/rpmdb`, "--query", "--package", rpms[index] ?? ""];
     const query = async (...args: readonly string[]): Promise<string> => (await run([...rpm, ...args])).stdout;
     expect(await query("--queryformat", "%{ARCH}")).toBe(architecture);
@@ -45,7 +45,7 @@ describe("RPM scripts", () => {
   let install: string;
 
   beforeAll(async () => {
-    // Debian's packages provide the dependencies, so rpm has no record of them.
+    // Use --nodeps, because the dependencies are installed as Debian packages, so rpm has no record of them.
     install = `rpm --upgrade --nodeps ${inMachine(rpms[process.arch === "x64" ? 0 : 1] ?? "")}`;
     await startMachine();
   });
@@ -79,7 +79,7 @@ describe("npm", () => {
     directory = mkdtempSync(`${cacheDirectory}/npm-install-`);
     const pack = await run(["npm", "pack", "--silent", "--pack-destination", directory], { directory: repositoryRoot });
     const tarball = `${directory}/${pack.stdout.trim().split("\n").at(-1)}`;
-    // Spaces, specifiers and variables all have special meanings in a unit file.
+    // Spaces, % specifiers and $ variables all have special meanings in a systemd unit file.
     const prefix = `${directory}/my %h $prefix`;
     await run(["npm", "install", "--global", "--prefix", prefix, "--no-audit", "--no-fund", tarball]);
     bin = `'${inMachine(prefix)}/bin'`;

@@ -74,7 +74,8 @@ async function checkHosts(kernel: RegExp): Promise<void> {
 }
 
 async function createSwarm(): Promise<void> {
-  // The clock of a busy guest runs slower than the clock of an idle guest, so heartbeats would seem late.
+  // Use a long heartbeat period, because the clock of a busy guest runs slower than the clock of an idle guest, so
+  // heartbeats would seem late.
   const init = await manager.sh(`skein swarm init --advertise-addr ${manager.address} --dispatcher-heartbeat 10m`);
   const token = /SWMTKN-\S+/.exec(init)?.[0];
   await worker.sh(`skein swarm join --token ${token} ${manager.address}:2377`);
@@ -148,7 +149,8 @@ async function checkReboot(): Promise<void> {
   const visits = await countVisits();
   expect(visits).toBeGreaterThan(0);
   await Promise.all(servers.map((server) => server.reboot()));
-  // The manager reports the tasks from before the reboot until the nodes have reconnected, so query the engines first.
+  // Query the engines first, because the manager keeps reporting the tasks from before the reboot until the nodes have
+  // reconnected.
   const countHealthy = async (): Promise<number> => {
     const lists = servers.map((server) => server.docker("ps", "--quiet", "--filter", "health=healthy"));
     return (await Promise.all(lists)).join("\n").match(/\w+/g)?.length ?? 0;
@@ -178,7 +180,10 @@ async function list(kind: "node" | "service", format: string): Promise<readonly 
   return (await manager.docker(kind, "ls", "--format", format)).split("\n").sort();
 }
 
-/** Runs a shell command in the manager's task of a service. Uses the guest's CLI, because the socket proxy drops half-closed connections. */
+/**
+ * Runs a shell command in the container of `service` that runs on the manager node. Uses the docker CLI inside the
+ * guest, because the socket proxy drops half-closed connections.
+ */
 async function exec(service: string, command: string): Promise<string> {
   const container = await manager.docker("ps", "--quiet", "--filter", `name=${service}`);
   return await manager.sh(`docker exec ${container} sh -c ${quote(command)}`);

@@ -28,7 +28,7 @@ test("the arm64 package installs, creates a swarm and runs a service with a publ
   await server.start(await buildDiskImage(directory, { tree, debianPackage, files: [] }));
   expect(await server.sh("uname -m")).toBe("aarch64");
 
-  // The guest's packages are only extracted, so dpkg has no record of the dependencies.
+  // Use --force-depends, because the guest's packages were only extracted, so dpkg has no record of the dependencies.
   await server.sh("dpkg --force-depends --install /root/skein.deb");
   await server.sh(`skein swarm init --advertise-addr ${server.address}`);
   await expect

@@ -14,7 +14,8 @@ export class FileResultReporter implements Reporter {
     const path = process.env["FILE_RESULTS"];
     if (path === undefined) return;
     const { duration, collectDuration } = module.diagnostic();
-    // Vitest also skips the tests after a failed hook. The hook is reported as a failure instead.
+    // Ignore skipped tests in a failed file, because Vitest also skips the tests after a failed hook. That hook is
+    // reported as a failure instead.
     const skipped = module.ok() ? [...module.children.allTests("skipped")] : [];
     const result: FileResult = {
       file: module.relativeModuleId,

@@ -26,5 +26,5 @@ export async function collectReports<Result>(
 
 function readLines<Line>(path: string): readonly Line[] {
   const lines = readFileSync(path, "utf8").split("\n").slice(0, -1);
-  return lines.map((line) => JSON.parse(line) as Line); // The cast follows the reporters' output format.
+  return lines.map((line) => JSON.parse(line) as Line); // The cast matches the reporters' output format.
 }

@@ -23,7 +23,10 @@ export interface Outcome extends Reports {
 
 export const root = fileURLToPath(new URL("../../", import.meta.url));
 
-/** Tests start hundreds of Node.js processes. Without a cache, each would strip the types of every source it imports. */
+/**
+ * The directory for Node's compile cache. Tests start hundreds of Node.js processes, and without a cache each process
+ * would strip the types from every source file that it imports.
+ */
 const compileCache = `${root}.cache/compile`;
 
 /**
@@ -75,7 +78,7 @@ function runCommand(step: Step, env: NodeJS.ProcessEnv, isOutputShared: boolean)
   });
 }
 
-/** The `skipReason` of steps that need root and network namespaces. */
+/** The `skipReason` function for steps that need root and network namespaces. */
 export function needsRoot(): string | undefined {
   if (process.platform !== "linux") return "requires Linux";
   if (process.getuid?.() !== 0) return "requires root for network namespaces and Docker Engines: run it with sudo";

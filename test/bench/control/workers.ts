@@ -51,7 +51,8 @@ const calls = {
   },
 };
 
-setPriority(10); // Lower the priority, because the workers simulate other hosts and must not compete with the managers for CPU.
+// Lower the priority, because the workers simulate other hosts and must not compete with the managers for CPU.
+setPriority(10);
 serve(calls);
 
 /** Retries like a provisioning script would, because a call may fail during a leader change on a busy host. */

@@ -14,7 +14,10 @@ export interface ClusterLayout {
   readonly nodes: number;
   readonly services: number;
   readonly replicas: number;
-  /** If true, each service is constrained to one of three zones in rotation, and spreads across racks. */
+  /**
+   * If true, each service is constrained to one of three zones (assigned round-robin), and spreads its tasks across
+   * racks.
+   */
   readonly isConstrained: boolean;
   /** The first service's replica count, if it differs from the other services. */
   readonly largest?: number;
@@ -26,7 +29,7 @@ export const start = 1_700_000_000_000;
 const rowsPerEntry = 5_000;
 const meshBase = 10 * 256 * 65_536 + 200 * 65_536;
 
-/** Creates a store with the cluster. Every row is encoded and decoded, as after a restart. */
+/** Creates a store that contains the cluster. Every object is encoded and decoded again, as after a restart. */
 export function createStore(layout: ClusterLayout): Store {
   const store = new Store();
   let index = 0;

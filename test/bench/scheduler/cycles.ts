@@ -11,18 +11,21 @@ import { type ClusterLayout, createStore, nodeName } from "./cluster.ts";
 import { Leader, type Measurement } from "./leader.ts";
 import { Workers } from "./workers.ts";
 
-/** The cost of one operation on one store. */
+/** The planning cost of one operation in one cluster. */
 export interface CycleCost {
   readonly turns: number;
   readonly p50: number;
   readonly p99: number;
   readonly max: number;
-  /** The mean CPU time per cycle. The system's CPU clock is too coarse to measure a single cycle. */
+  /** The mean CPU time per planning cycle. The system's CPU clock is too coarse to measure a single cycle. */
   readonly cpu: number;
   /** The longest event loop delay, including the time to send messages to the workers. */
   readonly lagMs: number;
   readonly bytes: number;
-  /** Per operation: the nodes whose assignments were computed, and the messages sent to nodes. */
+  /**
+   * Averages per operation. `computed` counts the nodes whose assignments were computed, and `messages` counts the
+   * messages sent to nodes.
+   */
   readonly computed: number;
   readonly messages: number;
 }
@@ -122,7 +125,7 @@ export class Bench {
     await this.#work(number);
   }
 
-  /** Simulates a node losing power, its tasks being rescheduled, and the node returning without them. */
+  /** Simulates a node that loses power, has its tasks rescheduled, and then returns without those tasks. */
   async lose(round: number): Promise<void> {
     const node = asId<"node">(nodeName(1 + (round % (this.#nodes - 1))));
     await this.#cycle([{ kind: "nodeStatus", nodeId: node, state: "down", message: "heartbeat failure" }]);
@@ -168,7 +171,8 @@ export class Bench {
   }
 
   /**
-   * Runs a cycle and any immediate follow-up cycles, and yields after each so that the leader can send its messages.
+   * Runs a planning cycle and any immediate follow-up cycles. Yields to the event loop after each cycle, so that the
+   * leader can send its messages.
    */
   async #take(inputs: readonly Input[]): Promise<void> {
     this.#cycles.push(this.#leader.turn(inputs));

@@ -16,8 +16,8 @@ export interface Measurement {
 }
 
 /**
- * Whether changes are encoded as an entry, as on a real leader, or written directly to the store, as in swarmkit's
- * benchmark.
+ * "entries": changes are encoded as a Raft entry, as on a real leader. "rows": changes are written directly to the
+ * store, as in swarmkit's benchmark.
  */
 export type ApplyMode = "entries" | "rows";
 
@@ -44,7 +44,7 @@ export class Leader {
     return { ms: performance.now() - before, cpuMs: (user + system) / 1_000, bytes };
   }
 
-  /** Runs cycles without inputs while the plan requests another immediately. */
+  /** Runs planning cycles without inputs, for as long as the planner requests an immediate follow-up cycle. */
   settle(): readonly Measurement[] {
     const turns: Measurement[] = [];
     do turns.push(this.turn());

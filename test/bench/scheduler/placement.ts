@@ -41,7 +41,9 @@ export const placingCases: readonly Case[] = [
   { nodes: 10_000, tasks: 1_000_000, isConstrained: false },
 ];
 
-/** Places all tasks of a case in both modes, repeating small cases, and verifies the result. */
+/**
+ * Places all tasks of a benchmark case in both apply modes, and verifies the result. Small cases are run several times.
+ */
 export function measurePlacing(item: Case): PlacingRow {
   const rounds = item.tasks <= 10_000 ? 5 : item.tasks <= 100_000 ? 3 : 1;
   const scheduled = Array.from({ length: rounds }, () => run(item, "rows"));
@@ -103,8 +105,8 @@ function verifyPlacement({ state }: Store, { isConstrained }: ClusterLayout): st
     if (!isConstrained && getSpan(ofService.values()) > 1) faults.add("a service is spread unevenly");
     if (isConstrained && getSpan(ofRack.values()) > 1) faults.add("a service is spread unevenly across racks");
   }
-  // With preferences, the spread across racks takes priority over node load, and racks may differ in size. Node totals
-  // therefore differ by at most one only without preferences.
+  // Check the per-node totals only without placement preferences. With preferences, the spread across racks takes
+  // priority over node load, and racks may differ in size.
   if (!isConstrained && getSpan(perNode.values()) > 1) faults.add("the node loads are uneven");
   return faults.size === 0 ? (isConstrained ? "constraints satisfied, racks even" : "even") : [...faults].join(", ");
 }

@@ -4,7 +4,10 @@ import { place } from "../../../scheduler/place.ts";
 import { ServiceLoad } from "../../../scheduler/service-load.ts";
 import { sampleNode, sampleSpec, sampleTask } from "../../../scheduler/test/sample.ts";
 
-/** Measures only node selection, without rows, drafts or entries, for services of 100 tasks on empty nodes. */
+/**
+ * Measures only node selection, without updating the store or encoding Raft entries. Uses services of 100 tasks on
+ * empty nodes.
+ */
 export function measurePure(nodes: number, tasks: number): { readonly ms: number; readonly cpuMs: number } {
   const fleet = new Fleet();
   for (let number = 0; number < nodes; number += 1) {

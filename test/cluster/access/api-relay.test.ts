@@ -36,19 +36,19 @@ async function certifiedNames(changes: Partial<ApiRelayTarget>): Promise<string 
   return client.getPeerX509Certificate()?.subjectAltName;
 }
 
-test("certifies a node's own names only when the node is authenticated", async () => {
+test("includes a node's own hostnames and addresses in the relay's certificate only when the node is authenticated", async () => {
   expect(await certifiedNames({})).toBe("DNS:public.example, IP Address:203.0.113.7");
   const anonymous = await certifiedNames({ credentials: { root: target.credentials.root } });
   expect(anonymous).toContain("127.0.0.1");
   expect(anonymous).not.toMatch(/public\.example|203\.0\.113\.7/);
 });
 
-test("rejects a relay for an unknown node or an unknown reason", async () => {
+test("refuses to open an API relay for an unknown node or with an unknown reason value", async () => {
   expect(await open({ nodeId: asId("unknown") })).toBeUndefined();
   expect(await open({ reason: "constructor" as ApiRelayTarget["reason"] })).toBeUndefined();
 });
 
-test("limits the open relays, and lets nodes join at the limit", async () => {
+test("limits the number of open API relays, and still lets nodes join when the limit is reached", async () => {
   await until("the limit to be reached", async () => {
     await open();
     return relays.length === apiRelaysMax;

@@ -13,7 +13,8 @@ import { engineEvents, engineResponses, membersOf } from "../harness/stack-conta
 
 /*
  * Callers with limited permissions call every route with valid and invalid input, and make changes that conflict with
- * other stacks. The names and values that they must not see consist of words that occur nowhere else.
+ * other stacks. To make leaks easy to detect, the names and values that these callers must not see are words that occur
+ * nowhere else.
  */
 
 const walnutDeployer: Caller = { name: "ci", role: "deploy", stacks: ["walnut"] };
@@ -236,13 +237,13 @@ test("hides a conflicting IPv6 subnet from a caller limited to one stack", async
   expect(responseText).toContain("fd77::/32 and (of another stack)");
 });
 
-test("hides other stacks' tags in an image's history from a caller limited to one stack", async () => {
+test("hides image tags that belong to other stacks when a caller limited to one stack reads an image's history", async () => {
   caller = walnutDeployer;
   const { said: responseText } = await sendRequest("GET", "/images/walnut/api:1/history");
   expect(JSON.parse(responseText)).toEqual([{ Id: "sha256:walnut", Tags: ["walnut/api:1"] }]);
 });
 
-test("hides the values of all stacks from a read-only caller", async () => {
+test("hides the sensitive values of every stack from a read-only caller", async () => {
   caller = globalViewer;
   const keys = [...names, ...ownNames, "c-granite", "c-walnut"];
   for (const route of routes.filter((one) => one.startsWith("GET "))) {
@@ -260,7 +261,8 @@ test("never lets a caller limited to one stack see or change another stack", asy
   const before = await specsOf("granite");
   await fc.assert(
     fc.asyncProperty(anyRequest(), async ({ manager, route, key, query, affinity, ...rest }) => {
-      // Other objects would store the caller's input and return it later.
+      // Set the affinity label only on services. Other objects would store it as plain input and return it later, which
+      // would look like a leak.
       const isService = route.includes("/services/") && affinity !== undefined;
       const Labels = { ...rest.body.Labels, ...(isService && { "skein.affinity": affinity }) };
       const body = { ...rest.body, Labels };
@@ -275,7 +277,8 @@ test("never lets a caller limited to one stack see or change another stack", asy
       );
       const requestText = `${decodeURIComponent(url)} ${JSON.stringify(body)}`;
       const leaks = [...(responseText.match(hidden) ?? []), ...ids.hidden.filter((id) => responseText.includes(id))];
-      // A denial suggests the requested name with the caller's stack as prefix.
+      // Ignore words from the request itself, because a denial repeats the requested name, prefixed with the caller's
+      // stack, as a suggestion.
       expect(leaks.filter((word) => !requestText.includes(word.replace(/^walnut_/, "")))).toEqual([]);
     }),
     { numRuns: 300 },

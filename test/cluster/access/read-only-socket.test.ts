@@ -9,8 +9,8 @@ import { readOnlyCaller } from "../../../worker/docker-socket.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 
 /*
- * Replays Dozzle's requests, in its standalone and swarm modes, on the read-only socket. In swarm mode, Dozzle runs on
- * every node and finds its service name by inspecting the container with its hostname.
+ * Replays the requests of the Dozzle log viewer on the read-only socket, in Dozzle's standalone and swarm modes. In
+ * swarm mode, Dozzle runs on every node, and finds its service name by using its hostname as a container ID.
  */
 
 const id = "d0".repeat(32);

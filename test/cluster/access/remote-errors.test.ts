@@ -11,7 +11,10 @@ import { useTestCluster } from "../harness/hooks.ts";
 import { startSwarm, trustRoot } from "../harness/rotation.ts";
 import { serveOverTcp, type TcpApi } from "../harness/serve-over-tcp.ts";
 
-/* The errors that the docker CLI and the skein CLI print when a node cannot serve them over TCP. Both verify the server. */
+/*
+ * Tests the errors that the docker CLI and the skein CLI print when a node cannot serve them over TCP. Both CLIs verify
+ * the server's certificate.
+ */
 
 let cluster: TestCluster;
 useTestCluster((fresh) => {

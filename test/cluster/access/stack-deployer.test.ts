@@ -37,7 +37,7 @@ const createService = (flags: string): Promise<Outcome> =>
 
 beforeAll(async () => {
   [manager] = (await startSwarm(cluster, 1, 0)) as [TestNode];
-  engine.networks = []; // The fake engine ignores the label filter of `stack rm`.
+  engine.networks = []; // The fake engine ignores the label filter that `stack rm` sends.
   await engine.listen(manager.engineSocket);
   api = await serveOverTcp(cluster, manager);
   writeFileSync(`${cluster.directory}/ca.pem`, await trustRoot(manager));

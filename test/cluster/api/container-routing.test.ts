@@ -53,7 +53,7 @@ afterEach(async () => {
   await remoteEngine.close();
 });
 
-test("routes a container request to the node that runs it, by any of its names or IDs", async () => {
+test("routes a container request to the node that runs the container, given any of the container's names or IDs", async () => {
   const { ContainerID } = task.Status.ContainerStatus;
   for (const key of ["web.1", `web.1.${task.ID}`, ContainerID, ContainerID.slice(0, 12)]) {
     const { status, body } = await follower.request("GET", `/v1.41/containers/${key}/top?ps_args=aux`);
@@ -65,7 +65,7 @@ test("routes a container request to the node that runs it, by any of its names o
   }
 });
 
-test("finds a local task by a name that the engine does not recognize", async () => {
+test("finds the container of a local task when the request uses a name that Docker Engine does not recognize", async () => {
   const TaskTemplate = {
     ContainerSpec: { Image: "busybox" },
     Placement: { Constraints: [`node.id==${follower.node.state().nodeId}`] },
@@ -88,7 +88,7 @@ test("returns the local engine's response for a container that no node runs", as
   }
 });
 
-test("streams a remote exec in both directions, and forwards the end of its input", async () => {
+test("streams an exec session on another node in both directions, and forwards EOF on stdin", async () => {
   remoteEngine.replyTo = (path) => (path.endsWith("/exec") ? { status: 201, value: { Id: "e1" } } : undefined);
   expect(await follower.request("POST", "/v1.41/containers/web.1/exec", { Cmd: ["sh"] })).toEqual({
     status: 201,
@@ -119,7 +119,7 @@ test("delivers all output of an exec that exits while its input is still open", 
   await until("all connections to be closed", async () => remoteEngine.connections === 0);
 });
 
-test("names the node when it is unreachable", async () => {
+test("names the container's node in the error when that node is unreachable", async () => {
   await remoteEngine.close();
   expect(await follower.request("GET", "/containers/web.1/json")).toMatchObject({
     status: 503,
@@ -132,7 +132,7 @@ test("names the node when it is unreachable", async () => {
   });
 });
 
-test("limits a worker to its local containers", async () => {
+test("serves only local containers when the request goes to a worker", async () => {
   remoteEngine.replyTo = noSuchContainer;
   expect((await worker.request("GET", "/containers/web.1/json")).status).toBe(404);
 });

@@ -77,7 +77,7 @@ async function startCluster(managerCount: number) {
     const [task] = (await first.request("GET", "/tasks")).body;
     return task?.Status.State === "running" && task.ID;
   });
-  /** The lines share a timestamp, so that timestamps alone cannot determine where to resume. */
+  /** All lines have the same timestamp, so that timestamps alone cannot determine where to resume. */
   const print = (...lines: string[]): void => {
     const timestamp = new Date().toISOString().replace("Z", "000000Z");
     for (const line of lines) worker.engine.print(`web.1.${taskId}`, "stdout", line, timestamp);
@@ -88,7 +88,7 @@ async function startCluster(managerCount: number) {
 const waitForLines = (followers: readonly Follower[], text: string): Promise<unknown> =>
   Promise.all(followers.map(({ sees }) => sees(text)));
 
-describe.runIf(existsSync(docker))("following logs", () => {
+describe.runIf(existsSync(docker))("service logs --follow", () => {
   test("warns while a node is unavailable, and then resumes without losing or repeating lines", async () => {
     const { first, worker, taskId, print } = await startCluster(1);
     print("old", "a");
@@ -107,7 +107,7 @@ describe.runIf(existsSync(docker))("following logs", () => {
     for (const { lines } of late) expect(lines()).toEqual(["c", "c", "d", "end"]);
   });
 
-  test("resumes after a leader change, and skein also resumes after its own manager restarts", async () => {
+  test("resumes after a leader change, and the skein CLI also resumes after the manager that it is connected to restarts", async () => {
     const { first, others, taskId, print } = await startCluster(3);
     const second = assertPresent(others[0], "m2");
     expect(first.node.isLeader).toBe(true);

@@ -52,7 +52,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/networks/:id": ({ network }) => [`/networks/${network}`, `/networks/${network}?verbose=true`],
   "/secrets": () => ["/secrets"],
   "/secrets/:id": ({ secret }) => [`/secrets/${secret}`],
-  // Resource usage changes between two responses.
+  // No example, because resource usage would change between the two responses that are compared.
   "/skein/v1/usage/nodes": () => [],
   "/skein/v1/usage/tasks": () => [],
   "/skein/v1/nodes/:id/usage": () => [],
@@ -66,7 +66,10 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/events": () => [`/events?since=1&until=${Math.floor(realClock.now() / 1000)}`],
 };
 
-/** These routes need the leader's in-memory state, query other nodes, or are expensive to compute. */
+/**
+ * Only the leader serves these routes, because they need its in-memory state, query other nodes, or are expensive to
+ * compute.
+ */
 const leaderOnly = [
   "/events",
   "/services/:id/logs",
@@ -84,7 +87,7 @@ const leaderOnly = [
   "/tasks/:id/logs",
 ];
 
-test("has an example for every route, and only the listed routes need the leader", () => {
+test("has an example request for every route, and forwards only the routes in leaderOnly to the leader", () => {
   expect(Object.keys(examples).sort()).toEqual(routes.map(({ path }) => path).sort());
   const others = routes.filter(({ read }) => read === undefined);
   expect(others.map(({ path }) => path).sort()).toEqual(leaderOnly);
@@ -103,7 +106,7 @@ test("returns the same responses from a follower as from the leader", async () =
       expect(await getResponse(follower, path), path).toEqual(leaderResponse);
     }
   }
-  // Repeats the check over the socket, for a service whose previous spec only the leader stores.
+  // Repeat the check over the API socket, for a service whose previous spec is stored only on the leader.
   const responses = await Promise.all(testNodes.map(({ request }) => request("GET", `/services/${objects.same}`)));
   for (const { body } of responses) expect(body.PreviousSpec).toEqual(body.Spec);
 });
@@ -117,7 +120,7 @@ test("shows an acknowledged write in the next read on every manager", async () =
   }
 });
 
-test("probes an older leader once, then forwards reads to it", async () => {
+test("requests a read index only once from an older leader that does not support it, and then forwards reads to that leader", async () => {
   const testNodes = await threeManagers();
   const unknown = new SkeinError("NOT_IMPLEMENTED", { reason: "no such method" });
   const requests = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(unknown);

@@ -26,7 +26,7 @@ afterAll(async () => {
 });
 
 type Send = () => ReturnType<TestNode["request"]>;
-/** The limit, and a function that creates what the request needs and returns the request. */
+/** A limit, and a function that creates the objects that the request needs and then returns the request. */
 type Case = readonly [limit: number, prepare: (beyond: number) => Send | Promise<Send>];
 
 const many = <Item>(length: number, item: (at: number) => Item): Item[] => Array.from({ length }, (_, at) => item(at));
@@ -186,7 +186,7 @@ const cases: Readonly<Record<string, Case>> = {
   "Alert webhooks": [
     limits.alertsMax,
     async (count) => {
-      // Uses the manager's own port, which expects TLS, so that no alert is delivered anywhere.
+      // The webhook URL points to the manager's own port, which expects TLS, so that no alert is delivered anywhere.
       const alert = (at: number) => ({ URL: `http://${manager.address}/${at}` });
       await Promise.all(many(count - 1, (at) => create("/skein/v1/alerts", alert(at))));
       return post("/skein/v1/alerts", alert(count));
@@ -238,7 +238,7 @@ test.each(tableOf("Hard limits"))(
   },
 );
 
-test("documents the allocators' actual capacities", () => {
+test("documents the actual capacities of the allocators", () => {
   const [nodes, tasks] = tableOf("Capacity");
   const isTakenUpTo = (last: number) => (number: number) => number <= last;
   expect(allocateNodeIndex(isTakenUpTo((nodes?.limit ?? 0) - 1))).toBe(nodes?.limit);

@@ -18,7 +18,7 @@ import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
 
 export { freePort };
 
-configureGarbageCollector(); // Matches skeind's configuration.
+configureGarbageCollector(); // Uses the same garbage collector settings as skeind.
 
 export interface TestNode {
   readonly name: string;
@@ -30,7 +30,7 @@ export interface TestNode {
   readonly engineSocket: string;
   /** The API socket for clients. */
   readonly socket: string;
-  /** The leader addresses that the node's Raft announced to its worker, in order. */
+  /** The leader addresses that this node's Raft member passed to its worker component, in order. */
   readonly announcedLeaders: readonly string[];
   readonly request: (method: string, path: string, body?: unknown) => Promise<Reply>;
   /**
@@ -54,7 +54,7 @@ interface Reply {
  */
 export class TestCluster {
   readonly directory = mkdtempSync(join(tmpdir(), "skein-world-"));
-  /** Replaces /run, which is not a tmpfs on every test host. */
+  /** A tmpfs directory that is used instead of /run, because /run is not a tmpfs on every test host. */
   readonly #memory = join("/dev/shm", basename(this.directory));
   readonly #machines = new Map<string, TestNode>();
   readonly #engines = new Map<string, MemoryEngine>();

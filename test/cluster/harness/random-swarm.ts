@@ -27,8 +27,8 @@ const kinds: readonly (readonly [number, string])[] = [
 ];
 const weightedKinds = kinds.flatMap(([weight, kind]) => Array.from({ length: weight }, () => kind));
 /**
- * These events never run concurrently with another event. Losing one manager permanently while another leaves could
- * cause loss of quorum, and `rest` needs an idle cluster.
+ * These events never run concurrently with another event. Losing one manager permanently while another manager leaves
+ * could cause loss of quorum, and the `rest` event needs an idle cluster.
  */
 const exclusiveKinds = ["leave", "wipe", "rest"];
 const concurrentKinds = weightedKinds.filter((kind) => !exclusiveKinds.includes(kind));
@@ -69,7 +69,7 @@ export class RandomSwarm {
   readonly #cluster: TestCluster;
   readonly #machines = new Map<string, TestNode>();
   readonly #stopped = new Set<string>();
-  /** The latest start or stop of each node, used to serialize them. */
+  /** The latest start or stop operation of each node. The next operation on that node waits for it. */
   readonly #powerChanges = new Map<string, Promise<void>>();
   /** Services whose creation was confirmed. */
   readonly #created = ["web"];
@@ -181,7 +181,7 @@ export class RandomSwarm {
     await done;
   }
 
-  /** Turns autolock on with a new key, or off. */
+  /** Enables autolock with a new unlock key, or disables autolock. */
   async #lock(AutoLockManagers: boolean): Promise<void> {
     const via = this.#manager;
     const { status, body } = await this.#request(via, "GET", "/swarm");
@@ -201,7 +201,7 @@ export class RandomSwarm {
     }
   }
 
-  /** Leaves with `--force`. */
+  /** Makes a node leave the swarm with `--force`. */
   async #leave(name: string): Promise<void> {
     if (await this.#isExpendable(name)) await this.#request(this.#machine(name), "POST", "/swarm/leave?force=1");
   }
@@ -215,8 +215,8 @@ export class RandomSwarm {
   }
 
   /**
-   * Whether the swarm keeps quorum if this node is lost permanently. For a manager, that is only certain after
-   * convergence.
+   * Whether the swarm would keep quorum if this node failed permanently. For a manager, this is only certain once the
+   * cluster has converged.
    */
   async #isExpendable(name: string): Promise<boolean> {
     if (this.#stopped.has(name)) return false;
@@ -237,7 +237,10 @@ export class RandomSwarm {
     if (reply.status === 201) this.#created.push(name);
   }
 
-  /** Removes failed nodes as an operator would. Returns a description of the remaining work. */
+  /**
+   * Removes failed nodes as an operator would. Returns a description of what is still pending, or undefined if nothing
+   * is.
+   */
   async #removeFailedNodes(): Promise<string | undefined> {
     const via = this.#manager;
     if (via === undefined) return "there is no manager";

@@ -4,8 +4,8 @@ import { pipeline } from "node:stream";
 import { setImmediate } from "node:timers/promises";
 
 /**
- * Single bytes split characters and frame headers. The large primes keep big transfers fast, and shift the following
- * boundaries.
+ * The chunk sizes. Single-byte chunks split multi-byte characters and frame headers. The large primes keep big
+ * transfers fast, and shift the chunk boundaries that follow.
  */
 const sizes = [1, 1, 2, 1, 3, 5, 1, 7, 251, 1, 1, 4_099, 1, 1, 131_071];
 
@@ -35,7 +35,7 @@ export async function startRechunkProxy(target: string): Promise<{ readonly path
       [upstream, client],
     ] as const) {
       sockets.add(from.on("error", () => to.destroy()));
-      // Iterating a socket to its end would destroy the socket, and with it the other direction.
+      // By default, iterating a socket to its end destroys the socket, which would also close the opposite direction.
       pipeline(rechunk(from.iterator({ destroyOnReturn: false })), to, () => undefined);
     }
   });

@@ -15,7 +15,7 @@ export async function linkTo({ address }: TestNode): Promise<SlowLink> {
   return link;
 }
 
-/** A manager that other nodes reach over the link. The manager runs no tasks. */
+/** Starts a manager that other nodes reach over a slow link. The manager runs no tasks. */
 export async function managerBehindLink(
   cluster: TestCluster,
 ): Promise<{ readonly manager: TestNode; readonly link: SlowLink }> {

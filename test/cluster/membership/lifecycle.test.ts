@@ -67,7 +67,8 @@ describe("swarm lifecycle", () => {
     await leader.stop();
     const left = testNodes.filter((testNode) => testNode !== leader);
     const successor = await leaderOf(left);
-    // Each worker gets the new leader from its local Raft node before it detects that the old leader is down.
+    // The worker component on each manager learns the new leader from the local Raft member, before it detects that the
+    // old leader is down.
     await until("both workers to receive the new leader", async () =>
       left.every(({ announcedLeaders }) => announcedLeaders.at(-1) === successor.address),
     );
@@ -83,7 +84,7 @@ describe("swarm lifecycle", () => {
   });
 });
 
-test("opens the first session directly with the leader when a node joins through a follower", async () => {
+test("connects a new node's first session directly to the leader when the node joins through a follower", async () => {
   const testNodes = await threeManagers();
   const leader = await leaderOf(testNodes);
   const follower = testNodes.find((testNode) => testNode !== leader);
@@ -100,7 +101,7 @@ test("opens the first session directly with the leader when a node joins through
 });
 
 describe("nodes and tasks", () => {
-  test("runs tasks, reports their status, and keeps them running when the agent stops", async () => {
+  test("runs tasks, reports their status, and keeps them running when skeind stops", async () => {
     const { manager, worker } = await pair();
     expect(
       (await manager.request("POST", "/services/create", { ...service("web"), Mode: { Replicated: { Replicas: 4 } } }))
@@ -183,7 +184,7 @@ describe("nodes and tasks", () => {
     expect((await manager.request("POST", "/services/create", service("alone"))).status).toBe(201);
   });
 
-  test("does not let the last manager be demoted or leave without --force", async () => {
+  test("rejects demoting the last manager, and lets it leave only with --force", async () => {
     const { manager, worker } = await pair();
     const self = await nodeNamed(manager, manager);
     const demoted = await manager.request("POST", `/nodes/${self?.ID}/update?version=${self?.Version.Index}`, {

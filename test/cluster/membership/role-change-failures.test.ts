@@ -50,7 +50,7 @@ function blockIdentity({ stateDir }: TestNode): () => void {
   return () => rmSync(identity, { recursive: true });
 }
 
-test("never makes a node a voter when it cannot save its identity", async () => {
+test("never makes a node a Raft voter when the node cannot save its identity file", async () => {
   const first = await startFirstManager();
   const second = await cluster.start("m2");
   blockIdentity(second);
@@ -79,7 +79,7 @@ test("resumes a promotion when the manager port becomes free", async () => {
   await until("a second manager", async () => worker.node.state().controlAvailable);
 });
 
-test("resumes an interrupted demotion after a restart, even if the node's identity lists no other manager", async () => {
+test("resumes an interrupted demotion after a restart, even if the node's identity file lists no other manager", async () => {
   const first = await startFirstManager();
   const second = await joinNode(first, "m2", "Manager");
   const { identity } = statePaths(first.stateDir);

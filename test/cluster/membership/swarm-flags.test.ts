@@ -37,7 +37,7 @@ interface Setup {
 interface FlagCase {
   readonly value?: (setup: Setup) => string;
   readonly hasEffect: (setup: Setup) => Promise<boolean>;
-  /** The error with --force-new-cluster, for a setting that cannot change. */
+  /** For a setting that cannot change, the expected error when the flag is combined with --force-new-cluster. */
   readonly recoveryError?: string;
 }
 
@@ -46,7 +46,7 @@ const nodeOn = ({ testNode, manager }: Setup) =>
   [...(manager.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === testNode.node.state().nodeId);
 const identityOn = ({ testNode }: Setup) => readIdentity(testNode.stateDir);
 
-/** A flag that sets a field of `GET /swarm`. */
+/** Creates the test case for a flag that sets a field of `GET /swarm`. */
 function swarmField(value: string | undefined, path: readonly string[], expected: unknown): FlagCase {
   return {
     ...(value !== undefined && { value: () => value }),
@@ -99,7 +99,10 @@ const flags: Readonly<Record<string, FlagCase>> = {
   "encryption-port": { ...swarmField("4800", ["Spec", "Labels", "skein.encryption-port"], "4800"), ...keepsEncryption },
   "rotate-encryption-keys": swarmField(undefined, ["Spec", "Labels", "skein.encryption-generation"], "1"),
 };
-/** These flags select the path, and every test of that path checks their effect. */
+/**
+ * These flags select the code path under test (such as join or recovery), so every test of that path already checks
+ * their effect.
+ */
 const pathFlags = ["force-new-cluster", "token", "help"];
 
 function run(cli: Cli, socket: string, args: readonly string[]): Promise<Outcome> {
@@ -127,7 +130,7 @@ async function startNode(name: string): Promise<TestNode> {
   return testNode;
 }
 
-/** Prepares the nodes for the path, and returns the command without the flags under test. */
+/** Prepares the nodes for the code path under test, and returns the command without the flags under test. */
 async function prepare(path: Path): Promise<Setup & { readonly command: readonly string[] }> {
   const root = createRoot(realClock.now(), realRandom);
   const ca = await serveCa(root);
@@ -217,7 +220,7 @@ test.each(aloneCases.flat())("$path applies $name when it is the only flag", ({ 
   expectEffects("skein", path, [name]),
 );
 
-test("recovery advertises a new --listen-addr, and applies a new --cert-expiry to its certificate", async () => {
+test("--force-new-cluster advertises a new --listen-addr, and applies a new --cert-expiry to the node's certificate", async () => {
   const setup = await prepare("recovery");
   expect(await runWith("skein", setup, ["listen-addr", "cert-expiry"])).toMatchObject({ exitCode: 0 });
   expect(nodeOn(setup)?.manager?.address).toBe(`127.0.0.2:${setup.port}`);
@@ -225,7 +228,7 @@ test("recovery advertises a new --listen-addr, and applies a new --cert-expiry t
   expect(notAfter).toBeLessThanOrEqual(realClock.now() + 48 * 3_600_000);
 });
 
-test("recovery applies its flags after a real loss of quorum", async () => {
+test("--force-new-cluster applies the accompanying flags after a real loss of quorum", async () => {
   const [manager, lost] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   await lost.stop();
   await until("the loss of quorum", async () => !manager.node.hasLeader);
@@ -235,7 +238,7 @@ test("recovery applies its flags after a real loss of quorum", async () => {
   for (const name of names) expect(await caseOf(name).hasEffect(setup), name).toBe(true);
 });
 
-test("recovery with the skein CLI does not mistake a flag with the default value for an absent flag", async () => {
+test("--force-new-cluster with the skein CLI applies a flag that is explicitly set to its default value", async () => {
   const setup = await prepare("init");
   await runWith("skein", setup, ["autolock", "default-addr-pool-mask-length"]);
   const recover = (flag: string) => run("skein", setup.testNode.socket, ["swarm", "init", "--force-new-cluster", flag]);
@@ -250,7 +253,7 @@ test("joins through the second remote address when the first is unreachable", as
   expect((await testNode.request("POST", "/swarm/join", body)).status).toBe(200);
 });
 
-test("--max-snapshots retains older snapshots, except snapshots encrypted with the pre-autolock key", async () => {
+test("--max-snapshots retains older snapshots, except those encrypted with the key that was in use before autolock was enabled", async () => {
   const { manager } = await prepare("init");
   const init = ["swarm", "init", "--max-snapshots=2", "--snapshot-interval=5"];
   expect(await run("skein", manager.socket, init)).toMatchObject({ exitCode: 0 });

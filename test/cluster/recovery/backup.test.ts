@@ -49,7 +49,7 @@ async function backUp(manager: TestNode): Promise<void> {
   writeFileSync(path("key"), stdout);
 }
 
-test("restores on a new address, and reconnects a worker and a previous manager without restarting containers", async () => {
+test("restores on a new address, and reconnects a worker and a previous manager without restarting their containers", async () => {
   const first = await firstManager();
   const [second, worker] = [await joined(first, "m2"), await joined(first, "w1")];
   const Placement = { Constraints: [`node.id==${worker.node.state().nodeId}`] };
@@ -114,7 +114,7 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
   );
 }, 60_000);
 
-test("creates a new node for the restored manager, with the labels of the node that had its hostname", async () => {
+test("creates a new node for the restored manager, and copies the labels from the backed-up node with the same hostname", async () => {
   const first = await firstManager();
   const previousId = first.node.state().nodeId ?? "";
   await run(first, "node", "update", "--label-add", "zone=a", previousId);
@@ -127,7 +127,7 @@ test("creates a new node for the restored manager, with the labels of the node t
   expect((await rebuilt.request("GET", `/nodes/${nodeId}`)).body.Spec.Labels).toEqual({ zone: "a" });
 });
 
-test("suspends scheduled jobs after a restore, also across a restart, until swarm resume", async () => {
+test("keeps scheduled jobs suspended after a restore, even across a restart, until swarm resume is run", async () => {
   const first = await firstManager();
   const job = { Name: "mail", Labels: { "skein.schedule": "* * * * *" }, Mode: { ReplicatedJob: {} } };
   const created = await first.request("POST", "/services/create", {
@@ -145,7 +145,7 @@ test("suspends scheduled jobs after a restore, also across a restart, until swar
   const later = vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 61_000);
   onTestFinished(() => later.mockRestore());
   const restarted = await cluster.start("r1");
-  // The leader plans all services before it commits this write.
+  // Commit a write, to be sure that the leader has planned all services by then.
   expect((await restarted.request("POST", "/configs/create", { Name: "c", Data: "eA==" })).status).toBe(201);
   expect(runsAt(restarted)?.due).toBe(due);
   expect((await restarted.request("GET", "/info")).body.Swarm.Warnings.join()).toContain("skein swarm resume");
@@ -195,14 +195,15 @@ test("reads the restore key from standard input, and exits when the restore has 
   await backUp(await firstManager());
   const { socket } = await cluster.start("r1");
   const main = fileURLToPath(new URL("../../../cli/main.ts", import.meta.url));
-  // The timeout is shorter than the daemon's keep-alive timeout.
+  // The timeout is shorter than the daemon's keep-alive timeout, so an idle connection that keeps the CLI from exiting
+  // fails the test.
   const options = { env: { SKEIN_HOST: `unix://${socket}` }, timeout: 60_000 };
   const restoring = promisify(execFile)(process.execPath, [main, "swarm", "restore", path("swarm.age")], options);
   restoring.child.stdin?.end(readFileSync(path("key")));
   expect((await restoring).stdout).toContain("is now the only manager");
 });
 
-test("rejects bad input with the cause, and changes nothing", async () => {
+test("rejects invalid input, reports the cause, and changes nothing", async () => {
   const first = await firstManager();
   for (const Name of ["a", "b", "c"]) {
     await first.request("POST", "/configs/create", { Name, Data: randomBytes(900_000).toString("base64") });

@@ -75,7 +75,8 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
     ["worker", undefined],
   ]);
 
-  // A failed manager returns. It must become a worker of the recovered swarm, and not remain a manager of the old one.
+  // A failed manager returns. It must become a worker of the recovered swarm, and not remain a manager of the old
+  // swarm.
   const back = await cluster.start("m2");
   await until("the node to become a worker", async () => back.node.state().role === "worker");
   await until("the node to be ready", async () => (await rowOf(first, back))?.Status.State === "ready");
@@ -90,7 +91,7 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
   expect(starts()).toEqual(startsBefore);
 });
 
-test("records joins with their token, and the forced new cluster, in the audit log", async () => {
+test("records the forced new cluster, and each join with its token, in the audit log", async () => {
   const [first, second] = await swarm("m2", "w1");
   if (first === undefined || second === undefined) throw new Error();
   await second.stop();
@@ -107,7 +108,7 @@ test("records joins with their token, and the forced new cluster, in the audit l
   ]);
 });
 
-test("ends with a single swarm when all failed managers return together", async () => {
+test("converges on a single swarm when all failed managers return at the same time", async () => {
   const [first, second, third] = await swarm("m2", "m3");
   if (first === undefined || second === undefined || third === undefined) throw new Error();
   await second.stop();
@@ -122,7 +123,7 @@ test("ends with a single swarm when all failed managers return together", async 
   expect(back.map(({ node }) => node.isLeader)).toEqual([false, false]);
 });
 
-test("restores a failed manager as a manager when it has been promoted again", async () => {
+test("lets a failed manager return as a manager when it has been promoted again", async () => {
   const [first, second] = await swarm("m2");
   if (first === undefined || second === undefined) throw new Error();
   const id = second.node.state().nodeId;
@@ -143,7 +144,7 @@ test("restores a failed manager as a manager when it has been promoted again", a
   expect((await back.request("POST", "/services/create", service("through-it"))).status).toBe(201);
 });
 
-test("remains the only manager after a restart", async () => {
+test("keeps the survivor as the only manager after it restarts", async () => {
   const [first, second] = await swarm("m2");
   if (first === undefined || second === undefined) throw new Error();
   await second.stop();

@@ -12,7 +12,8 @@ import { useTestCluster } from "../harness/hooks.ts";
 
 let cluster: TestCluster;
 const mounts: string[] = [];
-// Registered first, so that it runs after the nodes have stopped. The mounts are outside the test cluster's directory.
+// This hook is registered first, so that it runs after the nodes have stopped. The mounts are outside the test
+// cluster's directory.
 afterEach(() => {
   for (const mount of mounts.splice(0)) {
     execFileSync("umount", ["--lazy", mount]);
@@ -24,7 +25,7 @@ useTestCluster((fresh) => {
 });
 
 describe("a full disk", { timeout: 120_000 }, () => {
-  test("reports a follower as unhealthy on all managers until space is freed", async () => {
+  test("on a follower is reported by all managers until space is freed", async () => {
     const [m1, m2, m3] = await threeManagers();
     fill(m3);
     await writeUntil(m1, () => m3.node.state().isDiskFull === true);
@@ -58,7 +59,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect(problemIds(m1)).not.toContain("quorum");
   });
 
-  test("transfers leadership to another manager, and lets the full manager be demoted", async () => {
+  test("on the leader causes a leadership transfer, and the affected manager can be demoted", async () => {
     const [m1, m2] = await threeManagers();
     fill(m1);
     await writeUntil(m2, () => m1.node.state().isDiskFull === true);
@@ -72,7 +73,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await until("no message", async () => (await inspect(m2, m1)).Status.Message === undefined);
   });
 
-  test("is reported by a single manager, even after a restart, and loses no write", async () => {
+  test("on the only manager is reported even after a restart, and no write is lost", async () => {
     const m1 = await startFirstManager();
     fill(m1);
     const { acknowledged, refusal } = await writeUntilRejected(m1);
@@ -87,7 +88,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     for (const name of acknowledged) expect((await restarted.request("GET", `/configs/${name}`)).status).toBe(200);
   });
 
-  test("on two of three managers fails writes immediately and names both disks", async () => {
+  test("on two of three managers makes writes fail immediately with an error that names both disks", async () => {
     const [m1, m2, m3] = await threeManagers();
     for (const testNode of [m2, m3]) fill(testNode);
     await writeUntilRejected(m1);
@@ -177,7 +178,10 @@ function free({ stateDir }: TestNode): void {
   rmSync(join(stateDir, "filler"));
 }
 
-/** The disk is filled after the stop, because a stop frees the log's spare file. */
+/**
+ * Stops the node, fills its disk and starts it again. The disk is filled after the stop, because stopping deletes the
+ * preallocated Raft log segment.
+ */
 async function restartFull(testNode: TestNode): Promise<TestNode> {
   await testNode.stop();
   fill(testNode);
@@ -235,7 +239,7 @@ function createConfig(testNode: TestNode, Name: string, bytes = 10) {
   return testNode.request("POST", "/configs/create", { Name, Data: randomBytes(bytes).toString("base64") });
 }
 
-/** The log has preallocated up to 16 MB, which these writes use up. */
+/** The Raft log has preallocated up to 16 MB, and these writes use up that space. */
 const large = { count: 60, bytes: 400_000 } as const;
 
 async function writeUntil(testNode: TestNode, isDone: () => boolean): Promise<void> {

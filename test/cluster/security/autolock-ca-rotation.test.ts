@@ -76,7 +76,7 @@ async function expire({ stateDir }: TestNode, unlockKey: string): Promise<void> 
   await writeIdentity(stateDir, { ...open, certificate });
 }
 
-test("unlocks with the new key and rejoins the quorum when the root CA and key were rotated while it was locked", async () => {
+test("unlocks a manager with the new key and rejoins the quorum when the root CA and the unlock key were rotated while the manager was locked", async () => {
   const [first, second, third] = await lockedSwarm("m2", "m3");
   if (second === undefined || third === undefined) throw new Error("expected three managers");
   const previousRoot = await trustRoot(first);
@@ -93,25 +93,25 @@ test("unlocks with the new key and rejoins the quorum when the root CA and key w
   await second.stop();
   await expire(third, previousKey);
 
-  // The first manager is down, so quorum requires both of the others.
+  // The first manager is down, so quorum requires the second and the third manager.
   const back = [await cluster.start("m2"), await cluster.start("m3")] as const;
   for (const testNode of back) expect(await unlock(testNode, key)).toEqual({ status: 200, body: "" });
   await until("the node to finish the CA rotation", () => usesRoot(back[1], root));
   for (const testNode of back) expect((await testNode.request("GET", "/nodes")).body).toHaveLength(3);
   await waitUntilLocked(key, back);
-}, 60_000); // It takes a while for a node to be marked down.
+}, 60_000); // Marking a node as down takes a while.
 
 const ownKey = ({ node }: TestNode): string => hashPublicKey(getPublicKey(node.credentials?.key ?? ""));
 const knownKeys = (via: TestNode, { node }: TestNode): readonly string[] | undefined =>
   [...(via.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === node.state().nodeId)?.certificate?.keys;
 
-test("records the first manager's key at init, so that a stolen previous root CA cannot impersonate it", async () => {
+test("records the first manager's public key at swarm init, so that a stolen previous root CA cannot be used to impersonate that manager", async () => {
   const first = await cluster.start("m1");
   expect((await first.request("POST", "/swarm/init", {})).status).toBe(200);
   expect(knownKeys(first, first)).toEqual([ownKey(first)]);
 });
 
-test("records the key of a manager that forced a new cluster, so that it can miss a CA rotation", async () => {
+test("records the public key of a manager that forced a new cluster, so that the manager is still accepted if it misses a CA rotation", async () => {
   const [lost, survivor] = await lockedSwarm("m2");
   if (survivor === undefined) throw new Error("expected two managers");
   await lost.stop();

@@ -99,7 +99,7 @@ async function openIdentityOf(testNode: TestNode): Promise<Identity> {
   return identity;
 }
 
-/** Resolves when the disks of these managers are locked with the key. */
+/** Resolves when these managers have locked their on-disk state with the key. */
 async function waitUntilLocked(key: string, testNodes: readonly TestNode[]): Promise<void> {
   for (const testNode of testNodes) {
     await until(`${testNode.name} to be locked with another key`, async () => {
@@ -160,7 +160,7 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
     Configs: [{ ConfigID: ids.get("config"), ConfigName: "config", File }],
   };
   const Secrets = [{ SecretID: ids.get("secret"), SecretName: "secret", File }];
-  // The task receives the secret, but only runs if /run is a tmpfs.
+  // The secret is assigned to the task, but the task only runs if /run is a tmpfs.
   const sealed = { Name: "sealed", TaskTemplate: { ContainerSpec: { ...ContainerSpec, Secrets } } };
   await first.request("POST", "/services/create", sealed);
   await first.request("POST", "/services/create", { Name: "web", TaskTemplate: { ContainerSpec } });
@@ -203,7 +203,7 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
   expect(await serviceNames(open)).toEqual(["later", "sealed", "web"]);
 });
 
-test("can always be unlocked with the latest key shown to a user", async () => {
+test("always accepts the most recent unlock key that was shown to a user", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", {});
   const { nodeId } = first.node.state();
@@ -222,13 +222,13 @@ test("can always be unlocked with the latest key shown to a user", async () => {
   }
 });
 
-test("does not revert the lock when older cluster records are replayed after a restart", async () => {
+test("does not revert to an older unlock key when older cluster records are replayed after a restart", async () => {
   const rowAt = (version: number, unlockKeys: readonly string[]): Cluster => {
     const EncryptionConfig = { AutoLockManagers: unlockKeys.length > 0 };
     const meta = { version, createdAt: 0, updatedAt: 0 };
     const spec = { ...defaultSwarmSpec, EncryptionConfig };
     const [toldUnlockKey = ""] = unlockKeys;
-    // The rest of the row does not matter here.
+    // The remaining fields of the cluster record do not matter here.
     return { meta, spec, unlockKeys, toldUnlockKey } as unknown as Cluster;
   };
   let row = rowAt(7, ["old"]);
@@ -248,7 +248,7 @@ test("does not revert the lock when older cluster records are replayed after a r
   expect(changed).toEqual([{ unlockKeys: ["newest", "new", "old"], version: 10 }]);
 });
 
-test("accepts the old or the new key on a manager that was down during key rotation", async () => {
+test("accepts the old or the new unlock key on a manager that was down during the key rotation", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const [second, third] = await joinTwo(first);
@@ -273,7 +273,7 @@ test("accepts the old or the new key on a manager that was down during key rotat
   await waitUntilLocked(newest, [again]);
 });
 
-test("locks all running managers with a new key before showing it", async () => {
+test("locks all running managers with a new unlock key before showing that key to the user", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const testNodes = [first, ...(await joinTwo(first))];
@@ -288,7 +288,7 @@ test("locks all running managers with a new key before showing it", async () => 
   expect(behind).toEqual([]);
 });
 
-test("locks a node's disk only while it is a manager", async () => {
+test("locks a node's on-disk state only while the node is a manager", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const { Worker } = (await first.request("GET", "/swarm")).body.JoinTokens;
@@ -355,7 +355,7 @@ test("lets a locked manager leave with --force", async () => {
   expect((await again.request("POST", "/swarm/init", {})).status).toBe(200);
 });
 
-test("locks state written by a version without autolock", async () => {
+test("enables autolock on state that was written by a version without autolock support", async () => {
   const archive = fileURLToPath(new URL("../../data/state-format-1.tgz", import.meta.url));
   execFileSync("tar", ["-C", testCluster.directory, "-xzf", archive, "./m1"]);
   const { identity: path } = statePaths(join(testCluster.directory, "m1"));

@@ -26,7 +26,7 @@ async function expectAllTrust(root: string, testNodes: readonly TestNode[]): Pro
   for (const testNode of testNodes) await until(`${testNode.name} to trust it`, () => usesRoot(testNode, root));
 }
 
-test("rotates all nodes to a new root CA without dropping a session", async () => {
+test("rotates all nodes to a new root CA without dropping a worker session", async () => {
   const testNodes = await startNodes(3, 1);
   const [first, second] = testNodes;
   const before = (await first.request("GET", "/swarm")).body;
@@ -47,7 +47,7 @@ test("rotates all nodes to a new root CA without dropping a session", async () =
   await joinSwarm(late, second, after.JoinTokens.Manager);
 });
 
-test("continues a rotation under a new leader, and rotates the old leader when it returns", async () => {
+test("continues a CA rotation under a new leader, and rotates the old leader's certificate when it returns", async () => {
   const testNodes = await startNodes(3, 0);
   const leader = await until("a leader", async () => testNodes.find(({ node }) => node.isLeader));
   const [left] = testNodes.filter((testNode) => testNode !== leader);
@@ -65,7 +65,7 @@ test("continues a rotation under a new leader, and rotates the old leader when i
   await until("the node to be ready", async () => (await stateOf()) === "ready");
 });
 
-test("supersedes a rotation with another rotation, or with a return to the current root CA", async () => {
+test("replaces an unfinished CA rotation with a new rotation, or with a return to the current root CA", async () => {
   const testNodes = await startNodes(1, 1);
   const [via] = testNodes;
   const [one, other] = [newRoot(), newRoot()];
@@ -79,7 +79,7 @@ test("supersedes a rotation with another rotation, or with a return to the curre
   await expectAllTrust(one.certificate, testNodes);
 });
 
-test("rotates a worker that is promoted during the rotation", async () => {
+test("rotates the certificate of a worker that is promoted during the CA rotation", async () => {
   const testNodes = await startNodes(1, 1);
   const [via, worker] = testNodes;
   const root = newRoot();

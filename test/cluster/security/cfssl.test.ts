@@ -87,7 +87,7 @@ test("creates a swarm with cfssl as its CA, and joins a manager", async () => {
 });
 
 test.each(["client auth", "server auth"])(
-  "rejects a profile without %s before issuing any node certificate",
+  "rejects a cfssl profile without %s before issuing any node certificate",
   async (usage) => {
     const { file, external } = await serveCfssl(
       "ecdsa",

@@ -49,7 +49,7 @@ async function hasValidCertificate(testNode: TestNode): Promise<boolean> {
 const stateOf = async (via: TestNode, id: string | undefined): Promise<string> =>
   (await via.request("GET", `/nodes/${id}`)).body.Status?.State;
 
-test("automatically reissues the certificate of a worker that was down until after it expired", async () => {
+test("automatically reissues the certificate of a worker that was down when the certificate expired", async () => {
   const [manager, worker] = (await swarm(["w1"])) as [TestNode, TestNode];
   const { nodeId } = worker.node.state();
   await stopAndExpire(worker, 200);
@@ -74,7 +74,7 @@ test("recovers when all managers were down until after their certificates expire
   }
 });
 
-test("explains the fix on a node that was removed while it was down", async () => {
+test("tells the user how to recover a node that was removed while it was down", async () => {
   const [manager, worker] = (await swarm(["w1"])) as [TestNode, TestNode];
   const { nodeId } = worker.node.state();
   await stopAndExpire(worker, 1);

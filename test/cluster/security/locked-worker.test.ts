@@ -32,7 +32,10 @@ const tasksOf = ({ node }: TestNode, name: string) =>
   [...(node.appliedRows()?.tasks() ?? [])].filter(({ serviceName }) => serviceName === name);
 const statusOf = async (via: TestNode, nodeId: string) => (await via.request("GET", `/nodes/${nodeId}`)).body.Status;
 
-/** Three managers. The third runs the service `db`, and has restarted with autolock on. */
+/**
+ * Starts three managers. The third manager runs the service `db`, and is locked because it has restarted with autolock
+ * enabled.
+ */
 async function lockThirdManager(): Promise<LockedCluster> {
   const [leader, , third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
   const nodeId = third.node.state().nodeId ?? "";
@@ -49,7 +52,7 @@ async function lockThirdManager(): Promise<LockedCluster> {
   return { leader, locked, nodeId, unlockKey };
 }
 
-test("a locked manager keeps its running tasks as backends, and gets new tasks only after it is unlocked", async () => {
+test("a locked manager's running tasks remain load balancer backends, and the manager gets new tasks only after it is unlocked", async () => {
   const { leader, locked, nodeId, unlockKey } = await lockThirdManager();
   expect((await statusOf(leader, nodeId)).Message).toContain("docker swarm unlock");
   const [task] = tasksOf(leader, "db");
@@ -62,7 +65,7 @@ test("a locked manager keeps its running tasks as backends, and gets new tasks o
   expect(tasksOf(leader, "db").map(({ id }) => id)).toEqual([task?.id]);
 });
 
-test("a task that exits on a locked manager is no longer a backend", async () => {
+test("a task that exits on a locked manager is removed from the load balancer backends", async () => {
   const { leader, locked } = await lockThirdManager();
   locked.engine.exit(`db.1.${tasksOf(leader, "db")[0]?.id}`, 1);
   await until("the task to fail", async () => tasksOf(leader, "db")[0]?.status.state === "failed");
@@ -81,7 +84,7 @@ test("a locked manager keeps its tasks after a second restart, and does not dela
   expect(tasksOf(leader, "db").filter(isBackend)).toHaveLength(1);
 });
 
-test("does not exchange a locked manager's session certificate for a node certificate", async () => {
+test("does not issue a node certificate to a locked manager that presents only its session certificate", async () => {
   const { leader, locked } = await lockThirdManager();
   const session = locked.node.memory.read("session");
   if (session === undefined) throw new Error("the session certificate is missing");
@@ -96,7 +99,7 @@ test("does not exchange a locked manager's session certificate for a node certif
   await expect(callOnce(authority.issue, reissue, call)).rejects.toThrow("it is not a node certificate");
 });
 
-test("removes the containers and the keys in memory when a locked manager leaves", async () => {
+test("removes the containers and the in-memory keys when a locked manager leaves the swarm", async () => {
   const { locked } = await lockThirdManager();
   expect(await locked.engine.list("skein.managed")).toHaveLength(1);
   expect((await locked.request("POST", "/swarm/leave?force=1")).status).toBe(200);

@@ -25,7 +25,10 @@ async function startSwarm(): Promise<TestNode> {
   return manager;
 }
 
-/** Waits until exactly `count` tasks are running and no other task is desired, and returns their nodes. */
+/**
+ * Waits until exactly `count` tasks are running and no other task has the desired state "running". Returns the nodes of
+ * these tasks.
+ */
 function waitForRunningTasks(manager: TestNode, count: number): Promise<readonly string[]> {
   return until(`${count} tasks to run`, async () => {
     const tasks: readonly Row[] = (await manager.request("GET", "/tasks")).body;
@@ -42,7 +45,7 @@ async function act(manager: TestNode, path: string): Promise<void> {
   });
 }
 
-test("restores a stopped service unchanged after the leader restarts", async () => {
+test("starts a stopped service again with its spec unchanged after the leader restarts", async () => {
   const manager = await startSwarm();
   await manager.request("POST", "/services/create", web(3));
   await waitForRunningTasks(manager, 3);

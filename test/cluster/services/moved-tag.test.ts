@@ -7,7 +7,7 @@ import { type Outcome, skein } from "../../../cli/test/session.ts";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 
-/* Runs the skein CLI, a manager and its worker, with an engine that resolves the tags of one private registry. */
+/* Runs the skein CLI and a single-node swarm, with an engine that resolves the image tags of one private registry. */
 
 const host = "registry.example";
 const tag = `${host}/app:1`;
@@ -65,7 +65,9 @@ async function storedImage(): Promise<string> {
   return (await manager.request("GET", "/services/s_app")).body.Spec.TaskTemplate.ContainerSpec.Image;
 }
 
-/** Sends the request of docker 29's `service update --image`, which never resolves the tag itself. */
+/**
+ * Sends the same request as `docker service update --image` in Docker 29, whose CLI never resolves the tag to a digest.
+ */
 async function updateLikeDocker29(Image: string, more: object = {}): ReturnType<TestNode["request"]> {
   const { Spec, Version } = (await manager.request("GET", "/services/s_app")).body;
   Object.assign(Spec.TaskTemplate.ContainerSpec, { Image, ...more });
@@ -76,12 +78,15 @@ test.each([
   ["skein service update", () => run(`service update -d --image ${tag} s_app`)],
   ["skein stack deploy", () => run("stack deploy -d s")],
   ["docker 29", () => updateLikeDocker29(tag)],
-])("%s follows a moved tag with the service's stored credentials", async (_, update) => {
-  await run("stack deploy -d --with-registry-auth s");
-  registry.release = 2;
-  expect(JSON.stringify(await update())).not.toMatch(/could not|failed/);
-  expect(await storedImage()).toBe(pinned(2));
-});
+])(
+  "%s resolves a tag that points to a new image, using the service's stored registry credentials",
+  async (_, update) => {
+    await run("stack deploy -d --with-registry-auth s");
+    registry.release = 2;
+    expect(JSON.stringify(await update())).not.toMatch(/could not|failed/);
+    expect(await storedImage()).toBe(pinned(2));
+  },
+);
 
 test("never sends stored credentials to another registry", async () => {
   await run("stack deploy -d --with-registry-auth s");
@@ -90,7 +95,7 @@ test("never sends stored credentials to another registry", async () => {
   expect(body.Warnings).toEqual([expect.stringMatching(/^failed to resolve image other.example.*no longer pinned/)]);
 });
 
-test("keeps the service pinned when an update with other changes names the unmoved tag", async () => {
+test("keeps the service pinned to its digest when an update changes other fields and repeats a tag that has not moved", async () => {
   await run("stack deploy -d --with-registry-auth s");
   await updateLikeDocker29(tag, { Env: ["A=1"] });
   expect(await storedImage()).toBe(pinned(1));
@@ -110,7 +115,7 @@ test.each([`service update --image ${tag} s_app`, "stack deploy s", "stack deplo
   },
 );
 
-test("warns that an unpinned service keeps its image when an update replaces no tasks", async () => {
+test("warns that a service without an image digest keeps its current image when an update replaces no tasks", async () => {
   await run("stack deploy -d s");
   expect((await run("stack deploy -d s")).stderr).toMatch(/--with-registry-auth\. The tasks of s_app keep the image/);
   expect((await updateLikeDocker29(tag)).body.Warnings.at(-1)).toContain("docker service update --force s_app");

@@ -32,7 +32,7 @@ const db = {
   TaskTemplate: { ContainerSpec: { Image: "busybox", Mounts: [{ Type: "volume", Source: "data", Target: "/data" }] } },
 };
 
-test("waits for a decision when two nodes report data, and runs on the chosen node", async () => {
+test("waits for the user to choose a node when two nodes have data for a volume, and runs the task on that node", async () => {
   const { manager, worker, workerId } = await startCluster();
   for (const { engine } of [manager, worker]) engine.volumeStore.set("data", "data");
   expect(await untilCopies(manager, 2)).toMatchObject([{ Size: 1_024 }, { Size: 1_024 }]);
@@ -49,7 +49,7 @@ test("waits for a decision when two nodes report data, and runs on the chosen no
   expect(JSON.stringify(body)).toContain("volume use data");
 });
 
-test("picks up changes that happened while there was no leader", async () => {
+test("detects volumes that were created or removed while there was no leader", async () => {
   const { manager, worker } = await startCluster();
   worker.engine.volumeStore.set("first", "data");
   await untilCopies(manager, 1);
@@ -60,7 +60,7 @@ test("picks up changes that happened while there was no leader", async () => {
   expect(copies.map(({ Name }) => Name).sort()).toEqual(["second", "third"]);
 });
 
-test("prefers volumes with data when a node reports more than the limit", async () => {
+test("keeps volumes with data in a node's report when the node has more volumes than the limit", async () => {
   const { manager, worker } = await startCluster();
   for (let index = 0; index < 5_100; index += 1)
     worker.engine.volumeStore.set(`empty-${index}`.padEnd(200, "x"), "empty");
@@ -68,7 +68,7 @@ test("prefers volumes with data when a node reports more than the limit", async 
   expect((await untilCopies(manager, 5_000)).map(({ Name }) => Name)).toContain("precious");
 });
 
-test("rejects an unknown volume, and a decision without a node", async () => {
+test('rejects requests for an unknown volume, and "volume forget" without a valid node', async () => {
   const { manager, worker } = await startCluster();
   worker.engine.volumeStore.set("data", "data");
   await untilCopies(manager, 1);

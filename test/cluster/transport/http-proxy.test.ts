@@ -32,7 +32,7 @@ beforeEach(async () => {
   const names = ["http_proxy", "https_proxy", "all_proxy", "grpc_proxy"];
   for (const name of names.flatMap((one) => [one, one.toUpperCase()])) vi.stubEnv(name, url);
   for (const name of ["no_proxy", "NO_PROXY", "no_grpc_proxy"]) vi.stubEnv(name, "");
-  vi.stubEnv("NODE_USE_ENV_PROXY", "1"); // For child processes.
+  vi.stubEnv("NODE_USE_ENV_PROXY", "1"); // Enables the proxy in child processes too.
   restore = http.setGlobalProxyFromEnv();
 });
 afterEach(() => {
@@ -75,7 +75,7 @@ test("bypasses the proxy in the engine client and the CLI", async () => {
   const fake = new FakeEngine();
   await fake.listen(testNode.engineSocket);
   const engine = new DockerEngine(testNode.engineSocket);
-  await engine.info().catch(() => {}); // The fake engine's response cannot be parsed.
+  await engine.info().catch(() => {}); // Ignore the error, because the fake engine's response cannot be parsed.
   engine.close();
   const remote = http.createServer((_, response) => response.end("{}")).listen(0, "127.0.0.1");
   await once(remote, "listening");

@@ -48,7 +48,7 @@ async function startEchoServer(where: object, bodies: string[] = []): Promise<st
   });
   await once(server.listen(where), "listening");
   onTestFinished(() => server.close().closeAllConnections());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`; // Unused for a unix socket.
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`; // Not used for a Unix socket.
 }
 
 test("the engine client reads large documents and JSON lines", async () => {
@@ -61,7 +61,7 @@ test("the engine client reads large documents and JSON lines", async () => {
   expect(await Array.fromAsync(jsonLines(await client.open(sent)))).toEqual([{ note }]);
 });
 
-test("the network driver reads a large call when the first packet ends inside the request line", async () => {
+test("the network driver reads a large request when the first packet ends inside the HTTP request line", async () => {
   const directory = temporaryDirectory();
   const methods = { "/NetworkDriver.Join": (body: unknown) => body };
   const plugin = await listenAsPlugin({ directory, name: "large", methods, log: () => undefined });
@@ -108,7 +108,7 @@ test.each([
   expect(error).toMatchObject({ code: "INVALID", message: expect.stringMatching(/^invalid label /) });
 });
 
-test("one day of usage history from a full node fits into one reply", async () => {
+test("one day of usage history from a node with the maximum number of tasks fits into one reply", async () => {
   const history = new UsageHistory();
   const usage = buildUsage(() => 1);
   const name = (task: number): string => `${task}`.padStart(25, "0");

@@ -18,9 +18,9 @@ import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { mixedText, rechunk, startRechunkProxy } from "../harness/rechunk.ts";
 
 /*
- * Tests both real ends of each interface with large inputs split at arbitrary points. The tests share one cluster: m1
- * is the leader, clients call the follower m2 through a proxy that splits the stream again, and w1 runs the task of the
- * service "web".
+ * Tests the real client and the real server of each interface with large inputs that are split at arbitrary points. The
+ * tests share one cluster. m1 is the leader, and w1 runs the task of the service "web". Clients call the follower m2
+ * through a proxy that splits the stream into new chunks.
  */
 
 const cluster = new TestCluster();
@@ -94,7 +94,7 @@ async function peakJsonPerIteration(work: () => Promise<unknown>): Promise<numbe
     current += result?.length ?? 0;
     peak = Math.max(peak, current);
     return result;
-  }) as typeof stringify; // Forwards the arguments of every overload.
+  }) as typeof stringify; // The wrapper supports every overload.
   const reset = (): void => {
     current = 0;
     next = setImmediate(reset);
@@ -183,7 +183,7 @@ test("large lists are serialized over many event loop iterations, on the leader 
       expect(JSON.parse(body), path).toHaveLength(count);
     }
   }
-  // A follower that lags behind forwards the read.
+  // Forward the read to the leader explicitly, as a follower does when it lags behind.
   const signal = AbortSignal.timeout(20_000);
   const access = await follower.node.access(signal);
   const forwarded = { method: "GET", path: "/configs", headers: {}, body: new Uint8Array() };
@@ -195,7 +195,10 @@ test("large lists are serialized over many event loop iterations, on the leader 
   expect((await cli("config", "ls", "-q")).stdout.trim().split("\n")).toHaveLength(10);
 });
 
-/** Routes the dashboard's `fetch` calls to the follower through the dashboard proxy, and splits the responses again. */
+/**
+ * Routes the dashboard's `fetch` calls to the follower through the dashboard proxy, and splits the responses into
+ * arbitrary chunks.
+ */
 async function openDashboard(): Promise<void> {
   const server = createServer((sent, response) =>
     proxyRequest(sent, response, { connect: () => connect(proxy.path), headers: {} }),
@@ -214,7 +217,7 @@ async function openDashboard(): Promise<void> {
 /** The dashboard UI is a separate TypeScript project with browser types. */
 const importFromDashboard = (name: string) => import(join(import.meta.dirname, "../../../dashboard/ui/src/data", name));
 
-test("the dashboard reads a live stream whose rows exceed one line", async () => {
+test("the dashboard reads a live stream whose objects do not fit into one JSON line", async () => {
   await leader.request("POST", "/services/create", {
     Name: "many",
     TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement: { Constraints: ["node.id==none"] } },
@@ -245,7 +248,10 @@ test("the dashboard reads a live stream whose rows exceed one line", async () =>
   await leader.request("DELETE", "/services/many");
 });
 
-/** Makes the worker read its task's log with the real engine client, from a server that sends these payloads as frames. */
+/**
+ * Makes the worker read its task's log with the real engine client. A fake server sends the given payloads as Docker
+ * log frames.
+ */
 async function serveLog(payloads: readonly Uint8Array[]): Promise<void> {
   const frames = payloads.map((payload) => {
     const frame = Buffer.concat([
@@ -335,7 +341,7 @@ test("event lines do not interleave when a swarm event arrives in the middle of 
   expect(digest(events.at(-1).note)).toBe(digest(mixedText(1_000_000)));
 });
 
-test("a node joins with a description near the size limit, and gets an error with the limit when the description exceeds a gRPC message", async () => {
+test("a node can join with a description near the size limit, and gets an error that names the limit when its description exceeds the gRPC message size", async () => {
   const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
   const joiner = await cluster.start("w2");
   const info = await joiner.engine.info();

@@ -38,7 +38,7 @@ test("a manager joins and forwards large requests at 1 Mbit/s, although the stat
   expect((await second.request("GET", "/configs")).body).toHaveLength(4);
 });
 
-test("a task starts at 512 kbit/s, although its configs take longer than the missing-config timeout", async () => {
+test("a task starts at 512 kbit/s, although transferring its configs takes longer than the timeout for missing configs", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 2, bytes: 1_000_000 });
   const sessions = sessionsOf(cluster, worker);

@@ -28,8 +28,8 @@ vi.setConfig({ testTimeout: 300_000 });
 
 test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large configs arrive", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
-  // Each config takes longer than three heartbeat periods. The small task shares an assignment set with the second
-  // config, so the third config determines the order.
+  // Transferring each config takes longer than three heartbeat periods. The small service's task is sent together with
+  // the second config, so the third config is what makes the large service start later.
   const configs = await createConfigs(manager, { count: 3, bytes: 420_000 });
   const sessions = sessionsOf(cluster, worker);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };
@@ -46,7 +46,7 @@ test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large
   expect(link.outward.peakBytes).toBeLessThan(200_000);
 });
 
-test("assignments above gRPC's message limit resume after broken connections, and survive restarts of both sides", async () => {
+test("assignments larger than gRPC's message limit resume after broken connections, and survive restarts of the manager and the worker", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 50, bytes: limits.configBytesMax - 1 });
   expect(encodedBytes(configs)).toBeGreaterThan(2 * limits.grpcMessageBytesMax);

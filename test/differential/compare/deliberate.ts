@@ -28,7 +28,7 @@ function includesAll(list: string | undefined, part: string | undefined): boolea
   return itemsOf(part).every((item) => itemsOf(list).includes(item));
 }
 
-/** The name of the service whose log lines differ, in the API or in the output of `docker service logs`. */
+/** Returns the name of the service whose log lines differ, in the API or in the output of `docker service logs`. */
 function loggingService({ path }: Difference, { line }: ProbedStep): string {
   const match = path === "command: output" ? /^docker service logs .* (\S+)$/.exec(line) : /^logs (\S+):/.exec(path);
   return match?.[1] ?? "";

@@ -11,9 +11,14 @@ type RawField = readonly [path: string, value: string | readonly string[]];
 
 /** Fields with arbitrary values, for which only presence is compared. */
 const arbitraryFields = /(Version\.Index|\.PID|\.Pid|MacAddress|vxlanid_list)$/;
-/** Docker 28 returns this field in every API version, and older engines do not have it. */
+/**
+ * These fields are not compared. Docker 28 returns EnableIPv4 in every API version, and older engines do not have it.
+ */
 const ignoredFields = /^EnableIPv4$/;
-/** `docker service update --env-add`, for example, sends the variables in a random order. */
+/**
+ * The order of these lists is ignored. For example, `docker service update --env-add` sends the environment variables
+ * in a random order.
+ */
 const unorderedLists = /\.(Aliases|Env|Ports)$|Mounts$/;
 
 export function toComparableFields(step: Step, output: Output, snapshot: Snapshot): ComparableFields {
@@ -64,8 +69,8 @@ function withSortedNetworks(snapshot: Snapshot, normalize: (text: string) => str
 }
 
 /**
- * The engine adds a stopped container's ID and hostname to its aliases only if the network happens to exist on its
- * node.
+ * Removes a stopped container's ID and hostname from its aliases, because the engine adds them only if the network
+ * happens to exist on that node.
  */
 function withoutIdleAliases(container: Container): Container {
   if (container.State.Running) return container;

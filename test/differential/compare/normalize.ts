@@ -15,14 +15,17 @@ export function createNormalizer(snapshot: Snapshot): (text: string) => string {
   return (text) => text.replace(time, "<time>").replace(token, labelOf);
 }
 
-/** Labels each ID and address with its owner's name. A task is named after its slot, such as `web.1`. */
+/**
+ * Maps each ID and address to the name of the object that it belongs to. A task is named after its replica slot, such
+ * as `web.1`.
+ */
 function getLabels({ nodes, services, networks, tasks, containers }: Snapshot): ReadonlyMap<string, string> {
   const labels = new Map<string, string>();
   for (const { id, role, hostname } of nodes) labels.set(id, role).set(hostname, role);
   for (const { ID, Spec } of services) labels.set(ID, Spec.Name);
   for (const { Id, Name } of networks) labels.set(Id, Name);
   for (const { ID, ServiceID = "", Slot, NodeID = "", NetworksAttachments = [] } of tasks) {
-    // The slots of a replicated job start at 0, which the API omits.
+    // The slot numbers of a replicated job start at 0, and the API omits a slot number of 0.
     const isJob = services.some((service) => service.ID === ServiceID && service.Spec.Mode.ReplicatedJob !== undefined);
     labels.set(ID, `${labels.get(ServiceID)}.${Slot ?? (isJob ? 0 : labels.get(NodeID))}`);
     // The addresses of running containers get a more specific label below.

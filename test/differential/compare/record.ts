@@ -9,11 +9,11 @@ import { toComparableFields } from "./fields.ts";
 export interface Observation {
   readonly output: Output;
   readonly snapshot: Snapshot;
-  /** The work that was still in progress. */
+  /** The changes that the cluster had not finished when it was observed. */
   readonly pending: readonly string[];
 }
 
-/** The raw observations of both clusters after one command. */
+/** The raw observations of the Skein cluster and the Swarm cluster after one command. */
 export interface StepRecord extends Readonly<Record<SideName, Observation>> {
   readonly step: ProbedStep;
 }

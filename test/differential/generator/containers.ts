@@ -31,7 +31,8 @@ export function createContainer(scenario: Scenario, node: Role, isRunning: boole
 }
 
 /**
- * Creates an operation on a container. It usually picks a container in the given state, and sometimes any container.
+ * Creates an operation on a container. The operation usually picks a container in the given state, and sometimes any
+ * container.
  */
 function onContainer(
   state: "running" | "stopped" | "any",

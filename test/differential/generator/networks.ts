@@ -15,7 +15,7 @@ export function createNetwork(scenario: Scenario, isAttachable = scenario.chance
   return { node: "manager", line };
 }
 
-/** Also tries networks that are in use, which both clusters must reject. */
+/** Removes a random network. It may pick a network that is in use, and both clusters must then reject the removal. */
 const removeNetwork: Operation = (scenario) => {
   const network = scenario.pick(scenario.networks);
   if (network === undefined) return undefined;

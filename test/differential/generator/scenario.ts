@@ -6,7 +6,7 @@ export type Role = "manager" | "worker";
 export interface Step {
   readonly node: Role;
   readonly line: string;
-  /** A command with the same result, if a bug in Docker Swarm breaks `line`. */
+  /** An equivalent command to run on Docker Swarm, if a bug in Swarm breaks `line`. */
   readonly swarmLine?: string;
   /** True if the command is read-only, so its standard output is also compared. */
   readonly isQuery?: boolean;
@@ -29,9 +29,12 @@ export interface ServiceModel {
   replicas: number;
   networks: readonly string[];
   port: number | undefined;
-  /** A start-first service gets no host port, because Swarm's update would wait for the port forever. */
+  /**
+   * A start-first service gets no host-mode port, because Swarm's update would wait forever for the old task to release
+   * the port.
+   */
   isStartFirst?: boolean;
-  /** The state before the latest update, if a rollback to it is a valid next command. */
+  /** The service's state before the latest update. Set only if a rollback to that state is a valid next command. */
   previous?: Pick<ServiceModel, "node" | "replicas" | "networks" | "port"> | undefined;
 }
 
@@ -131,7 +134,7 @@ export class Scenario {
     return port;
   }
 
-  /** Returns an unused address of the subnet. Automatic allocation does not reach that range. */
+  /** Returns an unused address in the subnet, from a range that automatic allocation does not reach. */
   newAddress(subnet: string): string {
     return `${subnet}.${firstFixedHost + this.unique()}`;
   }

@@ -4,11 +4,14 @@ import { type Operation, Scenario, type Step } from "./scenario.ts";
 import { removeService, serviceOperations } from "./services.ts";
 import { removeStack, stackOperations } from "./stacks.ts";
 
-/** A command, with all DNS names and ports used so far, which are probed after it runs. */
+/**
+ * A command, with all DNS names and ports that the sequence has used so far. These names and ports are probed after the
+ * command runs.
+ */
 export interface ProbedStep extends Step {
   readonly dnsNames: readonly string[];
   readonly ports: readonly number[];
-  /** The services that may have lost a slot with its task history. */
+  /** The services that were scaled, and so may have lost a replica slot and that slot's task history. */
   readonly scaledServices: readonly string[];
 }
 
@@ -21,7 +24,9 @@ export interface Sequence {
 
 const stepsBeforeRemoval = 16;
 const groups = [serviceOperations, containerOperations, stackOperations];
-/** Each seed favors one group of operations, so that its objects survive several commands. */
+/**
+ * Each seed favors one group of operations, so that several commands act on the same objects before they are removed.
+ */
 const favoredWeight = 5;
 
 /** Generates a sequence that starts with a network and a container on it, and ends with the removal of all objects. */

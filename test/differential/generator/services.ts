@@ -7,7 +7,7 @@ import { command, type Operation, type Scenario, type ServiceModel, type Step } 
 
 const servicesMax = 3;
 const create = "docker service create --quiet --no-resolve-image --endpoint-mode dnsrr";
-/** Short periods, because the docker CLI and Swarm wait for each in full. */
+/** Short restart and monitor periods, because the docker CLI and Swarm wait for each period to elapse. */
 const fastUpdates = "--restart-delay 100ms --update-monitor 100ms --rollback-monitor 100ms";
 
 const containerFlags = [
@@ -178,7 +178,8 @@ const updateService: Operation = (scenario) => {
 const forceUpdate: Operation = (scenario) => {
   const service = pickService(scenario, "replicated", "global");
   if (service === undefined) return undefined;
-  service.previous = undefined; // A rollback after --force deliberately goes to an earlier spec than Swarm's.
+  // Do not generate a rollback after --force, because Skein deliberately rolls back to an earlier spec than Swarm does.
+  service.previous = undefined;
   return onManager(`docker service update ${detachFlag(scenario, service)} --force ${service.name}`);
 };
 
@@ -192,7 +193,7 @@ const rerunJob: Operation = (scenario) => {
 const scaleService: Operation = (scenario) => {
   const service = pickService(scenario, "replicated", "global");
   if (service === undefined) return undefined;
-  // Both clusters must reject this command for a global service.
+  // Both clusters must reject scaling a global service.
   if (service.kind === "global") return onManager(`docker service scale --detach ${service.name}=2`);
   remember(service);
   scenario.scaledServices.add(service.name);

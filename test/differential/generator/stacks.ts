@@ -63,7 +63,8 @@ export const removeStack: Operation = (scenario) => {
   scenario.stack = undefined;
   if (name === undefined) return undefined;
   const line = `docker stack rm ${name}`;
-  // Swarm marks the tasks of a removed service asynchronously. Until then, it rejects the removal of their networks.
+  // Retry on Swarm, which marks the tasks of a removed service for removal asynchronously. Until then, it rejects the
+  // removal of their networks.
   return { node: "manager", line, swarmLine: `until ${line}; do :; done` };
 };
 

@@ -16,7 +16,7 @@ const apiVersion = "v1.41";
 const commandTimeoutSeconds = 120;
 const requestTimeoutMs = 60_000;
 
-/** One of the two clusters, accessed as a user would: through the docker CLI and the Engine API. */
+/** The Skein cluster or the Swarm cluster, accessed as a user would: through the docker CLI and the Engine API. */
 export class Side {
   readonly name: SideName;
   readonly hosts: Readonly<Record<Role | "client", HostPlan>>;

@@ -4,7 +4,7 @@ import { runOnSwarm } from "./swarm-command.ts";
 const timeout =
   "attaching to network failed, make sure your network options are correct and check manager logs: context deadline exceeded";
 
-/** Returns the exit code and the commands that ran, if the first commands fail with these errors. */
+/** Returns the exit code and the commands that ran, when the first attempts fail with the given errors. */
 async function getCommands(line: string, errors: readonly string[]): Promise<readonly (string | number)[]> {
   const lines: string[] = [];
   const { code } = await runOnSwarm(async (next) => {
@@ -18,7 +18,7 @@ test.each([
   ["docker start box", "docker start box"],
   ["docker stop a && docker rename a b && docker start b", "docker start b"],
   ["docker run --detach --name box busybox", "docker rm --force box; docker run --detach --name box busybox"],
-])("retries the failed part of %j after an attachment timeout", async (line, repeated) => {
+])("retries the failed part of %j after a network attachment timeout", async (line, repeated) => {
   expect(await getCommands(line, [timeout])).toEqual([0, line, repeated]);
 });
 
@@ -26,6 +26,6 @@ test("does not retry a command after any other error", async () => {
   expect(await getCommands("docker start box", ["network net not found"])).toEqual([125, "docker start box"]);
 });
 
-test("returns the timeout after three attempts", async () => {
+test("returns the timeout error after three failed attempts", async () => {
   expect(await getCommands("start", [timeout, timeout, timeout, timeout])).toEqual([125, "start", "start", "start"]);
 });

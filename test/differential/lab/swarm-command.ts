@@ -10,7 +10,8 @@ const attemptsMax = 3;
 export async function runOnSwarm(run: (line: string) => Promise<Output>, line: string): Promise<Output> {
   let output = await run(line);
   for (let attempt = 1; attempt < attemptsMax && attachTimeout.test(output.stderr); attempt += 1) {
-    // A failed `docker run` leaves its container behind. In a chain, only the last command attaches a container.
+    // A failed `docker run` leaves its container behind, so remove that container first. In an && chain, repeat only
+    // the last command, which is the only command that attaches a container.
     const name = /^docker run .*?--name (\S+)/.exec(line)?.[1];
     output = await run(name === undefined ? line.replace(/.* && /, "") : `docker rm --force ${name}; ${line}`);
   }

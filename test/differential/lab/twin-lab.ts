@@ -22,7 +22,10 @@ export function createTwins(lab: Lab): Twins {
   };
 }
 
-/** Starts Skein on m1 and w1, and Docker Swarm on m2 and w2. Returns the function that stops their nameserver. */
+/**
+ * Starts Skein on m1 and w1, and Docker Swarm on m2 and w2. Returns a function that stops the upstream nameserver of
+ * these hosts.
+ */
 export async function startTwinLab(lab: Lab): Promise<() => void> {
   await lab.down();
   const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));

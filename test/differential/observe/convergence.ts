@@ -37,7 +37,10 @@ export function pendingChanges(objects: Objects): readonly string[] {
   ];
 }
 
-/** A server logs "ready" when it listens and handles SIGTERM. */
+/**
+ * Lists the running containers that have not logged "ready" yet. A test server logs "ready" once it is listening and
+ * has installed its SIGTERM handler.
+ */
 export function pendingStarts({ containers, logs }: Snapshot): readonly string[] {
   const lines = Object.values(logs).flat();
   return containers.filter(isRunning).flatMap((container) => {
@@ -68,7 +71,10 @@ function pendingOfService(service: Service, { tasks, nodes }: Objects): readonly
   return pending;
 }
 
-/** Whether the task fills a slot. A task that exited on its own also does, if it will not be restarted. */
+/**
+ * Whether the task counts toward the service's desired tasks. A task that has exited also counts, if it will not be
+ * restarted.
+ */
 function isCurrent({ JobIteration, DesiredState, Status }: Task, { JobStatus, Spec }: Service): boolean {
   if (JobStatus !== undefined) {
     return Status.State === "complete" && (JobIteration?.Index ?? 0) === (JobStatus.JobIteration.Index ?? 0);

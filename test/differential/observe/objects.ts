@@ -40,7 +40,7 @@ export async function readObjects(side: Side, prefix: string): Promise<Objects> 
   const services = async (): Promise<Service[]> => {
     const listed = await list<Service>("manager", `/services?status=true&${filter("name", prefix)}`);
     const paths = listed.map(({ ID }) => `/services/${ID}?insertDefaults=false`);
-    // Only the list has the task counts.
+    // Only the service list includes the task counts, so copy them from there.
     return (await inspect<Service>("manager", paths)).map((service) => ({
       ...service,
       ServiceStatus: listed.find(({ ID }) => ID === service.ID)?.ServiceStatus,
@@ -80,5 +80,5 @@ async function read<Body>(side: Side, node: Role, path: string): Promise<Body | 
   const { status, body } = await side.request(node, path);
   if (status === 404) return undefined;
   if (status !== 200) throw new Error(`GET ${path} on the ${node} of ${side.name}: ${status} ${body.toString()}`);
-  return JSON.parse(body.toString()) as Body; // The cast follows the Docker API's response types.
+  return JSON.parse(body.toString()) as Body; // The cast matches the Docker API's response types.
 }

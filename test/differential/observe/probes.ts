@@ -41,7 +41,9 @@ function demultiplex(body: Buffer): LogLine[] {
   return lines;
 }
 
-/** Queries every name from one container for each combination of node and overlays. */
+/**
+ * Queries every DNS name. For each combination of node and attached overlay networks, one container sends the queries.
+ */
 async function queryDns(side: Side, dnsNames: readonly string[], objects: Objects): Promise<Probes["dns"]> {
   const overlaysOf = ({ inspect }: NodeContainer) =>
     Object.entries(inspect.NetworkSettings.Networks).filter(([name]) =>
@@ -74,7 +76,8 @@ async function exec(side: Side, { node, inspect }: NodeContainer, script: string
   const options = { AttachStdout: true, AttachStderr: true, Tty: true, Cmd: ["sh", "-c", script] };
   const created = await side.request(node, `/containers/${inspect.Id}/exec`, options);
   if (created.status !== 201) return "";
-  const { Id } = JSON.parse(created.body.toString()) as { Id: string }; // The cast follows the Docker API's response type.
+  // The cast matches the Docker API's response type.
+  const { Id } = JSON.parse(created.body.toString()) as { Id: string };
   return (await side.request(node, `/exec/${Id}/start`, { Tty: true })).body.toString();
 }
 

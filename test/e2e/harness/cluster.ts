@@ -97,8 +97,8 @@ async function containersOn(host: string): Promise<Container[]> {
 }
 
 /**
- * Counts running task containers through the Engine API. Polls check this count first, because `runningContainers`
- * starts ten docker processes, which would keep both cores busy for the whole wait.
+ * Counts running task containers through the Engine API. Polling loops check this count first, because
+ * `runningContainers` starts ten docker processes, which would keep both CPU cores busy for the whole wait.
  */
 async function countContainers(service?: string): Promise<number> {
   const label = `com.docker.swarm.service.name${service === undefined ? "" : `=${service}`}`;
@@ -160,7 +160,10 @@ export async function fetchFromClient(url: string): Promise<string | undefined> 
 
 interface LoadReport {
   readonly answered: number;
-  /** The number of pages without a count, because their task could not reach redis by name in time. */
+  /**
+   * The number of responses without a visit count, because the task that served them could not reach redis by name in
+   * time.
+   */
   readonly uncounted: number;
   readonly failures: readonly { readonly at: number; readonly url: string; readonly error: string }[];
   readonly lastAnswerAt: number;
@@ -200,7 +203,7 @@ export function startLoad(urls: readonly string[], pauseMs = 20): LoadGenerator 
     async stop() {
       child.stdin?.end();
       await ended;
-      return JSON.parse(printed) as LoadReport; // The cast follows the output of load.ts.
+      return JSON.parse(printed) as LoadReport; // The cast matches the output of load.ts.
     },
   };
 }

@@ -38,7 +38,7 @@ mount --make-rprivate /
 mount -t tmpfs -o mode=755 tmpfs "$root"
 cd "$root"
 mkdir changes work machine
-# Saved for use below, where the host's hierarchies are no longer visible.
+# Save the list of cgroup hierarchies now, because the host's hierarchies are no longer visible where the list is used.
 hierarchies=$(cd $groups && ls -d */ | tr -d /)
 unified=$(cat $groups/cgroup.controllers 2>/dev/null) || unified=
 mount -t overlay -o "lowerdir=/,upperdir=$root/changes,workdir=$root/work" overlay machine
@@ -47,7 +47,7 @@ cd machine
 hostname debian
 echo debian >etc/hostname
 echo 127.0.0.1 localhost debian >etc/hosts
-# DNS queries must fail immediately.
+# Remove resolv.conf, so that DNS queries fail immediately.
 rm -f etc/resolv.conf
 echo nameserver 127.0.0.1 >etc/resolv.conf
 # Disable all of the host's services except Docker Engine. Also skip device and kernel setup, because the kernel is

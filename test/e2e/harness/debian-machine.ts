@@ -17,8 +17,8 @@ const bootMs = 60_000;
 const script = fileURLToPath(new URL("debian-machine.sh", import.meta.url));
 
 /**
- * A simulated host with systemd as PID 1, built from this host's files (see debian-machine.sh). It is removed with the
- * lab at the latest.
+ * A simulated host with systemd as PID 1, built from this host's files (see debian-machine.sh). If a test does not stop
+ * the host, removing the lab removes it.
  */
 export class DebianMachine {
   readonly #lab: string;
@@ -47,7 +47,7 @@ export class DebianMachine {
     const output = await this.#switchOn({ MACHINE_ROOT: this.#directory, IMAGE_COMMAND: imageCommand });
     if (!output.endsWith("ready\n")) throw new Error(`the Debian host failed to boot: ${output}`);
     const isUp = async (): Promise<boolean> => {
-      if (this.#init() === undefined) return false; // PID 1 has not started systemd yet.
+      if (this.#init() === undefined) return false; // The host's PID 1 has not started systemd yet.
       return /^(running|degraded)/.test((await this.try("systemctl is-system-running")).stdout);
     };
     await until({ what: "the machine to be up", timeoutMs: bootMs, everyMs: 200 }, isUp);

@@ -45,7 +45,7 @@ test("starts the node on first boot when the package is part of the host image",
   await machine.sh(`skein service create ${service} busybox httpd -f`);
 });
 
-test("makes commands wait while the only manager restarts", async () => {
+test("makes CLI commands wait while the only manager restarts", async () => {
   expect(await machine.sh("systemctl restart skeind && skein service ls --format '{{.Name}}'")).toBe("web");
   expect(await machine.sh("systemctl restart skeind && skein info")).toContain("debian");
 });
@@ -141,7 +141,7 @@ async function install(): Promise<void> {
   await machine.sh(`apt-get install --yes --reinstall ${file}`);
 }
 
-/** Returns the engine's log lines about waiting for a plugin, which takes up to 15 seconds per call. */
+/** Returns the engine's log lines about waiting for a plugin. Each such wait takes up to 15 seconds. */
 async function driverSearches(): Promise<string[]> {
   return splitLines((await machine.try("journalctl --unit docker --output cat --grep 'retrying in'")).stdout.trim());
 }

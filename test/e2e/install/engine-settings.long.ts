@@ -19,7 +19,7 @@ afterAll(async () => {
   rmSync(tempDirectory, { recursive: true });
 });
 
-/** Creates a service on that node, and returns the CLI's warnings. */
+/** Creates a service on the given node, and returns the CLI's warnings. */
 async function create(name: string, node: string, options: string, script = "true"): Promise<string> {
   const common = `service create -d --no-resolve-image --name ${name} --constraint node.hostname==${node} ${options}`;
   const command = ["busybox", "sh", "-c", `${script}; trap exit TERM; sleep 1000 & wait`];
@@ -95,7 +95,8 @@ describe("an engine with userns-remap and without the memory controller", () => 
     const pid = (): number | undefined => findHostProcesses(readProcesses(), host).engine?.pid;
     process.kill(pid() ?? Number.NaN);
     await eventually("the engine to stop", async () => pid() === undefined);
-    // The lab host has its own /etc and mounts. The data is on a tmpfs, because remapped users may not enter the lab's directories.
+    // These changes affect only the lab host, which has its own /etc and mounts. Docker's data directory is on a tmpfs,
+    // because remapped users have no access to the lab's directories.
     const script = `echo daemon:500000:65536 | tee -a /etc/subuid >>/etc/subgid
       if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
         tr ' ' '\\n' </sys/fs/cgroup/cgroup.controllers | grep -vx memory | xargs >/run/controllers
@@ -128,7 +129,7 @@ describe("an engine with userns-remap and without the memory controller", () => 
     expect(line).toBe("hello 0:0 33:44 0:0");
   });
 
-  test("reports the disabled controller with its fix, runs the task, and still measures its memory", async () => {
+  test("reports the disabled memory controller and how to fix it, and still runs the task and measures its memory usage", async () => {
     await eventually("the warning", async () =>
       (await docker("m1", "info", "--format", "{{.Swarm.Warnings}}")).includes("node w1"),
     );
@@ -140,7 +141,7 @@ describe("an engine with userns-remap and without the memory controller", () => 
     expect(usage).toMatch(/^[1-9][\d.]* ?[KM]i?B of (?!64)/i);
   });
 
-  test("runs a stack with mem_swappiness, and warns about it", async () => {
+  test("runs a stack that sets mem_swappiness, and warns about that setting", async () => {
     const service = { image: "busybox", command: "sleep 1000", mem_swappiness: 10 };
     const deploy = { placement: { constraints: ["node.hostname==w1"] } };
     writeFileSync(`${tempDirectory}/compose.yml`, JSON.stringify({ services: { app: { ...service, deploy } } }));

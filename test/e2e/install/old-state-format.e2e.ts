@@ -22,9 +22,9 @@ import {
 } from "../harness/cluster.ts";
 
 /*
- * The state of a five-node lab in the first storage format, captured after all agents were killed: the Raft log and
- * snapshot, identities, and worker state. `answers/` holds the API responses from just before. The engines are new, so
- * they have none of the original containers.
+ * An archive of a five-node lab's state in the first storage format: the Raft log and snapshot, identities, and worker
+ * state. It was captured after skeind was killed on all nodes. `answers/` holds the API responses from just before the
+ * kill. The engines in this test are new, so they have none of the original containers.
  */
 
 const archive = `${root}/test/data/state-format-1.tgz`;
@@ -108,7 +108,7 @@ test("accepts new changes, and keeps them across a leader change", async () => {
   await waitUntilHealthy();
 });
 
-test("treats a former manager as a worker, regardless of its certificate", async () => {
+test("treats a demoted manager as a worker, regardless of the role in its certificate", async () => {
   const identity = join(kept, "w1-as-manager.json");
   const output = (file: string) => {
     const args = [process.execPath, `${root}/test/e2e/harness/call-as.ts`, file, `${lab.host("m1").address}:2377`];

@@ -28,7 +28,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("takes over a host from the Debian package alone, and keeps its containers running", async () => {
+test("runs skeind from the Debian package alone on an existing node, and keeps the node's containers running", async () => {
   await docker("m1", "service", "create", "--quiet", "--name", "steady", "--mode", "global", ...sleeper);
   const before = await waitForContainers("steady", 5);
   await run(["dpkg-deb", "--extract", `${root}/${await debianPackage()}`, directory]);
@@ -39,7 +39,8 @@ test("takes over a host from the Debian package alone, and keeps its containers 
   await lab.killAgent("w2");
   await eventually("w2 to be marked down", async () => (await stateOfW2()) === "Down");
   const daemon = [`${directory}/usr/bin/skeind`, ...flags, ...more];
-  // Start the daemon from a shell that exits, so that the host owns the daemon and stops it with its other processes.
+  // Start the daemon from a shell that exits, so that the daemon belongs to the lab host and is stopped with the host's
+  // other processes.
   await lab.exec("w2", ["sh", "-c", 'setsid "$@" </dev/null >/dev/null 2>&1 &', "sh", ...daemon]);
   await eventually("w2 to be ready again", async () => (await stateOfW2()) === "Ready");
   expect(await waitForContainers("steady", 5)).toEqual(before);

@@ -73,7 +73,7 @@ test("shows nodes and services in the overview, and updates them live", async ()
   await page.getByText("No problems detected.").waitFor();
 });
 
-test("shows a failing service as a problem, including a global service that is not restarted", async () => {
+test("lists a failing service under problems, even if it is a global service whose tasks are not restarted", async () => {
   const flags = ["--name", "broken", "--mode", "global", "--restart-condition", "none"];
   await docker("m1", "service", "create", "-d", ...flags, "busybox", "false");
   await user.waitForText("broken is not running");
@@ -82,7 +82,7 @@ test("shows a failing service as a problem, including a global service that is n
   await user.waitForText("No problems detected.");
 });
 
-test("scales a service, and shows the equivalent command", async () => {
+test("scales a service, and shows the equivalent CLI command", async () => {
   await user.open("Services", "web");
   await page.getByRole("button", { name: "Scale" }).click();
   await page.getByRole("spinbutton", { name: "Replicas" }).fill("3");
@@ -114,7 +114,10 @@ test("shows the simulated impact of an outage on a node's page", async () => {
   expect((await waitForContainers("web", 3)).map(({ id }) => id)).toContain(task?.id);
 });
 
-/** `page` is created only once `store` is running, and `store` waits for a node label. */
+/**
+ * The service `page` is created only once the service `store` is running, and `store` stays pending until a node gets a
+ * label.
+ */
 const stackFile = (version: number) => `name: pasted
 x-sleeper: &sleeper {image: busybox, command: sleep 9999, stop_grace_period: 0s}
 services:
@@ -212,7 +215,7 @@ test("runs a job, grants and revokes access, and shows these actions in the acti
   await user.waitForText("grant remove guest");
 });
 
-test("shows the users of networks, secrets and configs, and has no serious axe violations", async () => {
+test("shows which services use each network, secret and config, and has no serious accessibility (axe) violations", async () => {
   for (const links of [
     ["Networks", "pasted_default"],
     ["Secrets", "pasted_key"],

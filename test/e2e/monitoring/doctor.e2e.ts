@@ -20,7 +20,8 @@ async function report(...args: readonly string[]): Promise<DoctorReport> {
   expect(stderr).toBe("");
   const found = JSON.parse(stdout) as DoctorReport;
   expect(code).toBe(found.Findings.some(({ Severity }) => Severity === "error") ? 2 : 0);
-  // The lab shares the real host's neighbor tables, whose limits are outside the test's control.
+  // Ignore findings about the kernel's neighbor (ARP) tables. The lab shares them with the real host, so the test
+  // cannot control their limits.
   return { ...found, Findings: found.Findings.filter(({ Check }) => Check !== "neighbour-table") };
 }
 
@@ -62,7 +63,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-test("passes on a healthy swarm without containers, also when run twice at once, and leaves nothing behind", async () => {
+test("passes on a healthy swarm without containers, even when run twice concurrently, and leaves nothing behind", async () => {
   for (const found of await Promise.all([report(), report("--egress", "client:80", "w1")])) {
     expect(found.Findings).toEqual([]);
     expect(untested(found)).toEqual(["encryption-port"]);
@@ -70,7 +71,7 @@ test("passes on a healthy swarm without containers, also when run twice at once,
   expect(await sh("w1", "ip link; ip route; nft list tables; cat /proc/mounts")).not.toMatch(/[-/g]doctor\b/);
 });
 
-test("reports blocked ports with their direction and the firewall that blocks them", async () => {
+test("reports each blocked port, the blocked direction, and the firewall that blocks it", async () => {
   await drop("m2", `INPUT -s ${addressOf("w1")} -p tcp --syn --dport 2377`);
   await drop("w1", `INPUT -s ${addressOf("m1")} -p udp --dport 4789`);
   await drop("m2", `OUTPUT -d ${addressOf("m1")} -p udp --dport 4789`);
@@ -88,7 +89,7 @@ test("detects firewalls that block the routing mesh, outbound traffic and DNS", 
   await drop("m1", "DOCKER-USER -o eth0");
   await drop("m2", `OUTPUT -d ${addressOf("client")}`);
   await drop("w1", "INPUT -p udp --dport 53");
-  // w1 also drops the replies to its own clients.
+  // The firewall on w1 also drops the replies to clients that connect through w1.
   const mesh = [/^mesh m1 → w1/, /^mesh m2 → w1/, /^mesh w1 → m1: .*forwarded/, /^mesh w1 → m2: .*forwarded/];
   const names = [/^names m2: failed to resolve external DNS/, /^names w1: .* the DNS resolver/];
   await expectFindings([...mesh, /^egress m1: .* but its tasks cannot/, ...names]);
@@ -97,12 +98,13 @@ test("detects firewalls that block the routing mesh, outbound traffic and DNS", 
 });
 
 test("detects a path that drops large packets", async () => {
-  // Drop only the doctor's probes, by inner UDP port. Otherwise the nodes could adapt their MTU before the check.
+  // Drop only the probes of `skein doctor`, matched by their inner UDP port. Otherwise the nodes could lower their MTU
+  // before the check runs.
   await dropBefore("w1", `ip saddr ${addressOf("m1")} udp dport 4789 @th,416,16 7 ip length > 1400`);
   await expectFindings(["mtu m1 → w1: tasks send packets of 1450 bytes, but only packets of up to 1350 bytes arrive"]);
 });
 
-test("detects a container without DNS and virtual IPs, and a network whose MTU is too large", async () => {
+test("detects a container that cannot reach DNS or virtual IPs, and a network whose MTU is too large", async () => {
   await sh("m1", "docker network create -d overlay --opt com.docker.network.driver.mtu=1480 app");
   await sh(
     "m1",

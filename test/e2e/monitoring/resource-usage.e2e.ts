@@ -65,10 +65,10 @@ const click = (name: string) => page.getByRole("link", { name, exact: true }).cl
 
 async function get<Result>(path: string): Promise<Result | undefined> {
   const { status, value } = await createEngine(connectApi).get(`/skein/v1/${path}`, AbortSignal.timeout(30_000));
-  return status === 200 ? (value as Result) : undefined; // The cast follows the API's response type.
+  return status === 200 ? (value as Result) : undefined; // The cast matches the API's response type.
 }
 
-test("reports a task's CPU usage at its limit, and its memory usage", async () => {
+test("reports the CPU and memory usage of a task that runs at its CPU limit", async () => {
   await eventually("a tenth of a core and 20 MiB", async () => {
     const [use] = (await get<TaskUsageSummary[]>("usage/tasks")) ?? [];
     return use !== undefined && Math.abs(use.cpu - 0.1) < 0.03 && Math.abs(use.memory / 2 ** 20 - 30) < 10;

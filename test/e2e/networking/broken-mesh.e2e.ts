@@ -6,7 +6,7 @@ beforeAll(waitUntilHealthy);
 
 test("marks a node as down with the reason while its routing mesh cannot be repaired, and recovers afterwards", async () => {
   const take = `ip link delete mesh0 && ip link add thief type vxlan id ${meshVni} dstport 4789`;
-  // A running skeind could recreate mesh0 between the two commands.
+  // Freeze the host, because a running skeind could recreate mesh0 between the two commands.
   await lab.freeze("w2");
   const result = await lab.exec("w2", ["sh", "-c", take]).finally(() => lab.thaw("w2"));
   expect(result.stderr).toBe("");

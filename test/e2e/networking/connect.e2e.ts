@@ -49,7 +49,7 @@ afterAll(async () => {
 
 const unknown = (name: string) => waitForOutput(web, `nslookup -type=a ${name} | grep -c 'Address: 10.6' || :`, "0");
 
-test("gives a running container on a worker an address, DNS and virtual IPs, and keeps its existing networks", async () => {
+test("gives a running container on a worker an address and access to DNS and virtual IPs, and keeps its existing networks", async () => {
   await on("w1", "network connect --alias nick --ip 10.61.0.77 front plain");
   expect(await shell(plain, "ip -4 address")).toMatch(/mtu 1300.*\n +inet 10.61.0.77\/24/);
   expect((await lab.exec("w1", ["ls", "/sys/class/net"])).stdout).toContain("sku77\n");
@@ -70,7 +70,7 @@ test("resolves both Docker Engine names and swarm names, also over TCP", async (
   );
 });
 
-test("rejects an invalid connect without leaking an address", async () => {
+test("rejects an invalid network connect request without leaking an IP address", async () => {
   await on("w1", "create --name hosted --network host busybox true");
   expect(await expectFailure("w1", "network connect front plain")).toContain("already exists in network front");
   expect(await expectFailure("w1", "network connect closed plain")).toContain("not manually attachable");

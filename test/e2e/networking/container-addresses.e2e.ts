@@ -45,7 +45,7 @@ test.each([
     "9999",
   );
   const containers = await waitForContainers(service, 5);
-  // The engines report a container before the managers do.
+  // Wait for the managers, because the engines report a running container before the managers do.
   await eventually("five running tasks", async () => {
     return (await docker("m1", "service", "ls", "--filter", `name=${service}`, "--format", "{{.Replicas}}")).startsWith(
       "5/5",

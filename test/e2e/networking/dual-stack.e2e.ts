@@ -13,7 +13,10 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Dual-stack networks and published ports over IPv6. The tests share their services, and the last one removes them. */
+/*
+ * Tests dual-stack networks and published ports over IPv6. The tests share their services, and the last test removes
+ * them.
+ */
 
 const page = `#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n%s %s' "$(hostname)" "$REMOTE_ADDR"`;
 /** A web server that returns its hostname and the client's address, and also serves a large file. */
@@ -49,7 +52,10 @@ function inWeb(host: string, line: string): Promise<string> {
   return engine(host, "exec", web.find((item) => item.host === host)?.id ?? "", "sh", "-c", line);
 }
 
-/** Waits until requests to the node are served by tasks on exactly these hosts, which see the client's address. */
+/**
+ * Waits until requests to the node are served by tasks on exactly these hosts, and those tasks see the client's real
+ * address.
+ */
 async function served(node: string, hosts: readonly string[]): Promise<void> {
   const responses = async (): Promise<string[]> => distinct(await on("client", times(12, `${get(at(node))} || exit`)));
   await expect.poll(responses, { timeout: 60_000, message: node }).toEqual(hosts.map((host) => `${host} ${client}`));
@@ -150,7 +156,7 @@ test("masquerades outbound task traffic with the node's address, and forwards no
 
 test("assigns a standalone container the address from --ip6", async () => {
   const flags = args("run --rm --network dual --ip6");
-  // Other nodes learn about the container at roughly the time that it starts.
+  // Allow some time, because other nodes may learn about the container only shortly after it starts.
   const fetch = ["busybox", "timeout", "20", "wget", "-qO-", "http://[fd60::3]/"];
   expect(await docker("m1", ...flags, "fd60::99", ...fetch)).toMatch(/^w[12] \[fd60::99\]$/);
   expect((await dockerTry("m1", ...flags, "fd60::1:0", ...fetch)).stderr).toContain(
@@ -158,7 +164,7 @@ test("assigns a standalone container the address from --ip6", async () => {
   );
 });
 
-test("connects tasks in two subnets of an internal network over IPv4 and IPv6, and blocks all other traffic", async () => {
+test("connects tasks in two subnets of an --internal network over IPv4 and IPv6, and blocks all other traffic", async () => {
   await create("--name many --network small --mode global");
   const containers = await waitForContainers("many", 5);
   const lookUp = "nslookup tasks.many. | awk '/^Address: / { print $2 }'";
@@ -172,7 +178,7 @@ test("connects tasks in two subnets of an internal network over IPv4 and IPv6, a
   await run("service rm many");
 });
 
-test("publishes a host-mode port on the label's addresses when the task's first network has no IPv6", async () => {
+test("publishes a host-mode port on the addresses given in a label when the task's first network has no IPv6", async () => {
   const port = `-p mode=host,published=8064,target=80 --label skein.publish-on=${lab.host("m2").address6}`;
   await create(`--name mixed --network plain --network dual --constraint node.hostname==m2 ${port}`);
   await expect.poll(() => on("client", get(at("m2", 8064))), { timeout: 60_000 }).toBe(`m2 ${client}`);
@@ -210,7 +216,7 @@ test("works with an ip6tables DROP policy, and honors DOCKER-USER", async () => 
   }
 });
 
-test("restores externally removed configuration, and keeps serving on a node with IPv6 disabled", async () => {
+test("restores network configuration that another process removed, and keeps serving on a node with IPv6 disabled", async () => {
   await on("m1", "nft delete table ip6 skein-mesh; echo 0 >/proc/sys/net/ipv6/conf/all/forwarding");
   await on("w1", "echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6");
   try {
@@ -231,9 +237,9 @@ test("keeps forwarding traffic while skeind is down and after it restarts", asyn
   await served("w2", ["w1", "w2"]);
 });
 
-test("moves clients and a UDP flow away from a partitioned or powered-off node, and uses it again when it returns", async () => {
-  // A task may have been replaced while its skeind was down. If the UDP server is still running, the second instance
-  // exits immediately.
+test("moves clients and a UDP flow away from a partitioned or powered-off node, and uses the node again when it returns", async () => {
+  // Start the UDP server again, because a task may have been replaced while its skeind was down. If the server is still
+  // running, the second instance exits immediately.
   for (const container of await waitForContainers("web", 2)) await serveUdp(container, "udp6");
   const [lost = ""] = (await queryUdp("m1")).split(" ");
   const left = lost === "w1" ? "w2" : "w1";

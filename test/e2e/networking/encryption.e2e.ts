@@ -137,8 +137,8 @@ test("rotates all keys without packet loss", async () => {
     return await eventually("more pings", async () => (await answered()).length > count + 10);
   };
   await sh("w1", ": >/run/pings");
-  // WireGuard queues 128 packets. They must cover the time for the new key to reach the peer, plus a handshake retry
-  // after 5 seconds.
+  // WireGuard queues up to 128 packets. At this ping rate, the queue must last until the new key reaches the peer, plus
+  // a handshake retry after 5 seconds.
   const ping = await inTask("w1", `busybox ping -i 0.1 ${taskOn("m2").closed} >>/run/pings 2>&1 & echo $!`);
   await more();
   await skein("m1", "swarm", "update", "--rotate-encryption-keys");
@@ -150,7 +150,7 @@ test("rotates all keys without packet loss", async () => {
   await allReachEachOther();
 });
 
-test("keeps traffic flowing without skeind, and blocks plaintext without firewall rules and WireGuard", async () => {
+test("keeps traffic flowing while skeind is down, and blocks plaintext even after the firewall rules and WireGuard are removed", async () => {
   const { privateKey } = await deviceOf("w1");
   await lab.killAgent("w1");
   await reaches("w1", "w2");
@@ -189,7 +189,7 @@ async function acceptsPlaintext(network: Network): Promise<boolean> {
   return (await received()) !== before;
 }
 
-test("recovers traffic after a deleted device, a network partition and a power cut", async () => {
+test("restores traffic after a deleted network device, a network partition and a power cut", async () => {
   await inTunnel("m3", "ip link delete skein-wg");
   await Promise.all([lab.cut("w1"), lab.kill("w2")]);
   await reaches("m3", "m1");
@@ -199,7 +199,7 @@ test("recovers traffic after a deleted device, a network partition and a power c
   await allReachEachOther();
 });
 
-test("moves the task off a node that cannot encrypt and reports why, until the node recovers", async () => {
+test("moves a task off a node that cannot encrypt traffic, and reports the reason until the node recovers", async () => {
   const holder = `require("dgram").createSocket("udp4").bind(4795)`;
   const pid = await sh("w2", `${process.execPath} -e '${holder}' >/dev/null 2>&1 & echo $!`);
   try {
@@ -232,8 +232,8 @@ test("toggles routing mesh encryption with swarm update --encrypt without restar
 });
 
 /**
- * Captures w1's traffic when requests for tasks match only the default route. A routing rule forces this, and skeind
- * does not remove that rule.
+ * Captures w1's traffic while packets to tasks match only the default route. A policy routing rule forces this, and
+ * skeind does not remove that rule.
  */
 async function requestWithoutMeshRoutes(): Promise<string> {
   const rule = `from ${lab.host("w1").address} to 10.200.0.0/16 lookup 99 priority 1`;

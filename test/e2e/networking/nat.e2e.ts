@@ -77,7 +77,7 @@ test("serves overlay networks and the routing mesh on a node behind NAT", async 
   await bothWaysWork();
 });
 
-test("keeps the learned endpoint across a skeind restart and a key rotation", async () => {
+test("keeps the WireGuard endpoint learned for a node behind NAT across a skeind restart and a key rotation", async () => {
   const [key = "", endpoint] = await peer();
   expect(endpoint).toContain(`${lab.host("client").address}:`);
   await lab.killAgent("m1");

@@ -71,7 +71,7 @@ test("updates DNS records for a container that was connected after its creation"
   await resolves("late", "");
 });
 
-test("lets a replacement take over the static address and port in docker compose's order of operations", async () => {
+test("lets a replacement container take over the static address and port when it is recreated the way docker compose does", async () => {
   const options = `${common} --network apps --ip 10.63.0.104 --network-alias shop -p 8070:80`;
   await on("w1", `run -d --name old ${options}`, ...server("old"));
   await on("w1", `create --name new ${options}`, ...server("new"));
@@ -128,7 +128,7 @@ test("makes host-mode ports of containers and tasks reachable over IPv6", async 
   expect(await on("w1", "ps --filter name=direct --format {{.Ports}}")).toContain("0.0.0.0:8074->80/tcp");
 });
 
-test("allows network rm with a stopped container, which starts again once the network exists", async () => {
+test("allows removing a network that a stopped container uses, and starts that container again once the network is recreated", async () => {
   await on("m1", "network create -d overlay --attachable temporary");
   await on("w1", `run -d ${common} --name orphan --network temporary -p 8075:80`, ...server("orphan"));
   expect(await expectFailure("m1", "network rm temporary")).toContain("in use by container orphan");
@@ -144,7 +144,7 @@ test("allows network rm with a stopped container, which starts again once the ne
   await on("m1", "network rm temporary");
 });
 
-test("does not let stopped containers exhaust a subnet", async () => {
+test("does not let stopped containers use up the addresses of a subnet", async () => {
   await on("m1", "network create -d overlay --attachable --subnet 10.65.0.0/24 --ip-range 10.65.0.8/31 tiny");
   for (const name of ["first", "second"])
     await on("w1", `create ${common} --name ${name} --network tiny`, ...server(name));

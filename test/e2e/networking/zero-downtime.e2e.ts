@@ -11,7 +11,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* No request may be routed to a task that cannot respond. */
+/* Tests that no request is routed to a task that cannot respond. */
 
 beforeAll(async () => {
   await waitUntilHealthy();

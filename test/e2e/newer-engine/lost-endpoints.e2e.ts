@@ -5,8 +5,8 @@ import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts"
 import { docker, engine, eventually, fetchFromClient, lab, splitLines } from "../harness/cluster.ts";
 
 /*
- * Each fault has its own service, and a test injects all its faults at once, because most of the time is spent waiting
- * for the next check.
+ * Each fault has its own service. A test injects all its faults at once, because most of the test time is spent waiting
+ * for skeind's next periodic check.
  */
 
 interface Inspected {
@@ -104,7 +104,7 @@ describe.each([
   });
   afterAll(() => lab.down());
 
-  test("keeps tasks connected when the engine leaves its own swarm, and reconnects those on an older version's network", async () => {
+  test("keeps tasks connected when Docker Engine leaves its built-in swarm, and reconnects tasks on a network that an older Skein version created", async () => {
     expect(await engine("m1", "network", "inspect", "--format", "{{.Attachable}}", "older")).toBe("true");
     const ports = ["--listen-addr", "127.0.0.1:2399", "--advertise-addr", "127.0.0.1", "--data-path-port", "4799"];
     await engine("m1", "swarm", "init", ...ports);
@@ -114,7 +114,7 @@ describe.each([
     expect(await engine("m1", "network", "inspect", "--format", "{{.Attachable}}", "app")).toBe("false");
   });
 
-  test("repairs or replaces each task that loses an endpoint", async () => {
+  test("repairs or replaces each task that loses a network endpoint", async () => {
     const endpointOf = async (name: Name): Promise<string> =>
       Object.values((await inspect(name)).NetworkSettings.Networks)[0]?.EndpointID.slice(0, 12) ?? "";
     const app = await docker("m1", "network", "inspect", "--format", "{{.Id}}", "app");

@@ -76,7 +76,7 @@ describe.each([
     });
   });
 
-  test("returns logs from both nodes, and updates tasks on both", async () => {
+  test("returns logs from both nodes, and updates tasks on both nodes", async () => {
     await eventually("logs of both tasks", async () => {
       return splitLines(await docker("m1", "service", "logs", "--raw", "web")).join() === "began 1,began 1";
     });

@@ -38,7 +38,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("restores on another host without restarting containers, and keeps a database waiting for its volume", async () => {
+test("restores on another host without restarting containers, and keeps a database task pending until the node with its volume is back", async () => {
   // m2 becomes the spare host.
   await docker("m1", "node", "demote", "m2");
   await eventually("m2 to leave", async () => (await lab.exec("m2", ["docker", "swarm", "leave"])).code === 0);
@@ -51,7 +51,7 @@ test("restores on another host without restarting containers, and keeps a databa
   await docker("m1", "service", "update", "--detach", "--constraint-rm", "node.role==manager", "db");
   const webContainer = await docker("w1", "ps", "--quiet", "--filter", "name=web");
 
-  // Both ends are pipes, as with an upload to object storage.
+  // The backup is written to a pipe and restored from a pipe, as with an upload to object storage.
   const file = `${directory}/swarm.age`;
   await on("m1", ["sh", "-c", `"$@" swarm backup - 2> ${directory}/key | cat > ${file}`, "sh", ...skein]);
   await lab.kill("m1");

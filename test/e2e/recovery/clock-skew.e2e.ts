@@ -21,7 +21,7 @@ async function docker(host: string, ...args: readonly string[]): Promise<string>
 const restart = (host: string, daysAhead: number) => restartWithClock(lab, host, (daysAhead * dayMs) / 1_000);
 const stateOf = (host: string) => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}: {{.Swarm.Error}}");
 
-/** Verifies that the worker has a session. */
+/** Verifies that the worker has a session with the leader. */
 async function workerStarts(name: string): Promise<void> {
   await eventually("a leader", async () => (await docker("m1", "node", "ls")).includes("Leader"));
   await docker("m1", "service", "create", "-d", "--name", name, "--constraint", "node.role==worker", ...sleeper);

@@ -86,7 +86,7 @@ describe("faults", () => {
     expect(await orphanContainers()).toEqual([]);
   });
 
-  test("keeps 100 acknowledged creates, accepts writes and restarts no other containers when the leader loses power", async () => {
+  test("keeps 100 acknowledged service creations, accepts new writes and restarts no containers on other nodes when the leader loses power", async () => {
     const old = await leader();
     const others = managerNames.filter((host) => host !== old);
     const managerHost = others[0] ?? "";
@@ -182,7 +182,10 @@ async function countShown(url: string): Promise<number> {
   });
 }
 
-/** Waits until no orphaned task container is running, and returns the empty list. */
+/**
+ * Waits until no orphaned task container is running. Returns the list of orphans, which is then empty, so that the
+ * caller can assert on it.
+ */
 async function orphanContainers(): Promise<string[]> {
   const wanted = new Set(
     splitLines(

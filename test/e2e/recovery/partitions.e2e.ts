@@ -25,7 +25,9 @@ afterAll(async () => {
   await removeAllServices();
 });
 
-/** Returns the hosts where a witness task is both desired and reported as running. */
+/**
+ * Returns the hosts that have a task of the "witness" service whose desired state and current state are both running.
+ */
 async function witnesses(managerHost: string): Promise<string[]> {
   const args = ["--filter", "desired-state=running", "--format", "{{.Node}} {{.CurrentState}}"];
   const rows = splitLines(await docker(managerHost, "service", "ps", "witness", ...args));
@@ -33,8 +35,8 @@ async function witnesses(managerHost: string): Promise<string[]> {
 }
 
 /**
- * Waits until the service has converged: five witness tasks are desired, and containers run on exactly their hosts,
- * with no replaced containers left.
+ * Waits until the "witness" service has converged: it has five desired tasks, containers run on exactly the hosts of
+ * those tasks, and no replaced container is left.
  */
 async function waitUntilConverged(): Promise<void> {
   await waitUntilHealthy();

@@ -9,7 +9,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Tests the author of a change in events, in a service's history, and in the audit log. */
+/* Tests that events, a service's history and the audit log record the user who made a change. */
 
 beforeAll(async () => {
   await waitUntilHealthy();

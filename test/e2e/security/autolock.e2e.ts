@@ -78,7 +78,9 @@ test("removes task data from a manager's disk when autolock is enabled, without 
 });
 
 test("fails no requests while managers are killed, restart locked and are unlocked", async () => {
-  const [first, second] = managerNames; // Redis runs on a worker. Otherwise it would be rescheduled, which takes longer than the request timeout.
+  // Redis must run on a worker. On a killed manager it would be rescheduled, which takes longer than the request
+  // timeout.
+  const [first, second] = managerNames;
   const agent = (await runningContainers("counter_agent")).find(({ host }) => host === first)?.id ?? "";
   const key = await docker(first, "swarm", "unlock-key", "-q");
   const load = startLoad(nodeNames.map((host) => `http://${lab.host(host).address}:8080/`));
@@ -110,7 +112,7 @@ test("fails no requests while managers are killed, restart locked and are unlock
   expect((await load.stop()).failures).toEqual([]);
 });
 
-test("keeps a locked manager's task reachable on its published port and from tasks started later", async () => {
+test("keeps a task on a locked manager reachable, both on its published port and from tasks that start later", async () => {
   const [first, , third] = managerNames;
   const create = ["service", "create", "--detach", "--no-resolve-image", "--stop-grace-period", "0s"];
   const on = (host: string): string[] => ["--network", "locked", "--constraint", `node.hostname==${host}`];

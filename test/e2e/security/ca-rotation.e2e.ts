@@ -25,7 +25,8 @@ beforeAll(async () => {
   await waitUntilHealthy();
   await skein("m1", "stack", "deploy", "-c", composeFile, "counter");
   const [redis] = await waitForContainers("counter_redis", 1);
-  offlineNode = redis?.host === "w2" ? "w1" : "w2"; // The page needs redis, which is pinned to the node with its data.
+  // The demo page needs redis, which is pinned to the node that has its data.
+  offlineNode = redis?.host === "w2" ? "w1" : "w2";
   onlineNodes = nodeNames.filter((host) => host !== offlineNode);
   await docker("m1", "node", "update", "--availability", "drain", offlineNode);
   await waitForContainers("counter_agent", onlineNodes.length);

@@ -175,7 +175,7 @@ describe("an invalid spec is rejected with Docker's status and the field name, a
 
   test("rejects an update with a stale version", async () => {
     const socket = lab.host("m1").skeinSocket;
-    // The cast follows Docker's output format.
+    // The cast matches Docker's output format.
     const inspected = JSON.parse(await docker("m1", "service", "inspect", "taken")) as { ID: string; Spec: object }[];
     const path = `/services/${inspected[0]?.ID}/update?version=1`;
     const reply = await call({ socket, method: "POST", path, json: inspected[0]?.Spec, timeoutMs: 10_000 });

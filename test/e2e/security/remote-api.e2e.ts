@@ -39,7 +39,7 @@ function runRemotely(manager: string, args: readonly string[], input = ""): Prom
   return lab.exec("client", commandPrefix(manager, ...args), input);
 }
 
-test("serves remote clients on every manager, including containers on other nodes and stdin until EOF", async () => {
+test("serves remote clients on every manager, including requests for containers on other nodes and streaming stdin until EOF", async () => {
   const service = [
     "service",
     "create",
@@ -61,7 +61,7 @@ test("serves remote clients on every manager, including containers on other node
   }
 });
 
-test("closes open streams on every manager when a grant is revoked", async () => {
+test("closes a client's open streams on every manager when its access grant is revoked", async () => {
   const streams = ["m1", "m2", "m3"].map((manager) => {
     const [program = "", ...rest] = lab.wrapCommand(
       "client",

@@ -16,7 +16,7 @@ import {
 
 beforeAll(async () => {
   await waitUntilHealthy();
-  await docker("m1", "stack", "rm", "counter"); // The demo stack exists if this file runs alone.
+  await docker("m1", "stack", "rm", "counter"); // When this file runs alone, the demo stack still exists.
 });
 afterAll(removeAllServices);
 
@@ -193,7 +193,8 @@ describe("the stock docker CLI", () => {
       return rows.length >= 6;
     });
     const total = splitLines(await docker("m1", "service", "ps", "restless", "-q")).length;
-    expect(total).toBeLessThanOrEqual(8); // Five terminated tasks, the live task, and any tasks that are being removed.
+    // The limit allows for five terminated tasks, the live task, and any tasks that are being removed.
+    expect(total).toBeLessThanOrEqual(8);
     await docker("m1", "service", "rm", "restless");
     await eventually("nothing left", async () => (await runningContainers()).length === 0);
   });

@@ -58,7 +58,7 @@ async function inspected(service: string): Promise<Inspected[]> {
     nodeNames.map(async (host) => {
       const ids = await containerIds(host, service);
       if (ids.length === 0) return [];
-      // The cast follows Docker Engine's output format.
+      // The cast matches Docker Engine's output format.
       const found = JSON.parse(await engine(host, "inspect", ...ids)) as readonly Omit<Inspected, "host">[];
       return found.map((container) => ({ ...container, host }));
     }),
@@ -102,12 +102,12 @@ interface InspectedTask {
   };
 }
 
-/** Returns the stopped task and the desired task of each slot that has had two tasks. */
+/** Returns the stopped task and its replacement for each replica slot that has had two tasks. */
 async function computeMoves(
   service: string,
 ): Promise<{ readonly old: InspectedTask; readonly successor: InspectedTask }[]> {
   const ids = await taskRows(service, "{{.ID}}");
-  // The cast follows the API's response type.
+  // The cast matches the API's response type.
   const tasks = JSON.parse(await docker("m1", "inspect", "--type", "task", ...ids)) as readonly InspectedTask[];
   return [...Map.groupBy(tasks, ({ Slot }) => Slot).values()].flatMap((slot) => {
     const old = slot.find(({ DesiredState }) => DesiredState === "shutdown");
@@ -116,7 +116,7 @@ async function computeMoves(
   });
 }
 
-/** Waits until a service's single pending task has an explanation, and returns it. */
+/** Waits until a service's only task reports why it is pending, and returns that reason. */
 function explanation(service: string): Promise<string> {
   return eventually(`an explanation for ${service}`, async () => {
     const rows = await taskRows(service, "{{.CurrentState}}|{{.Error}}", "--filter", "desired-state=running");
@@ -127,7 +127,7 @@ function explanation(service: string): Promise<string> {
 
 const onWorkers = ["--constraint", "node.role==worker"] as const;
 
-test("rolls back a failed update, and keeps the tasks that it had not reached", async () => {
+test("rolls back a failed update, and leaves the tasks that were not updated yet untouched", async () => {
   const update = ["--update-failure-action", "rollback", "--update-monitor", "2s", "--update-delay", "1s"];
   await create("back", "--replicas", "3", "--restart-delay", "1s", ...update, ...sleeper);
   const before = await waitForContainers("back", 3);
@@ -175,7 +175,8 @@ test("stops the old task only after the new task is healthy with start-first", a
   const go = (container: { readonly host: string; readonly id: string } | undefined): Promise<string> =>
     engine(container?.host ?? "", "exec", container?.id ?? "", "touch", "/tmp/go");
   const states = (): Promise<string[]> => taskRows("first", "{{.DesiredState}} {{.CurrentState}}");
-  // The task stays in this state until `go`, but its container starts shortly before the managers learn about it.
+  // The task stays in this state until the test calls `go`. Wait for it, because the managers learn about a container
+  // shortly after it starts.
   await eventually("the first task to start", async () => (await states())[0]?.startsWith("Running Starting"));
   await go(old);
   await eventually("the first task to run", async () => (await states())[0]?.startsWith("Running Running"));
@@ -309,7 +310,7 @@ test("mounts secrets and configs with owner, mode and expanded templates, and ne
   await docker("m1", "config", "rm", "filled", "plain");
 });
 
-test("explains tasks blocked by max replicas or host-mode ports, and rejects a conflicting port", async () => {
+test("reports why tasks are blocked by the per-node replica limit or by host-mode ports, and rejects a conflicting port", async () => {
   await create("most", "--replicas", "3", "--replicas-max-per-node", "1", ...onWorkers, ...sleeper);
   const port = ["--publish", "mode=host,target=80,published=18080"];
   await create("port", "--replicas", "3", ...port, ...onWorkers, ...sleeper);
@@ -335,7 +336,7 @@ test("updates a start-first service that uses a host port on every node", async 
   await removed("proxy");
 });
 
-test("publishes a port, restricts it to the nodes, and opens it again without a restart", async () => {
+test("publishes a port, restricts access to the cluster's nodes, and lifts the restriction without restarting tasks", async () => {
   const server = ["busybox", "httpd", "-f", "-p", "80", "-h", "/etc"];
   await create("site", "--stop-grace-period", "1s", ...server);
   const before = await waitForContainers("site", 1);
@@ -377,7 +378,7 @@ test("expands templates for each task, and rejects an invalid template on create
   expect(rejected.stderr).toContain("expanding Env A failed: template: can't evaluate field Nothing");
 });
 
-test("counts restart attempts only within their window", async () => {
+test("counts only the restart attempts within the restart window", async () => {
   const policy = ["--restart-delay", "100ms", "--restart-max-attempts", "1", "--restart-window"];
   await create("given-up", ...policy, "1h", "busybox", "sh", "-c", "exit 4");
   await create("forgiven", ...policy, "1s", "busybox", "sh", "-c", "sleep 1.5; exit 4");

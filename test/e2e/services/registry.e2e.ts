@@ -75,7 +75,7 @@ async function versions(service: string, count = 5): Promise<readonly string[]> 
 const idleCommand = ["--stop-grace-period", "1s"] as const;
 const five = (value: string): readonly string[] => Array.from({ length: 5 }, () => value);
 
-test("rolls out a moved tag to every node on update, and changes nothing if the tag has not moved", async () => {
+test("rolls out the new image to every node when an update finds that the tag has moved, and changes nothing otherwise", async () => {
   const image = `${await registry(5000)}/team/app:1`;
   await push(image, 1);
   const args = ["--quiet", "--name", "app", "--mode", "global", ...idleCommand];
@@ -99,7 +99,7 @@ test("rolls out a moved tag to every node on update, and changes nothing if the 
   await docker("m1", ...update, "--image", image, "app");
   expect((await waitForContainers("app", 5)).map(({ id }) => id).sort()).toEqual(before);
 
-  // With a limit of 1%, this node's disk counts as full, so unused images are removed.
+  // With a disk usage limit of 1%, this node's disk counts as full, so unused images are removed.
   await docker("m1", "service", "rm", "app");
   await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", "w1");
   const images = async (host: string): Promise<string> => await engine(host, "images", "--format", "{{.Repository}}");
@@ -108,7 +108,7 @@ test("rolls out a moved tag to every node on update, and changes nothing if the 
   await docker("m1", "node", "update", "--label-rm", "skein.image-limit", "w1");
 });
 
-test("detects a moved tag when the client sends no digest, as Docker 29 and Dokploy do", async () => {
+test("detects that a tag points to a new image when the client sends no digest, like Docker 29 and Dokploy", async () => {
   const image = `${await registry(5002)}/team/web:1`;
   const args = ["--quiet", "--mode", "global", "--update-parallelism", "5", "--update-monitor", "1s", ...idleCommand];
   const update = ["service", "update", "--quiet"] as const;
@@ -181,7 +181,7 @@ test.each([
   [5004, "secret1"],
   [5005, "secret12"],
 ])(
-  "follows a moved private tag with supplied and stored credentials (port %d, password %s)",
+  "pulls the new image of a moved tag from a private registry, with supplied and with stored credentials (port %d, password %s)",
   async (port, password) => {
     const address = await registry(port, `joe:${password}`);
     const [image, name, config] = [`${address}/moved:1`, `moved-${port}`, join(directory, `docker-${port}`)];

@@ -143,10 +143,10 @@ describe("the counter stack", () => {
     expect(await docker(host, "images", "--format", "{{.Repository}}")).toContain("busybox");
     expect(await docker(host, "run", "--rm", "--network", "none", "busybox", "echo", "plain")).toBe("plain");
     await docker(host, "volume", "create", "precious");
-    // The lab's engine is older than the docker CLI, and would also prune named volumes by default.
+    // The lab's engine is older than the docker CLI, and by default would prune named volumes too.
     expect(await docker(host, "volume", "prune", "--force")).not.toContain("precious");
     expect(await docker(host, "volume", "rm", "precious")).toBe("precious");
-    // The cast follows Docker's output format.
+    // The cast matches Docker's output format.
     const inspected = JSON.parse(await docker(host, "inspect", id)) as { Config: { Labels: Record<string, string> } }[];
     expect(inspected[0]?.Config.Labels["com.docker.swarm.service.name"]).toBe("counter_web");
     const interactive = await lab.exec(host, [
@@ -300,7 +300,7 @@ test("attaches a standalone container on a worker to an overlay network, with se
   await docker("m1", "network", "rm", "services-only");
 });
 
-test("starts a stack in depends_on order, and does not update the dependents of a failed migration", async () => {
+test("starts a stack in depends_on order, and does not update services that depend on a failed migration job", async () => {
   const directory = mkdtempSync(join(tmpdir(), "skein-order-"));
   const deploy = (code: number) => {
     const text = `services:
@@ -345,7 +345,7 @@ async function getSpecs(stack: string): Promise<Record<string, unknown>> {
     names.map(async (name) => {
       const inspected = JSON.parse(await docker("m1", "service", "inspect", name)) as {
         Spec: Record<string, unknown>;
-      }[]; // The cast follows Docker's output format.
+      }[]; // The cast matches Docker's output format.
       const text = JSON.stringify(inspected[0]?.Spec).replace(/"Target":"[0-9a-z]{25}"/g, '"Target":"(network)"');
       return [name, JSON.parse(text)] as const;
     }),

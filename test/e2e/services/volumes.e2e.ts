@@ -17,7 +17,7 @@ import {
   waitUntilHealthy,
 } from "../harness/cluster.ts";
 
-/* Tests that placement follows the volumes on real engines. */
+/* Tests, on real engines, that tasks are placed on the node that has their volume. */
 
 const directory = mkdtempSync(`${tmpdir()}/skein-volumes-`);
 
@@ -41,7 +41,7 @@ function write(host: string, volume: string, text: string): Promise<string> {
   return engine(host, "run", "--rm", "-v", `${volume}:/data`, "busybox", "sh", "-c", `echo ${text} >/data/file`);
 }
 
-/** Returns the host of the service's only task, and the content of its file. */
+/** Returns the host of the service's only task, and the content of the file in that task's volume. */
 async function read(service: string): Promise<string> {
   const [{ host, id } = { host: "", id: "" }] = await waitForContainers(service, 1);
   return `${host} ${await engine(host, "exec", id, "cat", "/data/file")}`;
@@ -57,7 +57,7 @@ function waitsWith(service: string, text: string): Promise<true> {
   });
 }
 
-test("finds the data after stack rm and deploy, even on the busiest node", async () => {
+test("places the task on the node with its volume after stack rm and a new deploy, even if that is the busiest node", async () => {
   const file = `${directory}/compose.yml`;
   const db = 'image: busybox, command: [sleep, "9999"], stop_grace_period: 1s, volumes: ["data:/data"]';
   writeFileSync(file, `services:\n  db: { ${db} }\nvolumes:\n  data:\n`);
@@ -75,7 +75,7 @@ test("finds the data after stack rm and deploy, even on the busiest node", async
   expect(await skein("m2", "volume", "ls")).toMatch(new RegExp(`follow_data +${host} +in use +9B +follow_db`));
 });
 
-test("waits for a decision when several nodes have data, and ignores an empty copy", async () => {
+test("waits for the user to choose a node when several nodes have data for a volume, and ignores an empty copy of the volume", async () => {
   await engine("m2", "volume", "create", "follow_two");
   await write("w1", "follow_two", "old");
   await write("w2", "follow_two", "new");
@@ -89,7 +89,7 @@ test("waits for a decision when several nodes have data, and ignores an empty co
   expect(await read("two")).toBe("w2 new");
 });
 
-test("finds the data after the node leaves and rejoins, with or without node rm in between", async () => {
+test("finds a volume's data after its node leaves and rejoins the swarm, with or without node rm in between", async () => {
   const token = await docker("m1", "swarm", "join-token", "-q", "worker");
   const manager = await docker("m1", "node", "inspect", "self", "-f", "{{.ManagerStatus.Addr}}");
   const nodeId = () => docker("w1", "info", "-f", "{{.Swarm.NodeID}}");

@@ -5,8 +5,9 @@ import { networkInterfaces } from "node:os";
 import { type Info, type InspectedContainer, request, serviceNameLabel } from "./socket-client.ts";
 
 /*
- * Dozzle with DOZZLE_MODE=swarm (main.go and internal/support/docker/swarm_client_manager.go in amir20/dozzle). Each page load resolves the
- * service's tasks and calls the peers on port 7007. Dozzle exits if that name has no address.
+ * Replays the requests of Dozzle with DOZZLE_MODE=swarm (main.go and internal/support/docker/swarm_client_manager.go in
+ * amir20/dozzle). Each page load resolves `tasks.SERVICE` and calls the peers on port 7007. Dozzle exits if that DNS
+ * name has no address.
  */
 
 await request("/_ping");
@@ -19,7 +20,7 @@ const own = Object.values(networkInterfaces()).flatMap((addresses = []) => addre
 
 const findPeers = async (): Promise<readonly string[]> =>
   (await resolve4(`tasks.${Config.Labels[serviceNameLabel]}`)).filter((address) => !own.includes(address));
-// The earliest possible page load.
+// Simulates a page load immediately after startup.
 await findPeers();
 
 async function listHosts(): Promise<string> {

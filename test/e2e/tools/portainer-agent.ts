@@ -6,7 +6,10 @@ import { call } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import { type Info, type InspectedContainer, request, serviceNameLabel, socket } from "./socket-client.ts";
 
-/* The startup of Portainer's agent (cmd/agent/main.go and docker/docker.go in portainer/agent). Then it proxies GET requests, without TLS. */
+/*
+ * Replays the startup of Portainer's agent (cmd/agent/main.go and docker/docker.go in portainer/agent). Afterwards,
+ * this script proxies GET requests to the Docker socket, without TLS.
+ */
 
 const { Name, Swarm } = await request<Info>("/info");
 assert(Swarm.NodeID, "the agent would run in standalone mode");
@@ -18,10 +21,11 @@ for (const { NetworkID, IPAddress } of Object.values(NetworkSettings.Networks)) 
   const { Scope, Ingress } = await request<{ Scope: string; Ingress: boolean }>(`/networks/${NetworkID}`);
   if (Scope === "swarm" && !Ingress) advertised.push(IPAddress);
 }
-// The agent picks any of these addresses, so the overlay address must be the only one.
+// The real agent advertises an arbitrary address from this list, so the list must contain only the overlay address.
 assert.equal(advertised.length, 1);
 
-// The agent resolves this name once, after three seconds, and exits without an address. Resolving at once is the stricter test.
+// The real agent resolves this name once, after three seconds, and exits if it gets no address. Resolving the name
+// immediately is a stricter test.
 const findPeers = (): Promise<string[]> => resolve4(`tasks.${Config.Labels[serviceNameLabel]}`);
 assert((await findPeers()).includes(advertised[0] ?? ""));
 const peers = await until({ what: "the other agent", timeoutMs: 60_000 }, async () => {

@@ -6,8 +6,9 @@ import type { Service, Task } from "../../../model/api/responses.ts";
 import { request, socket, withFilters } from "./socket-client.ts";
 
 /*
- * The requests of swarm-cronjob (internal/app, internal/docker and internal/worker in crazy-max/swarm-cronjob). Instead of following a
- * schedule, this program runs each new job twice, as soon as `swarm.cronjob.skip-running` would allow it.
+ * Replays the requests of swarm-cronjob (internal/app, internal/docker and internal/worker in crazy-max/swarm-cronjob).
+ * Instead of following a schedule, this script runs each new job twice, as soon as `swarm.cronjob.skip-running` would
+ * allow it.
  */
 
 async function findService(name: string): Promise<Service> {
@@ -23,7 +24,9 @@ async function update({ ID, Version, Spec }: Service, replicas: number): Promise
   await request(`/services/${ID}/update?registryAuthFrom=spec&version=${Version.Index}`, spec);
 }
 
-/** Waits until the service is idle. If `known` is given, also waits until a task that is not in it has finished. */
+/**
+ * Waits until the service is idle. If `known` is given, also waits until a task that is not in `known` has finished.
+ */
 function untilIdle(name: string, known?: readonly Task[]): Promise<readonly Task[]> {
   return until({ what: `${name} to be idle`, timeoutMs: 60_000, everyMs: 300 }, async () => {
     const tasks = await request<Task[]>(withFilters("/tasks", { service: [name] }));

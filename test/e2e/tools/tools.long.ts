@@ -38,7 +38,7 @@ afterEach(async ({ task }) => {
   if (services.length > 0) await docker("service", "rm", ...services);
 });
 
-test("Portainer's agent starts in cluster mode with the command of Portainer's wizard", async () => {
+test("Portainer's agent starts in cluster mode when installed with the command from Portainer's setup wizard", async () => {
   await docker("network", "create", "--driver", "overlay", "portainer_agent_network");
   const mounts = [
     "src=//var/run/docker.sock,dst=/var/run/docker.sock",

@@ -8,7 +8,7 @@ import { expectMtus, expectPublished, freshLab, onHost, polling, serve } from ".
 beforeAll(() => freshLab({ managers: 1, workers: 1, ipv6Only: true }));
 afterAll(() => lab.down());
 
-test("serves forwarded, relayed and node-local clients through the routing mesh", async () => {
+test("serves clients through the routing mesh, whether they are forwarded, relayed or on the node itself", async () => {
   await skein("m1", "swarm", "update", "--encrypt");
   await on("m1", "network create -d overlay --ipv6 both");
   await Promise.all([
@@ -23,7 +23,7 @@ test("serves forwarded, relayed and node-local clients through the routing mesh"
   }
 });
 
-test("passes skein doctor, which reaches a target over IPv6", async () => {
+test("passes skein doctor, including its check of an outbound IPv6 target", async () => {
   const { code, stdout } = await skeinTry("m1", "doctor", "--egress", `[${lab.host("m1").address}]:2377`);
   expect(stdout).toMatch(/encryption-port +ok.*mesh +ok.*warning: m1, w1: the node can reach .* only over IPv6/s);
   expect(code, stdout).toBe(0);

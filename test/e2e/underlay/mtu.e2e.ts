@@ -53,7 +53,7 @@ test("enables jumbo frames in running containers when the nodes support them", a
   await expectEverywhere(8_950);
 });
 
-test("follows one node's interface MTU on all nodes, including a node whose skeind was down", async () => {
+test("adopts a change of one node's interface MTU on all nodes, including a node whose skeind was down", async () => {
   await lab.killAgent("w1");
   await onHost("w2", "ip link set eth0 mtu 1460");
   await expectMtus("near", "m1", 1_410);
@@ -69,7 +69,7 @@ test("detects a path that silently drops large packets, and resumes a stalled do
   await touchRoutes("w1");
   await expectEverywhere(1_330);
   expect(await download).toBe("200000");
-  // This node's own paths have a large MTU, but it must not exceed the MTU of the other nodes.
+  // The paths from this node have a large MTU, but the node must not use a larger MTU than the other nodes.
   await serve("third", "w2", "--network", "app");
   await expectMtus("third", "w2", 1_330);
 });
@@ -78,7 +78,7 @@ test("keeps a network's explicit MTU, and clamps the TCP MSS on its published po
   await expectMtus("fixed", "w1", 1_450);
   await expectPublished("m1", 8_082);
   const connection = `exec 3<>/dev/tcp/${lab.host("m1").address}/8082; ss -tin dport = 8082`;
-  // 40 bytes of headers, and 12 of timestamps.
+  // The MTU minus 40 bytes of IP and TCP headers, and 12 bytes of TCP timestamps.
   expect(await onHost("client", `bash --norc -c '${connection}'`)).toContain(` mss:${1_330 - 52} `);
 });
 

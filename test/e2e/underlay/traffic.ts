@@ -17,7 +17,7 @@ export async function freshLab(size: Pick<UpOptions, "managers" | "workers" | "i
   );
   await lab.down();
   await lab.up({ ...size, agents: true, images });
-  // Otherwise segmentation offload would send many TCP segments across the lab's links as one packet.
+  // Disable segmentation offload, which would send many TCP segments across the lab's links as one packet.
   for (const { name } of lab.hosts) await onHost(name, "ip link set eth0 gso_max_segs 1");
 }
 
@@ -29,7 +29,7 @@ export async function onSwitch(...args: readonly string[]): Promise<void> {
   await run(["ip", "netns", "exec", getLabPaths(lab.name).underlay, ...args]);
 }
 
-/** Makes the switch drop larger packets between two hosts, without an ICMP error. */
+/** Makes the lab's switch drop packets larger than `mtu` between two hosts, without sending an ICMP error. */
 export async function narrowPath(item: string, other: string, mtu: number): Promise<void> {
   const rule = `iifname { ${item}, ${other} } oifname { ${item}, ${other} } meta length > ${mtu} drop`;
   const table = "table bridge narrow";
@@ -39,12 +39,12 @@ export async function narrowPath(item: string, other: string, mtu: number): Prom
   );
 }
 
-/** A route change makes a node probe its path MTUs immediately instead of within a minute. */
+/** Adds and deletes a route. A route change makes a node probe its path MTUs immediately instead of within a minute. */
 export async function touchRoutes(host: string): Promise<void> {
   await onHost(host, "ip route add blackhole 192.0.2.1; ip route delete 192.0.2.1");
 }
 
-/** Starts a web server on that host, with the pages /file and /cgi-bin/client. */
+/** Starts a web server on the given host, with the pages /file and /cgi-bin/client. */
 export async function serve(name: string, host: string, ...flags: readonly string[]): Promise<void> {
   const server = `mkdir -p /w/cgi-bin; cd /w; yes | head -c ${fileBytes} >file
     printf '#!/bin/sh\\necho; echo $REMOTE_ADDR' >cgi-bin/client; chmod +x cgi-bin/client; exec httpd -f -p 80`;

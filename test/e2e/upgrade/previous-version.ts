@@ -9,7 +9,7 @@ export const previousCommit = process.env["SKEIN_FORMER"] ?? "984c749";
 const git = ["git", "-C", repositoryRoot];
 const findCommit = [...git, "rev-parse", "--verify", `${previousCommit}^{commit}`];
 
-/** Returns false in a shallow clone. */
+/** Whether the git history contains the older version's commit. Returns false in a shallow clone. */
 export async function hasPreviousCommit(): Promise<boolean> {
   return (await attempt(findCommit)).code === 0;
 }
