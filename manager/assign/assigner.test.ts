@@ -9,7 +9,8 @@ import { ScenarioRunner } from "../plan/scenario/runner.ts";
 import { Assigner } from "./assigner.ts";
 
 setFlagsFromString("--expose-gc");
-const collect = runInNewContext("gc") as () => void; // Setting the V8 flag at runtime exposes `gc` only in new VM contexts.
+// Setting the V8 flag at runtime exposes `gc` only in new VM contexts.
+const collect = runInNewContext("gc") as () => void;
 
 test("releases the cached items of a network when the network is removed", async () => {
   const script = new ScenarioRunner();

@@ -90,7 +90,8 @@ export function hasSameAssignment(row: Task, before: Task): boolean {
 }
 
 function isStatusOnlyChange(row: Task, before: Task): boolean {
-  const fields = Object.keys({ ...before, ...row }) as (keyof Task)[]; // The cast is safe because task rows have no other fields.
+  // The cast is safe because task rows have no other fields.
+  const fields = Object.keys({ ...before, ...row }) as (keyof Task)[];
   return fields.every((field) => field === "status" || field === "meta" || row[field] === before[field]);
 }
 

@@ -33,7 +33,8 @@ export function applyActions(draft: Draft, service: Service, actions: readonly A
   const rollback = actions.find((action) => action.kind === "rollBack");
   if (rollback !== undefined) {
     if (!cycle.budget.spendService(service)) return false;
-    rollBack(draft, service, rollback, cycle.now); // Skip the remaining actions, because they were based on the spec that is being rolled back.
+    // Skip the remaining actions, because they were based on the spec that is being rolled back.
+    rollBack(draft, service, rollback, cycle.now);
     return true;
   }
   const places = new TasksBySlot(draft, service, cycle.clusterIndex);

@@ -37,7 +37,8 @@ export function explainService(view: View, service: Service): readonly NodeFit[]
       evaluate ??= createNodeEvaluator(view, service);
       return evaluate(node);
     } catch (error) {
-      return reject(`failed to evaluate the node: ${findSchemaViolation(node) ?? getErrorMessage(error)}`); // The planner would fail on this node too, so report the error as the reason.
+      // The planner would fail on this node too, so report the error as the reason.
+      return reject(`failed to evaluate the node: ${findSchemaViolation(node) ?? getErrorMessage(error)}`);
     }
   });
 }

@@ -17,7 +17,8 @@ let script = new ScenarioRunner();
 beforeEach(() => {
   script = new ScenarioRunner();
   script.world.now = 1_235_000; // The time at which the snapshot was taken.
-  while (script.world.mint() !== "id40"); // Skip the IDs that the snapshot already uses, so that new objects get unique IDs.
+  // Skip the IDs that the snapshot already uses, so that new objects get unique IDs.
+  while (script.world.mint() !== "id40");
 });
 
 test("changes nothing when taking over from a leader of the previous version", () => {

@@ -120,5 +120,6 @@ export function decodeChange({ table, id, row, shared }: WireChange, parts: read
   if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // The cast is safe because Skein encoded these bytes.
   const own = JSON.parse(decoder.decode(row)) as object; // The cast is safe because Skein encoded these bytes.
   const part = shared ? assertPresent(parts[shared - 1], "the shared part that a row refers to") : undefined;
-  return { table, id, row: part === undefined ? own : Object.assign(own, part) } as Change; // The cast is safe because Skein encoded these bytes.
+  // The cast is safe because Skein encoded these bytes.
+  return { table, id, row: part === undefined ? own : Object.assign(own, part) } as Change;
 }

@@ -85,7 +85,8 @@ class CommittedState extends BaseView implements State {
     return this.tables[table].size;
   }
   get tableNames(): readonly TableName[] {
-    return Object.keys(this.tables) as TableName[]; // This includes tables written by newer versions, whose rows must be preserved.
+    // This includes tables written by newer versions, whose rows must be preserved.
+    return Object.keys(this.tables) as TableName[];
   }
   override get<Name extends TableName>(table: Name, id: string): Rows[Name] | undefined {
     return this.tables[table].get(id);
@@ -117,10 +118,12 @@ function createStamper(version: number, updatedAt: Instant): (change: Change) =>
     const { createdAt, specIndex } = row.meta;
     if (specIndex !== undefined) {
       const own: Meta = { version, createdAt, updatedAt, specIndex: specIndex === 0 ? version : specIndex };
-      return { table, id, row: { ...row, meta: own } } as Change; // The cast is needed because TypeScript cannot infer that the row matches the table.
+      // The cast is needed because TypeScript cannot infer that the row matches the table.
+      return { table, id, row: { ...row, meta: own } } as Change;
     }
     if (createdAt !== meta.createdAt) meta = { version, createdAt, updatedAt };
-    return { table, id, row: { ...row, meta } } as Change; // The cast is needed because TypeScript cannot infer that the row matches the table.
+    // The cast is needed because TypeScript cannot infer that the row matches the table.
+    return { table, id, row: { ...row, meta } } as Change;
   };
 }
 
@@ -133,5 +136,6 @@ function applyChange(state: CommittedState, { table, id, row }: Change): Row | u
 }
 
 function write<Name extends TableName>(state: CommittedState, table: Name, row: Row): Row | undefined {
-  return state.tables[table].put(row as Rows[Name]); // The cast is needed because TypeScript cannot infer that the row matches the table.
+  // The cast is needed because TypeScript cannot infer that the row matches the table.
+  return state.tables[table].put(row as Rows[Name]);
 }

@@ -127,7 +127,8 @@ class SingleUseAgent extends Agent {
 }
 
 export function toEngineUnavailableError(error: unknown): SkeinError {
-  if (error instanceof SkeinError) return error; // A SkeinError comes from the tunnel to another node's engine and already names that node.
+  // A SkeinError comes from the tunnel to another node's engine and already names that node.
+  if (error instanceof SkeinError) return error;
   const reason = `the Docker Engine on this node is not responding: ${getErrorMessage(error)}`;
   return new SkeinError("UNAVAILABLE", { reason }, error);
 }

@@ -50,7 +50,8 @@ export class VisibleObjects {
     if (task !== undefined) return isVisible(this.caller, "task", task);
     const service = this.#rows()?.service(asId(labels[serviceLabel] ?? ""));
     if (service !== undefined) return isVisible(this.caller, "service", service);
-    return isOfOwnStack(this.caller, labels); // The service has been removed, so use the container's labels. This happens for its final events.
+    // The service has been removed, so use the container's labels. This happens for its final events.
+    return isOfOwnStack(this.caller, labels);
   }
 
   hasNetwork(network: unknown): boolean {

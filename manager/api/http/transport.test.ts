@@ -146,7 +146,8 @@ describe("the API socket", () => {
     const stale = `${endpoint.directory}/stale.sock`;
     const dead = createServer();
     await new Promise<void>((resolve) => dead.listen(`${stale}.first`, resolve));
-    await rename(`${stale}.first`, stale); // On close, Node.js removes only the original socket path, so this second path stays behind as a stale socket.
+    // On close, Node.js removes only the original socket path, so this second path stays behind as a stale socket.
+    await rename(`${stale}.first`, stale);
     await new Promise((resolve) => dead.close(resolve));
     expect((await stat(stale)).isSocket()).toBe(true);
     await apiOn(stale);

@@ -69,7 +69,8 @@ async function* streamSwarmEvents(
     } catch (error) {
       if (!call.signal.aborted) log.warn("swarm event stream was interrupted", { error: String(error) });
     }
-    await wait(resubscribeDelayMs, call.signal).catch(() => undefined); // The error can be ignored, because an abort also ends the loop.
+    // The error can be ignored, because an abort also ends the loop.
+    await wait(resubscribeDelayMs, call.signal).catch(() => undefined);
     const nextCall = { ...call, query, url: `/v1.${call.minor}/events?${query}` };
     stream = call.signal.aborted ? undefined : (await requestSwarmEvents(context, nextCall))?.body;
   }

@@ -57,7 +57,8 @@ async function removeAnonymous(context: LocalContext, call: Call, filters: Filte
 
 /** Whether the volume is anonymous and unused, and its labels match the filters. */
 function shouldPrune(volume: unknown, filters: Filters): boolean {
-  const isAnonymous = /^[0-9a-f]{64}$/.test(asString(getField(volume, "Name"))); // Old engines do not label anonymous volumes, so they are recognized by their name.
+  // Old engines do not label anonymous volumes, so they are recognized by their name.
+  const isAnonymous = /^[0-9a-f]{64}$/.test(asString(getField(volume, "Name")));
   const labels = asObject(getField(volume, "Labels")) as Readonly<Record<string, string>>; // The cast follows Docker's API schema.
   const isUnused = getField(getField(volume, "UsageData"), "RefCount") === 0;
   return isAnonymous && isUnused && hasExactLabels(filters, "label", labels) && !hasAnyLabel(filters, "label!", labels);

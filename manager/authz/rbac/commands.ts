@@ -287,7 +287,8 @@ function requireOwnStackLabel(caller: Caller, subject: string, labels: Labels): 
  */
 function isOwnVolume(stack: string, source: string, stacks: ReadonlySet<string>): boolean {
   const [before = "", ...templates] = source.split("{{");
-  const fixed = before.trimEnd(); // Trailing whitespace is ignored, because a template that starts with "{{- " removes it.
+  // Trailing whitespace is ignored, because a template that starts with "{{- " removes it.
+  const fixed = before.trimEnd();
   if (!isNamedAfter(stack, fixed, stacks)) return false;
   return templates.length === 0 || (fixed !== stack && ![...stacks].some((other) => other.startsWith(fixed)));
 }

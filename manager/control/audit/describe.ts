@@ -147,7 +147,9 @@ function describeServiceChanges(before: ServiceSpec | undefined, after: ServiceS
   try {
     return describeChanges(before, after);
   } catch {
-    return []; // An older version may have stored an invalid spec. Failing to describe the change must not prevent replacing that spec.
+    // An older version may have stored an invalid spec. Failing to describe the change must not prevent replacing that
+    // spec.
+    return [];
   }
 }
 

@@ -88,7 +88,8 @@ test("removes a whole set of shared assignments from a worker that no longer nee
 test("sends a reconnecting worker only the assignment buckets that differ, even after a leader change", () => {
   const [before, after] = [new SharedPart(), new SharedPart()];
   for (const id of ["1a", "2a", "1b", "1c"]) before.put(peer(id));
-  for (const id of ["1c", "1b", "2a", "3b"]) after.put(peer(id)); // The worker's copy differs from the leader's: the order is different, 1a has since been removed, and 3b is new.
+  // The worker's copy differs from the leader's: the order is different, 1a has since been removed, and 3b is new.
+  for (const id of ["1c", "1b", "2a", "3b"]) after.put(peer(id));
   const held = new Map(
     [...before.keys()].flatMap((key) => Object.entries({ [key]: before.get(key)?.item ?? peer("") })),
   );

@@ -191,7 +191,8 @@ function differs(before: AssignmentItem | undefined, after: AssignmentItem): boo
 
 /** A cheap equality check, which recognizes most items that were rebuilt without changes. */
 function isShallowCopy(before: AssignmentItem, after: AssignmentItem): boolean {
-  const fields = Object.keys({ ...before, ...after }) as (keyof AssignmentItem)[]; // The cast is safe because an item has no other fields.
+  // The cast is safe because an item has no other fields.
+  const fields = Object.keys({ ...before, ...after }) as (keyof AssignmentItem)[];
   return fields.every((field) => before[field] === after[field]);
 }
 

@@ -60,7 +60,8 @@ export class RequestForwarder {
       });
     } catch (error) {
       if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
-      return undefined; // The reads are then forwarded to the leader, which reports the error to the client if it persists.
+      // The reads are then forwarded to the leader, which reports the error to the client if it persists.
+      return undefined;
     }
   }
 

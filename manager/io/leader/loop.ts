@@ -81,7 +81,8 @@ export class LeaderLoop {
       // Apply everything that previous leaders committed before making the first decision.
       await raft.readIndex({ signal: this.#shutdown.signal });
     } catch (error) {
-      if (error instanceof RaftError || this.#shutdown.signal.aborted) return; // Leadership was lost before the loop started. The Leader that owns this loop will call `stop`.
+      // Leadership was lost before the loop started. The Leader that owns this loop will call `stop`.
+      if (error instanceof RaftError || this.#shutdown.signal.aborted) return;
       throw error;
     }
     if (this.#shutdown.signal.aborted) return;

@@ -11,7 +11,8 @@ test.each([
 ])("selects the right protocol for a URL that starts with %s", async (scheme, first) => {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
-  const { port } = server.address() as AddressInfo; // The cast is safe because the server listens on a TCP port, not on a pipe.
+  // The cast is safe because the server listens on a TCP port, not on a pipe.
+  const { port } = server.address() as AddressInfo;
   const called = once(server, "connection");
   const sent = post({ url: `${scheme}://127.0.0.1:${port}/`, headers: {}, body: "{}" }, new AbortController().signal);
   const refused = expect(sent).rejects.toThrow(/socket|ECONNRESET/);

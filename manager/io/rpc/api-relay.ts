@@ -137,7 +137,8 @@ function readLine(socket: TLSSocket): Promise<string> {
 }
 
 function parseRequest(line: string): ApiRelayRequest {
-  const { nodeId, reason, names, addresses } = JSON.parse(line) as Record<string, unknown>; // The cast is safe because each field is validated below.
+  // The cast is safe because each field is validated below.
+  const { nodeId, reason, names, addresses } = JSON.parse(line) as Record<string, unknown>;
   const isReason = (value: unknown): value is ApiRelayRequest["reason"] =>
     typeof value === "string" && Object.hasOwn(unavailableReasons, value);
   if (typeof nodeId !== "string" || !isReason(reason) || !Array.isArray(names) || !Array.isArray(addresses)) {

@@ -60,7 +60,8 @@ function getLastByte(address: string): number {
   let byte = 0;
   for (let position = 0; position < address.length; position += 1) {
     const digit = address.charCodeAt(position) - 48;
-    byte = digit < 0 ? 0 : byte * 10 + digit; // The character code of "." is below that of "0", so a negative value starts a new byte.
+    // The character code of "." is below that of "0", so a negative value starts a new byte.
+    byte = digit < 0 ? 0 : byte * 10 + digit;
   }
   return byte;
 }

@@ -121,5 +121,6 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
 }
 
 function reversed({ table, id, before, after }: Write): Write {
-  return { table, id, before: after, after: before } as Write; // The cast is needed because TypeScript cannot infer that both rows match the table.
+  // The cast is needed because TypeScript cannot infer that both rows match the table.
+  return { table, id, before: after, after: before } as Write;
 }

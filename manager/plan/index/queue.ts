@@ -107,7 +107,9 @@ export class PendingQueue {
         this.#dequeued.push(group);
         return group;
       }
-      this.#push(group); // The heap entry was ordered by a task that is no longer the oldest in the group, so requeue the group at its new position.
+      // The heap entry was ordered by a task that is no longer the oldest in the group, so requeue the group at its new
+      // position.
+      this.#push(group);
     }
     return undefined;
   }

@@ -88,8 +88,10 @@ export class SlotIndex {
 /** Whether a task waits for its start time or for its node. */
 function waits(task: Task): boolean {
   const { desiredState, nodeId, status, away, evacuates, startAfter } = task;
-  if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined; // The task terminated before it was started. Its slot is retried at `startAfter`.
-  if (away !== undefined && evacuates === true) return true; // This is a replacement task on a down node, so the task that it replaces must keep waiting too.
+  // The task terminated before it was started. Its slot is retried at `startAfter`.
+  if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined;
+  // This is a replacement task on a down node, so the task that it replaces must keep waiting too.
+  if (away !== undefined && evacuates === true) return true;
   return desiredState === "ready" || (nodeId !== undefined && status.state === "pending");
 }
 

@@ -33,7 +33,8 @@ export function reconcileGlobal(
     ...vacant.map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "running" }) as const),
   ];
   return mergeResults([
-    promote(steady, tasks, input, "running"), // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
+    // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
+    promote(steady, tasks, input, "running"),
     updateSlots({
       service,
       slots: kept.filter((slot) => !paused(slot)),

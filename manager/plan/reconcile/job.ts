@@ -118,7 +118,8 @@ function isFinished(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined) return false;
   if (isDone(slot)) return true;
-  if (slot.nodeId !== undefined && newest.away !== undefined) return false; // The node was down and has returned, so the slot needs a new task.
+  // The node was down and has returned, so the slot needs a new task.
+  if (slot.nodeId !== undefined && newest.away !== undefined) return false;
   const hasFailed = newest.status.state === "failed" || newest.status.state === "rejected";
   return hasFailed && !shouldRestart(newest, slot.tasks);
 }

@@ -46,7 +46,8 @@ export function reconcileReplicated(
     ...vacant.map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
   ];
   return mergeResults([
-    promote(steady, tasks, input, "running"), // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
+    // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
+    promote(steady, tasks, input, "running"),
     updateSlots({
       service,
       slots: kept,

@@ -152,8 +152,10 @@ function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileC
   const old = task.startAfterTask === undefined ? undefined : view.task(task.startAfterTask);
   // With `skein.on-lost=fence`, `promote` has already checked that no task in the slot can still be running.
   if (isFenced(service)) return delayedUntil;
-  if (old !== undefined && isLive(old) && isAwaited(task, old, context)) return never; // The old task has not been asked to stop yet.
-  if (old !== undefined && inheritsResourcesFrom(task, old)) return never; // The new task needs the old task's resources, so it waits until the worker has stopped the old task.
+  // The old task has not been asked to stop yet.
+  if (old !== undefined && isLive(old) && isAwaited(task, old, context)) return never;
+  // The new task needs the old task's resources, so it waits until the worker has stopped the old task.
+  if (old !== undefined && inheritsResourcesFrom(task, old)) return never;
   const awaited = old === undefined ? stopping : [...stopping, old];
   return maxOf([delayedUntil, ...awaited.map((candidate) => getPresumedStopTime(candidate, context, task.homeId))]);
 }

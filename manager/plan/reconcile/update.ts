@@ -214,7 +214,8 @@ function getRetry(
   const newest = slot.tasks.at(-1);
   if (newest === undefined || newest === keep || newest.byUpdate !== true || !exitedOnItsOwn(newest))
     return retryImmediately;
-  if (newest.specVersion !== service.specVersion) return retryImmediately; // The spec has changed since the failure and may work now, so no delay applies.
+  // The spec has changed since the failure and may work now, so no delay applies.
+  if (newest.specVersion !== service.specVersion) return retryImmediately;
   const { delayMs, restart } = nextRestart(newest, service);
   return { retryAt: newest.status.timestamp + delayMs, ...(restart === undefined ? {} : { restart }) };
 }
@@ -312,7 +313,8 @@ function completeUpdate(
   config: UpdateConfig,
 ): ReconcileResult {
   const { slots, steady, vacant, service, view, now } = input;
-  if (vacant > 0 || steady.length < slots.length) return noActions; // Some slots have actions in this pass, so the planner will run again immediately.
+  // Some slots have actions in this pass, so the planner will run again immediately.
+  if (vacant > 0 || steady.length < slots.length) return noActions;
   const live = slots.flatMap(getActiveTasks);
   const outdated = live.some((task) => isOutdated(task, service, view));
   const starting = live.some(

@@ -81,7 +81,8 @@ export class Printer {
     const row = change.row ?? before;
     switch (change.table) {
       case "task": {
-        const task = (change.row ?? before) as Task; // The cast is safe because a task change has a task row before or after the change.
+        // The cast is safe because a task change has a task row before or after the change.
+        const task = (change.row ?? before) as Task;
         return [change.row === undefined ? `${this.#getAlias(task)} gone` : this.#taskLine(task)];
       }
       case "service": {

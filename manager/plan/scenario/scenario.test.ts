@@ -78,7 +78,8 @@ test.each(failures)(
       isReadOnly: () => false,
       maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] {
         if (table !== "task") return row;
-        const { blocked: _, ...status } = (row as Task).status; // The cast is safe because the table name determines the row type.
+        // The cast is safe because the table name determines the row type.
+        const { blocked: _, ...status } = (row as Task).status;
         const former = seen.get(row) ?? { ...row, status };
         seen.set(row, former);
         return former as Rows[Name]; // The cast is safe because the row matches the table.

@@ -166,7 +166,9 @@ async function createOnSwarm(
       ...asObject(body["Labels"]),
       [managedLabel]: "",
       [attachmentLabel]: attachment.taskId,
-      [portsLabel]: ports ?? "", // Always set the label. An image created by `docker commit` from a container with ports would otherwise pass on that container's label.
+      // Always set the label. An image created by `docker commit` from a container with ports would otherwise pass on
+      // that container's label.
+      [portsLabel]: ports ?? "",
     },
     HostConfig: {
       ...host,

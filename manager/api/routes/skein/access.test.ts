@@ -107,7 +107,8 @@ test("lets any caller inspect their own identity but only admins list grants", a
   expect((await endpoint.get("/skein/v1/access/whoami")).value).toEqual({ Name: "root", Role: "admin" });
   const caller: Caller = { name: "alice", role: "deploy", stacks: ["shop"], privileged: true, grantId: alice.id };
   const server = await endpoint.api.listen({ host: "127.0.0.1", port: 0 }, () => caller);
-  const { port } = server.address() as { readonly port: number }; // The cast is safe because the endpoint listens on TCP.
+  // The cast is safe because the endpoint listens on TCP.
+  const { port } = server.address() as { readonly port: number };
   const request = (path: string): Promise<Response> => fetch(`http://127.0.0.1:${port}${path}`);
   expect(await (await request("/skein/v1/access/whoami")).json()).toEqual({
     Name: "alice",
