@@ -27,9 +27,9 @@ export function countUnmetPreferences({ prefers }: AffinityRules, node: NodeId):
 /** Returns the larger of the reserved CPU fraction and the reserved memory fraction. */
 export function reservedShare({ node, load }: Host): number {
   const { nanoCpus = 0, memoryBytes = 0 } = node.description ?? {};
-  return Math.max(share(load.nanoCpus, nanoCpus), share(load.memoryBytes, memoryBytes));
+  return Math.max(getFraction(load.nanoCpus, nanoCpus), getFraction(load.memoryBytes, memoryBytes));
 }
 
-function share(reserved: number, offered: number): number {
+function getFraction(reserved: number, offered: number): number {
   return reserved === 0 ? 0 : reserved / Math.max(1, offered);
 }

@@ -92,7 +92,7 @@ const resources: Filter = {
   dependsOnLoad: true,
   appliesTo: ({ demand }) => demand.nanoCpus > 0 || demand.memoryBytes > 0 || demand.generic.size > 0,
   admits: (requirements, host) => fits(requirements, host),
-  explain: (nodes) => `insufficient resources on ${count(nodes)}`,
+  explain: (nodes) => `insufficient resources on ${formatNodeCount(nodes)}`,
   reasons: ({ demand, released }, host) => describeShortages(demand, getFreeResources(host, released)),
 };
 
@@ -101,7 +101,7 @@ const plugins = createNodeFilter({
   cacheKey: ({ spec }) => getPlugins(spec),
   appliesTo: (required) => required.length > 0,
   admits: (required, node) => hasPlugins(node, required),
-  explain: (nodes) => `missing plugin on ${count(nodes)}`,
+  explain: (nodes) => `missing plugin on ${formatNodeCount(nodes)}`,
   reasons: (required, node) =>
     required
       .filter((plugin) => !hasPlugins(node, [plugin]))
@@ -113,7 +113,7 @@ const constraints = createNodeFilter({
   cacheKey: (requirements) => requirements.constraints,
   appliesTo: (required) => required.length > 0,
   admits: (required, node) => satisfiesConstraints(required, node),
-  explain: (nodes) => `scheduling constraints not satisfied on ${count(nodes)}`,
+  explain: (nodes) => `scheduling constraints not satisfied on ${formatNodeCount(nodes)}`,
   reasons: (required, node) => describeUnmetConstraints(required, node),
 });
 
@@ -122,7 +122,7 @@ const platform = createNodeFilter({
   cacheKey: ({ spec }) => spec.Placement?.Platforms ?? anyPlatform,
   appliesTo: (allowed) => allowed.length > 0,
   admits: (allowed, node) => isAllowed(allowed, node),
-  explain: (nodes) => `unsupported platform on ${count(nodes)}`,
+  explain: (nodes) => `unsupported platform on ${formatNodeCount(nodes)}`,
   reasons: (allowed, node) => (isAllowed(allowed, node) ? [] : [describePlatformMismatch(allowed, node)]),
 });
 
@@ -131,7 +131,7 @@ const hostPort: Filter = {
   dependsOnLoad: true,
   appliesTo: ({ demand }) => demand.hostPorts.length > 0,
   admits: ({ demand, released }, host) => !demand.hostPorts.some((port) => isPortTaken(port, host, released)),
-  explain: (nodes) => `host-mode port already in use on ${count(nodes)}`,
+  explain: (nodes) => `host-mode port already in use on ${formatNodeCount(nodes)}`,
   reasons: ({ demand, released }, host) =>
     demand.hostPorts.filter((port) => isPortTaken(port, host, released)).map((port) => `host port ${port} is in use`),
 };
@@ -156,7 +156,7 @@ const address: Filter = {
   dependsOnLoad: true,
   appliesTo: () => true,
   admits: (_, { load }) => load.held < addressesPerNode,
-  explain: (nodes) => `no task address left on ${count(nodes)}`,
+  explain: (nodes) => `no task address left on ${formatNodeCount(nodes)}`,
   reasons: (_, { load }) => (load.held < addressesPerNode ? [] : [`all ${addressesPerNode} task addresses are in use`]),
 };
 export const addressesPerNode = 253;
@@ -166,7 +166,7 @@ const networks = createNodeFilter({
   cacheKey: ({ networkNeeds = [] }) => networkNeeds,
   appliesTo: (needs) => needs.length > 0,
   admits: (needs, node) => findUnmetRequirements(needs, node).length === 0,
-  explain: (nodes) => `network features not available on ${count(nodes)}`,
+  explain: (nodes) => `network features not available on ${formatNodeCount(nodes)}`,
   reasons: findUnmetRequirements,
 });
 
@@ -175,7 +175,7 @@ const affinityFilter: Filter = {
   dependsOnLoad: false,
   appliesTo: ({ neighbours }) => (neighbours?.together.length ?? 0) > 0,
   admits: ({ neighbours }, { node }) => neighbours?.together.every((other) => other.placedOn(node.id) > 0) !== false,
-  explain: (nodes) => `affinity rule not satisfied on ${count(nodes)}`,
+  explain: (nodes) => `affinity rule not satisfied on ${formatNodeCount(nodes)}`,
   reasons: (requirements, host) =>
     affinityFilter.admits(requirements, host)
       ? []
@@ -187,7 +187,7 @@ const antiAffinityFilter: Filter = {
   dependsOnLoad: true,
   appliesTo: ({ neighbours }) => (neighbours?.apart.length ?? 0) > 0 || neighbours?.isApartFromItself === true,
   admits: (requirements, { node }) => isApart(requirements, node.id),
-  explain: (nodes) => `anti-affinity rule not satisfied on ${count(nodes)}`,
+  explain: (nodes) => `anti-affinity rule not satisfied on ${formatNodeCount(nodes)}`,
   reasons: (requirements, host) =>
     antiAffinityFilter.admits(requirements, host)
       ? []
@@ -208,7 +208,7 @@ const viewSocket = createNodeFilter({
   cacheKey: ({ spec }) => usesReadOnlySocket(spec.ContainerSpec.Labels ?? {}),
   appliesTo: (isRequired) => isRequired,
   admits: (_, node) => hasViewSocket(node),
-  explain: (nodes) => `read-only Docker socket not supported on ${count(nodes)}`,
+  explain: (nodes) => `read-only Docker socket not supported on ${formatNodeCount(nodes)}`,
   reasons: (_, node) =>
     hasViewSocket(node) ? [] : ["this version of Skein does not support the read-only Docker socket: upgrade the node"],
 });
@@ -227,7 +227,7 @@ const disk = createNodeFilter({
   cacheKey: ({ spec }) => spec.Runtime !== "attachment",
   appliesTo: (isScheduled) => isScheduled,
   admits: (_, node) => getExhaustedDirectories(node).length === 0,
-  explain: (nodes) => `disk full on ${count(nodes)}`,
+  explain: (nodes) => `disk full on ${formatNodeCount(nodes)}`,
   reasons: (_, node) =>
     getExhaustedDirectories(node).map((directory) => `disk full: no space or inodes left in ${directory}`),
 });
@@ -314,12 +314,12 @@ function isAllowed(platforms: Platforms, node: Node): boolean {
   if (platforms.length === 0 || getNodeQuarantineReason(node) !== undefined) return true;
   return platforms.some(
     (allowed) =>
-      sameOrAny(allowed.OS, os) &&
-      sameOrAny(normalizeArchitecture(allowed.Architecture), normalizeArchitecture(architecture)),
+      matchesOrIsUnset(allowed.OS, os) &&
+      matchesOrIsUnset(normalizeArchitecture(allowed.Architecture), normalizeArchitecture(architecture)),
   );
 }
 
-function sameOrAny(allowed: string | undefined, actual: string | undefined): boolean {
+function matchesOrIsUnset(allowed: string | undefined, actual: string | undefined): boolean {
   return allowed === undefined || allowed === "" || allowed === actual;
 }
 
@@ -364,6 +364,6 @@ function hasPlugins(node: Node, required: readonly Plugin[]): boolean {
   });
 }
 
-function count(nodes: number): string {
+function formatNodeCount(nodes: number): string {
   return nodes === 1 ? "1 node" : `${nodes} nodes`;
 }

@@ -15,7 +15,7 @@ export class Fleet {
   readonly #ranking = new Ranking();
   /** Caches the eligible hosts for each requirements key. Cleared whenever a node row is written. */
   readonly #eligibleCache = new Map<string, readonly Host[]>();
-  #numbers = 0;
+  #nextHostNumber = 0;
 
   get(id: NodeId): Host | undefined {
     return this.#hosts.get(id);
@@ -35,7 +35,7 @@ export class Fleet {
 
   /** An exclusive upper bound on `Host.number`, used to size per-host arrays. */
   get numbersEnd(): number {
-    return this.#numbers;
+    return this.#nextHostNumber;
   }
 
   /**
@@ -97,8 +97,8 @@ export class Fleet {
 
   #join(node: Node): void {
     const record = this.#getRecord(node.id);
-    const host = new Host(node, record.load, this.#numbers);
-    this.#numbers += 1;
+    const host = new Host(node, record.load, this.#nextHostNumber);
+    this.#nextHostNumber += 1;
     this.#hosts.set(node.id, host);
     record.entry = this.#ranking.add(host);
   }
@@ -168,7 +168,7 @@ class Ranking {
     const last = this.#entries.pop();
     if (entry.hasMoved) this.#moved = this.#moved.filter((moved) => moved !== entry);
     if (last === undefined || last === entry) return;
-    this.#putAt(last, entry.at);
+    this.#setPosition(last, entry.at);
     this.#siftUp(last);
     this.#siftDown(last);
   }
@@ -227,11 +227,11 @@ class Ranking {
 
   #swap(entry: HeapEntry, other: HeapEntry): void {
     const { at } = entry;
-    this.#putAt(entry, other.at);
-    this.#putAt(other, at);
+    this.#setPosition(entry, other.at);
+    this.#setPosition(other, at);
   }
 
-  #putAt(entry: HeapEntry, at: number): void {
+  #setPosition(entry: HeapEntry, at: number): void {
     this.#entries[at] = entry;
     entry.at = at;
   }

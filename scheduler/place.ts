@@ -56,7 +56,7 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
   const active = activeFilters(requirements);
   const labels = getLabels(group.spec.Placement?.Preferences ?? []);
   const failures = serviceLoad.recentFailures(group.specVersion, now);
-  const candidateOf = (host: Host): Candidate => {
+  const toCandidate = (host: Host): Candidate => {
     const { id } = host.node;
     const own = { host, failures: failures.get(id) ?? 0, ofService: serviceLoad.stayingOn(id) };
     return neighbours === undefined
@@ -74,19 +74,19 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
     const cacheKey = getCacheKey(requirements);
     const eligibleHosts =
       cacheKey === undefined ? [...fleet.all()].filter(isEligible) : fleet.getEligibleHosts(cacheKey, isEligible);
-    const candidates = eligibleHosts.filter((host) => !isFull(host)).map(candidateOf);
+    const candidates = eligibleHosts.filter((host) => !isFull(host)).map(toCandidate);
     return new RankedSelector(spreadOver(labels, candidates), isFull);
   }
-  const isFresh = ({ node: { id } }: Host): boolean => serviceLoad.stayingOn(id) === 0 && !failures.has(id);
+  const isUnused = ({ node: { id } }: Host): boolean => serviceLoad.stayingOn(id) === 0 && !failures.has(id);
   // Skip the search for unused hosts if the service already has a task on every host.
-  const fresh = serviceLoad.nodesCount < fleet.size ? fleet.fewestFirst() : [].values();
+  const hostsByLoad = serviceLoad.nodesCount < fleet.size ? fleet.fewestFirst() : [].values();
   return new UnusedFirstSelector(
-    fresh,
-    (host) => isFresh(host) && fits(host),
+    hostsByLoad,
+    (host) => isUnused(host) && fits(host),
     () => {
       const used = new Set([...serviceLoad.nodes(), ...failures.keys()]);
       const hosts = [...used].flatMap((id) => fleet.get(id) ?? []).filter(fits);
-      return new RankedSelector(spreadOver([], hosts.map(candidateOf)), isFull);
+      return new RankedSelector(spreadOver([], hosts.map(toCandidate)), isFull);
     },
   );
 }
@@ -101,7 +101,7 @@ export function confirm(group: Group, host: Host, ofService: (node: NodeId) => n
   return rejectingFilter === undefined ? undefined : explain(new Map([[rejectingFilter, 1]]));
 }
 
-function releasedBy({ spec, ports, genericResources }: Task, node: NodeId): ReleasedResources {
+function getReleasedResources({ spec, ports, genericResources }: Task, node: NodeId): ReleasedResources {
   return { node, demand: getDemand(spec, ports), names: getNames(genericResources) };
 }
 
@@ -115,7 +115,7 @@ export function buildRequirements(group: Group, serviceLoad: Pick<ServiceLoad, "
     constraints: getConstraints(spec),
     networkNeeds: group.networkNeeds ?? [],
     ...(neighbours === undefined ? {} : { neighbours }),
-    ...(predecessor === undefined || node === undefined ? {} : { released: releasedBy(predecessor, node) }),
+    ...(predecessor === undefined || node === undefined ? {} : { released: getReleasedResources(predecessor, node) }),
     ofService: (id) => serviceLoad.liveOn(id) - Number(id === node && predecessor !== undefined && isLive(predecessor)),
   };
 }
@@ -155,20 +155,20 @@ class RankedSelector implements HostSelector {
  */
 class UnusedFirstSelector implements HostSelector {
   readonly #hosts: Iterator<Host>;
-  readonly #isFresh: (host: Host) => boolean;
+  readonly #isUnused: (host: Host) => boolean;
   readonly #rank: () => HostSelector;
   #next: Host | undefined;
   #fallback: HostSelector | undefined;
 
-  constructor(hosts: Iterator<Host>, isFresh: (host: Host) => boolean, rank: () => HostSelector) {
+  constructor(hosts: Iterator<Host>, isUnused: (host: Host) => boolean, rank: () => HostSelector) {
     this.#hosts = hosts;
-    this.#isFresh = isFresh;
+    this.#isUnused = isUnused;
     this.#rank = rank;
   }
 
   best(): Host | undefined {
     if (this.#fallback !== undefined) return this.#fallback.best();
-    this.#next ??= this.#fresh();
+    this.#next ??= this.#findUnusedHost();
     if (this.#next !== undefined) return this.#next;
     this.#fallback = this.#rank();
     return this.#fallback.best();
@@ -179,9 +179,9 @@ class UnusedFirstSelector implements HostSelector {
     this.#fallback?.taken();
   }
 
-  #fresh(): Host | undefined {
+  #findUnusedHost(): Host | undefined {
     for (let next = this.#hosts.next(); next.done !== true; next = this.#hosts.next()) {
-      if (this.#isFresh(next.value)) return next.value;
+      if (this.#isUnused(next.value)) return next.value;
     }
     return undefined;
   }

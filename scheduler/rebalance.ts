@@ -26,12 +26,12 @@ export function rebalance(input: {
   const counts = new Map<NodeId, number>();
   for (const { nodeId } of tasks) if (nodeId !== undefined) addToCount(counts, nodeId, 1);
   const requirements = buildRequirements(group, { liveOn: (id) => counts.get(id) ?? 0 });
-  const places = [...eligible(requirements, input.hosts)]
+  const hostBins = [...filterEligibleHosts(requirements, input.hosts)]
     .sort(byLoad)
     .map((host, rank) => toHostBin(host, { ask: requirements, rank, failures }));
-  const tree = buildTree(getLabels(group.spec.Placement?.Preferences ?? []), places, 0);
+  const tree = buildTree(getLabels(group.spec.Placement?.Preferences ?? []), hostBins, 0);
   const targets = distributeEvenly(tree, tree.count);
-  const changes = places.map((place) => ({ place, by: (targets.get(place) ?? 0) - place.count }));
+  const changes = hostBins.map((place) => ({ place, by: (targets.get(place) ?? 0) - place.count }));
   const sources = changes.filter(({ by }) => by < 0).sort((left, right) => right.place.count - left.place.count);
   const sinks = changes.filter(({ by }) => by > 0).sort((left, right) => left.place.count - right.place.count);
   const byNode = Map.groupBy(tasks, ({ nodeId }) => nodeId);
@@ -47,7 +47,7 @@ interface HostBin extends Bin {
   readonly host: Host;
 }
 
-function* eligible(requirements: Requirements, hosts: Iterable<Host>): Generator<Host> {
+function* filterEligibleHosts(requirements: Requirements, hosts: Iterable<Host>): Generator<Host> {
   const staticFilters = activeFilters(requirements).filter((filter) => !filter.dependsOnLoad);
   for (const host of hosts) if (findRejectingFilter(staticFilters, requirements, host) === undefined) yield host;
 }
@@ -75,11 +75,11 @@ function toHostBin(
   };
 }
 
-function buildTree(labels: readonly string[], places: readonly HostBin[], rank: number): Bin {
+function buildTree(labels: readonly string[], hostBins: readonly HostBin[], rank: number): Bin {
   const [label, ...rest] = labels;
-  if (label === undefined) return buildGroup(places, rank);
+  if (label === undefined) return buildGroup(hostBins, rank);
   const read = getAttributeReader(label);
-  const byValue = Map.groupBy(places, ({ host }) => read?.(host.node) ?? "");
+  const byValue = Map.groupBy(hostBins, ({ host }) => read?.(host.node) ?? "");
   const values = [...byValue].sort(([left], [right]) => (left < right ? -1 : 1));
   return buildGroup(
     values.map(([, members], index) => buildTree(rest, members, index)),

@@ -21,13 +21,13 @@ export class ServiceLoad {
   }
 
   add(task: Task): void {
-    this.#move(task, 1);
+    this.#countTask(task, 1);
     if (hasFailed(task)) this.#failed.set(task.id, task);
     if (isAvailable(task)) this.#available += 1;
   }
 
   remove(task: Task): void {
-    this.#move(task, -1);
+    this.#countTask(task, -1);
     this.#failed.delete(task.id);
     if (isAvailable(task)) this.#available -= 1;
   }
@@ -44,12 +44,12 @@ export class ServiceLoad {
   pair({ predecessor, successor }: SuccessorPair, by: 1 | -1): void {
     const { nodeId } = predecessor;
     if (!isLive(predecessor) || nodeId === undefined) return;
-    this.#change(nodeId, { live: successor.nodeId === nodeId ? -by : 0, staying: -by, placed: 0 });
+    this.#adjustCounts(nodeId, { live: successor.nodeId === nodeId ? -by : 0, staying: -by, placed: 0 });
   }
 
   /** Excludes a task that is being replaced from its node's `staying` count. */
   leave({ nodeId }: Task, by: 1 | -1): void {
-    if (nodeId !== undefined) this.#change(nodeId, { live: 0, staying: -by, placed: 0 });
+    if (nodeId !== undefined) this.#adjustCounts(nodeId, { live: 0, staying: -by, placed: 0 });
   }
 
   /** The number of tasks that may run concurrently on the node. `MaxReplicas` limits this count. */
@@ -77,12 +77,12 @@ export class ServiceLoad {
     return this.#nodesCount;
   }
 
-  #move(task: Task, by: 1 | -1): void {
+  #countTask(task: Task, by: 1 | -1): void {
     if (!isLive(task) || task.nodeId === undefined) return;
-    this.#change(task.nodeId, { live: by, staying: by, placed: isAssigned(task) ? by : 0 });
+    this.#adjustCounts(task.nodeId, { live: by, staying: by, placed: isAssigned(task) ? by : 0 });
   }
 
-  #change(node: NodeId, by: Readonly<TaskCounts>): void {
+  #adjustCounts(node: NodeId, by: Readonly<TaskCounts>): void {
     const known = this.#counts.get(node);
     const counts = known ?? { live: 0, staying: 0, placed: 0 };
     const hadSome = counts.staying > 0;

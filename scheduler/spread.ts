@@ -54,7 +54,7 @@ class Branches implements Spread {
   readonly #open: Heap<Branch>;
 
   constructor(branches: readonly Branch[]) {
-    this.#open = new Heap(isFirst, branches);
+    this.#open = new Heap(hasFewerTasks, branches);
   }
 
   best(): Candidate | undefined {
@@ -75,7 +75,7 @@ class Branches implements Spread {
   }
 }
 
-function isFirst(left: Branch, right: Branch): boolean {
+function hasFewerTasks(left: Branch, right: Branch): boolean {
   return left.tasks === right.tasks ? left.value < right.value : left.tasks < right.tasks;
 }
 

@@ -271,8 +271,8 @@ async function serveForwardedRequest({
   request,
   signal,
 }: ForwardedCallOptions): Promise<ForwardedResponse> {
-  const gone = new AbortController();
-  const combinedSignal = signal === undefined ? gone.signal : AbortSignal.any([signal, gone.signal]);
+  const cancellation = new AbortController();
+  const combinedSignal = signal === undefined ? cancellation.signal : AbortSignal.any([signal, cancellation.signal]);
   const serveAsLeader = async (): Promise<ApiResponse> => {
     const call = decodeForwardedCall(request, combinedSignal);
     const match = matchRoute(call.method, call.path);
@@ -290,15 +290,15 @@ async function serveForwardedRequest({
     if (error instanceof SkeinError && leaderLostCodes.includes(error.code)) throw error;
     return toErrorResponse(error, log);
   });
-  return { ...response, body: streamBody(response, gone) };
+  return { ...response, body: streamBody(response, cancellation) };
 }
 
 /** Streams the response body. When the reader stops, `gone` cancels the body's producer. */
-async function* streamBody({ body }: ApiResponse, gone: AbortController): AsyncGenerator<Uint8Array> {
+async function* streamBody({ body }: ApiResponse, cancellation: AbortController): AsyncGenerator<Uint8Array> {
   try {
     if (!(body instanceof Uint8Array)) yield* body;
     else if (body.length > 0) yield body;
   } finally {
-    gone.abort();
+    cancellation.abort();
   }
 }

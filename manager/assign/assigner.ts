@@ -232,10 +232,10 @@ export class Assigner {
     const holders = new Set(dropped.flatMap((key) => view.find("service", "port", key.slice("port/".length))));
     for (const service of holders) {
       // If the items cannot be built, the nodes keep all of the service's ports.
-      const held =
+      const portKeys =
         this.#buildPortItems(view, service)?.map(getItemKey) ??
         indexes.service.port(service)?.map((key) => `port/${key}`);
-      for (const key of held ?? []) kept.add(key);
+      for (const key of portKeys ?? []) kept.add(key);
     }
     for (const key of dropped) if (!kept.has(key)) this.#ingress.drop(key);
     for (const item of items) this.#ingress.put(item);
@@ -270,9 +270,9 @@ export class Assigner {
         refresh(id, `service/${id}/${serviceId}`, (part) => this.#putService(view, id, part, serviceId));
       }
     }
-    const readersOf = (ids: ReadonlySet<NetworkId>): ReadonlySet<NodeId> =>
+    const getReaders = (ids: ReadonlySet<NetworkId>): ReadonlySet<NodeId> =>
       new Set([...ids].flatMap((id) => [...(this.#networks.get(id)?.readers ?? [])]));
-    const readers = { urgent: readersOf(changed.urgent), patient: readersOf(changed.patient) };
+    const readers = { urgent: getReaders(changed.urgent), patient: getReaders(changed.patient) };
     for (const id of [...changed.urgent, ...changed.patient]) this.#evictIfUnused(id);
     return readers;
   }

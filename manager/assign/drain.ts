@@ -28,7 +28,7 @@ export function isStopping(task: Task): boolean {
  */
 export function planDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
   const nodesByNetwork = new Map<NetworkId, readonly NodeId[]>();
-  const nodesOn = (id: NetworkId): readonly NodeId[] => {
+  const getNetworkNodes = (id: NetworkId): readonly NodeId[] => {
     const nodes = nodesByNetwork.get(id) ?? findNodesOn(view, id);
     nodesByNetwork.set(id, nodes);
     return nodes;
@@ -38,7 +38,9 @@ export function planDrains(view: IndexedView, stopping: readonly Task[]): readon
     if (service === undefined || service.removedAt !== undefined) return [];
     const networks = new Set(tasks.flatMap(({ attachments }) => attachments.map(({ networkId }) => networkId)));
     const isPublished = ingressPorts(service).length > 0;
-    const callers = new Set(isPublished ? [...view.nodes()].map(({ id }) => id) : [...networks].flatMap(nodesOn));
+    const callers = new Set(
+      isPublished ? [...view.nodes()].map(({ id }) => id) : [...networks].flatMap(getNetworkNodes),
+    );
     // A worker always updates its own load balancers before it stops a task, so purely local traffic needs no drain.
     const isLocal = [...callers].every((node) => tasks.every(({ nodeId }) => nodeId === node));
     return isLocal ? [] : { tasks, callers };

@@ -183,11 +183,11 @@ function payloadItems(
   activeTasks: readonly Task[],
   { memory, guard }: BuildContext,
 ): readonly SecretOrConfigItem[] {
-  const idsOf = (ids: (task: Task) => readonly string[] | undefined): readonly string[] => [
+  const collectIds = (ids: (task: Task) => readonly string[] | undefined): readonly string[] => [
     ...new Set(activeTasks.flatMap((task) => guard.make(task, () => ids(task)) ?? [])),
   ];
-  const secrets = idsOf((task) => task.spec.ContainerSpec.Secrets?.map(({ SecretID }) => SecretID));
-  const configs = idsOf((task) => task.spec.ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID));
+  const secrets = collectIds((task) => task.spec.ContainerSpec.Secrets?.map(({ SecretID }) => SecretID));
+  const configs = collectIds((task) => task.spec.ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID));
   const item = (kind: SecretOrConfigItem["kind"], row: PayloadRow | undefined): readonly SecretOrConfigItem[] => {
     const built = row === undefined ? undefined : guard.make(row, () => memory.payload(kind, row));
     return built === undefined ? [] : [built];

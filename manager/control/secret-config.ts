@@ -52,8 +52,9 @@ export function updateSecretOrConfig(
 type Content = { readonly [Field in "Driver" | "Templating" | "Data"]?: SecretOrConfigSpec[Field] | undefined };
 
 function isSameContent(existing: Content, requested: Content): boolean {
-  const textOf = ({ Driver, Templating, Data }: Content): string => JSON.stringify([Driver, Templating, Data]);
-  return textOf(existing) === textOf(requested);
+  const serializeContent = ({ Driver, Templating, Data }: Content): string =>
+    JSON.stringify([Driver, Templating, Data]);
+  return serializeContent(existing) === serializeContent(requested);
 }
 
 function relabel(draft: Draft, kind: SecretOrConfigKind, { id, spec }: Secret | Config, labels: Labels): void {

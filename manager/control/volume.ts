@@ -150,9 +150,9 @@ export function rejectRemovalWithData(
 ): void {
   const node = draft.node(id);
   if (force || node?.status.state !== "down" || node.spec.Role === "manager") return;
-  const usersOf = createUserLookup(draft);
+  const findUsers = createUserLookup(draft);
   const needed = listCopies(draft, now).filter(
-    (copy) => copy.nodeId === id && holdsData(copy) && usersOf(copy).some(followsVolumes),
+    (copy) => copy.nodeId === id && holdsData(copy) && findUsers(copy).some(followsVolumes),
   );
   if (needed.length === 0) return;
   const names = needed.slice(0, 10).map(({ name }) => name);

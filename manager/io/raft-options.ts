@@ -42,7 +42,7 @@ export function buildRaftOptions(options: ManagerOptions, store: Store): Paramet
     ...(bootstrap ? { bootstrap: [{ id, address, learner: false }] } : {}),
     stateMachine: store,
     channelCredentials: () => trust.channel(),
-    peerName: (peer) => nodeOfMember(store, peer) ?? commonServerName,
+    peerName: (peer) => findNodeByRaftId(store, peer) ?? commonServerName,
     authorize: (call, from) => authorize(store, call, from),
     ...(tickMs === undefined ? {} : { tickMs }),
     heartbeatTicks,
@@ -69,7 +69,7 @@ export function getSnapshotEntries(interval: number, snapshotBytes: number): num
  */
 function authorize(store: Store, call: PeerCall, from: number): void {
   if (isDemotedManager(store.state, call)) throw new PeerRemovedError(from);
-  const owner = nodeOfMember(store, from);
+  const owner = findNodeByRaftId(store, from);
   const caller = getCallerIdentity(call)?.nodeId;
   if (owner !== undefined && owner !== caller) {
     throw new SkeinError("FORBIDDEN", {
@@ -78,7 +78,7 @@ function authorize(store: Store, call: PeerCall, from: number): void {
   }
 }
 
-function nodeOfMember(store: Store, member: number): NodeId | undefined {
+function findNodeByRaftId(store: Store, member: number): NodeId | undefined {
   for (const { id, manager } of store.state.nodes()) if (manager?.raftId === member) return id;
   return undefined;
 }

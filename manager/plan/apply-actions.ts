@@ -19,7 +19,7 @@ import { TasksBySlot } from "./index/tasks-by-slot.ts";
 import { withAttachments } from "./place/allocate.ts";
 import { connect } from "./place/connect.ts";
 import { SlotVolumeLocator } from "./place/volume-affinity.ts";
-import { type Action, isFurther, type StartAction } from "./reconcile/action.ts";
+import { type Action, isLaterState, type StartAction } from "./reconcile/action.ts";
 import { isFenced } from "./reconcile/down-node.ts";
 import { getTaskSpec } from "./reconcile/outdated.ts";
 import { getPresumedStopTime, isStopping, waitsForAll } from "./reconcile/stopping.ts";
@@ -46,7 +46,7 @@ export function applyActions(draft: Draft, service: Service, actions: readonly A
   const context = { ...cycle, homes, places, spec, networks };
   for (const action of actions) {
     if (!spendBudget(service, action, context)) return false;
-    perform(draft, service, action, context);
+    applyAction(draft, service, action, context);
   }
   return true;
 }
@@ -68,7 +68,7 @@ type ActionContext = PlanContext & {
   readonly networks: readonly Network[];
 };
 
-function perform(draft: Draft, service: Service, action: Action, cycle: ActionContext): void {
+function applyAction(draft: Draft, service: Service, action: Action, cycle: ActionContext): void {
   switch (action.kind) {
     case "start":
       start(draft, service, action, cycle);
@@ -99,8 +99,8 @@ function perform(draft: Draft, service: Service, action: Action, cycle: ActionCo
     case "runs": {
       const current = draft.service(service.id) ?? service;
       const { runs, iteration } = action;
-      const begun = iteration === undefined ? {} : { jobIteration: iteration, jobLastExecution: cycle.now };
-      draft.put("service", { ...current, runs, ...begun });
+      const iterationFields = iteration === undefined ? {} : { jobIteration: iteration, jobLastExecution: cycle.now };
+      draft.put("service", { ...current, runs, ...iterationFields });
       return;
     }
     case "rollBack":
@@ -169,7 +169,7 @@ function withDefaults(draft: Draft, spec: TaskSpec): TaskSpec {
 function setDesiredState(draft: Draft, id: TaskId, desired: DesiredState, now: Instant): void {
   const task = draft.task(id);
   if (task === undefined) return;
-  assert(isFurther(task.desiredState, desired), "desired states only move forward");
+  assert(isLaterState(task.desiredState, desired), "desired states only move forward");
   draft.put("task", withDesiredState(task, desired, now));
 }
 

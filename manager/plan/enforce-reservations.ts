@@ -26,9 +26,7 @@ export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanCon
   const live = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));
   const capacity = new NodeCapacity(node.description);
   const kept = new Map<TaskId, Demand>();
-  for (const task of isEnough
-    ? live.filter(({ crowded: markOvercommitted }) => markOvercommitted)
-    : live.toSorted(byAge)) {
+  for (const task of isEnough ? live.filter(({ crowded: isCrowded }) => isCrowded) : live.toSorted(byAge)) {
     // A running task stays `crowded` until all tasks fit on the node.
     const isKept = isEnough || (task.crowded === true && isRunning(task)) || tryReserve(task, capacity, kept);
     const next = isEnough ? clearOvercommitted(task) : isKept ? task : crowded(draft, task, cycle.now);

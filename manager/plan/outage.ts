@@ -74,7 +74,7 @@ function planWithoutNode(view: IndexedView, node: Node, now: Instant): Draft {
     draft.put("node", node);
     const masked = quarantine.mask(draft);
     try {
-      settle(masked, now);
+      planUntilConverged(masked, now);
       return draft;
     } catch (error) {
       if (quarantine.add(findFaultyRows(error, masked).faultyRows, view, now) === undefined) throw error;
@@ -82,7 +82,7 @@ function planWithoutNode(view: IndexedView, node: Node, now: Instant): Draft {
   }
 }
 
-function settle(draft: Draft, now: Instant): void {
+function planUntilConverged(draft: Draft, now: Instant): void {
   let minted = 0;
   const mint = <Kind extends string>(): Id<Kind> => {
     minted += 1;
@@ -95,10 +95,10 @@ function settle(draft: Draft, now: Instant): void {
 
 /** Returns each lost task's replacement in the same slot, if any. */
 function findReplacements(lost: readonly Task[], after: IndexedView): readonly (Task | undefined)[] {
-  const isGone = new Set(lost.map(({ id }) => id));
+  const lostIds = new Set(lost.map(({ id }) => id));
   const serviceTasks = lost.slice(0, 1).flatMap(({ serviceId }) => after.tasksOfService(serviceId));
   const replacements = new Map(
-    serviceTasks.filter((task) => isLive(task) && !isGone.has(task.id)).map((task) => [task.slot, task]),
+    serviceTasks.filter((task) => isLive(task) && !lostIds.has(task.id)).map((task) => [task.slot, task]),
   );
   return lost.map(({ slot }) => replacements.get(slot));
 }

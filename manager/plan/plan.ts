@@ -27,7 +27,7 @@ import { reconcileGlobalJob, reconcileReplicatedJob } from "./reconcile/job.ts";
 import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileSchedule } from "./reconcile/scheduled-job.ts";
-import { reconcileHalt } from "./reconcile/stop.ts";
+import { reconcileStoppedService } from "./reconcile/stop.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
 import { trackVolumes } from "./track-volumes.ts";
 
@@ -60,11 +60,11 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
   const scope = getScope(draft, dirty, due, clusterIndex);
   const cycle: PlanContext = { now: options.now, mint: () => options.mint(), budget, clusterIndex, errors };
   if (scope.isAll) clusterIndex.invalidateSlots();
-  else touchSlots(draft, clusterIndex, scope.nodes);
+  else markNodeSlotsDirty(draft, clusterIndex, scope.nodes);
   for (const nodeId of scope.nodes) {
     try {
-      const givenUpAt = orphanTasks(draft, nodeId, cycle);
-      cache.schedule("node", nodeId, Math.min(givenUpAt, enforceReservations(draft, nodeId, cycle)));
+      const orphanAt = orphanTasks(draft, nodeId, cycle);
+      cache.schedule("node", nodeId, Math.min(orphanAt, enforceReservations(draft, nodeId, cycle)));
     } catch (error) {
       errors.add("node", nodeId, error);
     }
@@ -133,10 +133,10 @@ interface ServiceResult {
 
 /** Reconciles one service until it converges. */
 function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): ServiceResult {
-  const cut = { wakeAt: cycle.now, isSeen: true };
+  const unfinishedResult = { wakeAt: cycle.now, isSeen: true };
   // Check before reading any rows. Otherwise a cycle with an exhausted budget would still read every service that it
   // defers.
-  if (!cycle.budget.mayVisit()) return { ...cut, isSeen: false };
+  if (!cycle.budget.mayVisit()) return { ...unfinishedResult, isSeen: false };
   for (let pass = 0; pass < passesMax; pass += 1) {
     const row = draft.service(id);
     if (row === undefined) return { wakeAt: never, isSeen: true, rest: [] };
@@ -144,15 +144,15 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     const dirty = getDirtySlots(draft, cycle.clusterIndex, service);
     if (pass === 0) cycle.budget.visited(dirty.tasks.length);
     const relocated = relocateWaiting(draft, service, dirty.tasks, cycle);
-    if (relocated === undefined) return cut;
+    if (relocated === undefined) return unfinishedResult;
     if (relocated > 0) continue;
     const disruptionBudget = createDisruptionBudget(service, () => cycle.clusterIndex.serviceLoad(draft, id).available);
     const result = reconcile(draft, service, dirty, { now: cycle.now, disruptionBudget });
-    if (!applyActions(draft, service, result.actions, cycle)) return cut;
+    if (!applyActions(draft, service, result.actions, cycle)) return unfinishedResult;
     markReconciled(draft, cycle.clusterIndex, service, dirty);
     if (result.actions.length > 0) continue;
     const moves = reconcileRebalance(service, { view: draft, clusterIndex: cycle.clusterIndex, now: cycle.now });
-    if (!applyActions(draft, service, moves.actions, cycle)) return cut;
+    if (!applyActions(draft, service, moves.actions, cycle)) return unfinishedResult;
     if (moves.actions.length > 0) continue;
     cycle.clusterIndex.unconvergedCycles.delete(id);
     return { wakeAt: Math.min(result.wakeAt, moves.wakeAt), isSeen: true, rest: disruptionBudget.held };
@@ -162,7 +162,7 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     (cycle.clusterIndex.unconvergedCycles.get(id) ?? 0) <= unconvergedCyclesMax,
     "reconciling a service converges",
   );
-  return cut;
+  return unfinishedResult;
 }
 
 function reconcile(
@@ -172,7 +172,7 @@ function reconcile(
   { now, disruptionBudget }: { readonly now: Instant; readonly disruptionBudget: DisruptionBudget },
 ): ReconcileResult {
   if (service.removedAt !== undefined) return { actions: setDesiredStates(tasks, "remove"), wakeAt: never };
-  const settled = reconcileHalt(service, tasks) ?? reconcileAttachment(service, draft);
+  const settled = reconcileStoppedService(service, tasks) ?? reconcileAttachment(service, draft);
   if (settled !== undefined) return settled;
   const input = { service, tasks, view: draft, now, disruptionBudget };
   const mode = getMode(service.spec.Mode);
@@ -214,7 +214,7 @@ function reap(
  * Marks as dirty the replica slots that changes to these nodes may affect: every slot with a task on one of the nodes,
  * and the slot that each global service has for each of the nodes.
  */
-function touchSlots(draft: Draft, clusterIndex: ClusterIndex, nodes: readonly NodeId[]): void {
+function markNodeSlotsDirty(draft: Draft, clusterIndex: ClusterIndex, nodes: readonly NodeId[]): void {
   const everywhere = nodes.length === 0 ? [] : draft.find("service", "trait", "everywhere");
   for (const nodeId of nodes) {
     for (const task of draft.tasksOfNode(nodeId)) clusterIndex.knownSlotIndex(task.serviceId)?.touch(getSlot(task));

@@ -18,7 +18,7 @@ import { releaseStandaloneContainers } from "./standalone-containers.ts";
  */
 export function reapService(draft: Draft, service: Service, tasks: readonly Task[], cycle: PlanContext): boolean {
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
-  const ended = tasks.filter((task) => task.desiredState === "remove" && isOver(draft, task));
+  const ended = tasks.filter((task) => task.desiredState === "remove" && canBeDeleted(draft, task));
   const due = [...ended, ...findExcessHistory(draft, service, tasks)];
   const gone = due.slice(0, limits.taskDeletionsPerCycleMax);
   const homes = getHomesToSave(gone, { view: draft, service, tasks });
@@ -41,16 +41,16 @@ function orphanOnRemovedNodes(
   // Check the in-memory index first, so that the usual case does not read the node row.
   const isOnRemovedNode = ({ nodeId }: Task): boolean =>
     nodeId !== undefined && clusterIndex.fleet.get(nodeId) === undefined && draft.node(nodeId) === undefined;
-  const left = tasks.filter((task) => isAssigned(task) && !isTerminal(task) && isOnRemovedNode(task));
-  for (const task of left) if (budget.spend(task)) draft.put("task", markOrphaned(task, now));
-  return left.length === 0;
+  const tasksToOrphan = tasks.filter((task) => isAssigned(task) && !isTerminal(task) && isOnRemovedNode(task));
+  for (const task of tasksToOrphan) if (budget.spend(task)) draft.put("task", markOrphaned(task, now));
+  return tasksToOrphan.length === 0;
 }
 
 /** Deletes removed networks once no task or service has an address on them. */
 export function reapNetworks(draft: Draft): void {
   for (const network of draft.find("network", "removed", "yes")) {
-    const held = draft.find("task", "network", network.id).some((task) => !isTerminal(task));
-    if (!held && !draft.has("service", "network", network.id)) draft.drop("network", network.id);
+    const isInUse = draft.find("task", "network", network.id).some((task) => !isTerminal(task));
+    if (!isInUse && !draft.has("service", "network", network.id)) draft.drop("network", network.id);
   }
 }
 
@@ -83,7 +83,7 @@ export function orphanTasks(
   return never;
 }
 
-function isOver(draft: Draft, task: Task): boolean {
+function canBeDeleted(draft: Draft, task: Task): boolean {
   const unplaced = !isAssigned(task);
   return unplaced || isTerminal(task) || task.nodeId === undefined || draft.node(task.nodeId) === undefined;
 }
@@ -95,10 +95,10 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   if (limit < 0) return [];
   const dead = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
   if (dead.length <= limit) return [];
-  const slotOf = (task: Task) => getSlotKey(service, task);
-  const filled = new Set(tasks.filter(isDesiredAlive).map(slotOf));
-  return [...Map.groupBy(dead, slotOf)].flatMap(([slot, history]) => {
-    const spare = history.sort(byEnd).slice(0, Math.max(0, history.length - limit));
+  const getTaskSlot = (task: Task) => getSlotKey(service, task);
+  const filled = new Set(tasks.filter(isDesiredAlive).map(getTaskSlot));
+  return [...Map.groupBy(dead, getTaskSlot)].flatMap(([slot, history]) => {
+    const spare = history.sort(byAge).slice(0, Math.max(0, history.length - limit));
     const required = findRequiredTask(service, history);
     // If the slot has no task that should be running, keep its last terminated task as evidence that the slot has
     // already run.
@@ -120,6 +120,6 @@ function findRequiredTask(service: Service, history: readonly Task[]): Task | un
   return history.findLast((task) => task.byUpdate === true && task.meta.createdAt >= updateStatus.startedAt);
 }
 
-function byEnd(left: Task, right: Task): number {
-  return left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1);
+function byAge(tasksToOrphan: Task, right: Task): number {
+  return tasksToOrphan.meta.createdAt - right.meta.createdAt || (tasksToOrphan.id < right.id ? -1 : 1);
 }

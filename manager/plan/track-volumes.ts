@@ -40,7 +40,8 @@ export function trackVolumes(draft: Draft, now: Instant, errors: PlanErrors): vo
 
 function trackChange(draft: Draft, change: Change, now: Instant): void {
   if (change.table === "task" && change.row !== undefined) trackTask(draft, change.row, now);
-  else if (change.table === "service" && change.row?.removedAt !== undefined) rememberHomes(draft, [change.row], now);
+  else if (change.table === "service" && change.row?.removedAt !== undefined)
+    storeInferredCopies(draft, [change.row], now);
   else if (change.table === "volume" && change.row !== undefined) trackCopy(draft, change.row, now);
   else if (change.table === "volumeReport") trackReport(draft, asId(change.id), now);
   else if (change.table === "node") trackNode(draft, asId(change.id), now);
@@ -67,7 +68,7 @@ function trackTask(draft: Draft, task: Task, now: Instant): void {
  * For nodes that do not report volumes, stores the volume copies that are inferred from tasks and services, before
  * those tasks and services are deleted.
  */
-function rememberHomes(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
+function storeInferredCopies(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
   const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
   for (const service of services) {
     for (const copy of assumeUnreportedCopies(draft, service, { now, findNode })) draft.put("volume", copy);
@@ -77,10 +78,11 @@ function rememberHomes(draft: Draft, services: Iterable<Service>, now: Instant, 
 function trackNode(draft: Draft, id: NodeId, now: Instant): void {
   const [before, node] = [draft.before("node", id), draft.node(id)];
   if (before === undefined) return;
-  if (node === undefined && draft.volumeReport(id) === undefined) rememberHomes(draft, draft.services(), now, before);
+  if (node === undefined && draft.volumeReport(id) === undefined)
+    storeInferredCopies(draft, draft.services(), now, before);
   const hasLeft = node === undefined || (node.status.state === "down" && before.status.state !== "down");
-  if (hasLeft) for (const copy of draft.find("volume", "node", id)) followRejoin(draft, copy, now);
-  if (node === undefined) dropUnneeded(draft, id);
+  if (hasLeft) for (const copy of draft.find("volume", "node", id)) mergeRejoinedCopies(draft, copy, now);
+  if (node === undefined) dropUnneededCopies(draft, id);
 }
 
 function trackReport(draft: Draft, id: NodeId, now: Instant): void {
@@ -91,15 +93,15 @@ function trackReport(draft: Draft, id: NodeId, now: Instant): void {
   // volumes.
   for (const previous of [...draft.nodes()]) {
     if (previous.status.state !== "down" || getHostname(previous) !== getHostname(node)) continue;
-    if (draft.volumeReport(previous.id) === undefined) rememberHomes(draft, draft.services(), now, previous);
+    if (draft.volumeReport(previous.id) === undefined) storeInferredCopies(draft, draft.services(), now, previous);
   }
-  for (const copy of draft.find("volume", "node", id)) followRejoin(draft, copy, now);
+  for (const copy of draft.find("volume", "node", id)) mergeRejoinedCopies(draft, copy, now);
 }
 
 function trackCopy(draft: Draft, copy: Volume, now: Instant): void {
   // If the node's report row was also written in this cycle, `trackReport` handles all of its volumes together.
   if (draft.before("volume", copy.id) === undefined && !draft.touched("volumeReport", copy.nodeId)) {
-    followRejoin(draft, copy, now);
+    mergeRejoinedCopies(draft, copy, now);
   }
 }
 
@@ -107,7 +109,7 @@ function trackCopy(draft: Draft, copy: Volume, now: Instant): void {
  * After a host has rejoined with a new node ID, merges the two rows that describe the same volume under the old and the
  * new ID.
  */
-function followRejoin(draft: Draft, { id, name, hostname }: Volume, now: Instant): void {
+function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: Instant): void {
   if (draft.volume(id) === undefined) return;
   const onHost = draft.find("volume", "host", `${hostname}/${name}`);
   const hasLeft = (copy: Volume): boolean =>
@@ -142,13 +144,13 @@ function isSameCopy(previous: Volume, current: Volume): boolean {
 }
 
 /** Deletes the volume rows of a removed node, except for copies that a task might have to wait for. */
-function dropUnneeded(draft: Draft, nodeId: NodeId): void {
+function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
   if (draft.volumeReport(nodeId) !== undefined) draft.drop("volumeReport", nodeId);
   const copies = draft.find("volume", "node", nodeId);
   if (copies.length === 0) return;
-  const usersOf = createUserLookup(draft);
+  const findUsers = createUserLookup(draft);
   for (const copy of copies) {
-    const users = usersOf(copy);
+    const users = findUsers(copy);
     const isDisposable = users.length > 0 && !users.some(followsVolumes);
     if (!holdsData(copy) || isDisposable) draft.drop("volume", copy.id);
   }

@@ -35,8 +35,8 @@ export class SnapshotDecoder {
     if (this.#bufferedBytes < this.#neededBytes) return;
     const bytes = concatBytes(this.#buffered, this.#bufferedBytes);
     let at = 0;
-    let field = fieldAt(bytes, at);
-    for (; field !== undefined && field.end <= bytes.length; field = fieldAt(bytes, at)) {
+    let field = readFieldHeader(bytes, at);
+    for (; field !== undefined && field.end <= bytes.length; field = readFieldHeader(bytes, at)) {
       this.#decodeField(field.tag, bytes.subarray(field.start, field.end));
       at = field.end;
     }
@@ -77,7 +77,7 @@ interface Field {
 }
 
 /** Returns undefined if the field's tag and length are incomplete. */
-function fieldAt(bytes: Uint8Array, at: number): Field | undefined {
+function readFieldHeader(bytes: Uint8Array, at: number): Field | undefined {
   const tag = bytes[at];
   if (tag === undefined) return undefined;
   if (tag !== changeTag && tag !== sharedTag) throw new Error(`the snapshot contains the unknown field tag ${tag}`);

@@ -145,7 +145,7 @@ export class VolumeLocator {
     const chosen = candidates.filter((onNode) => onNode.some(({ isChosen }) => isChosen === true));
     const [first, second] = chosen.length > 0 ? chosen : candidates;
     if (first === undefined) {
-      const places = volumes.map(({ withData }) => `${withData[0]?.name} on ${this.#hostList(withData)}`);
+      const places = volumes.map(({ withData }) => `${withData[0]?.name} on ${this.#formatHosts(withData)}`);
       const fix = 'copy them to one node, then run "skein volume use VOLUME --node NODE" for each';
       return { kind: "wait", reason: `no node has all volumes of the task (${places.join("; ")}); ${fix}` };
     }
@@ -155,7 +155,7 @@ export class VolumeLocator {
       return this.#locateCopies(second === undefined ? first : (usable ?? first));
     }
     const names = [...new Set(first.map(({ name }) => name))].join(" ");
-    const hosts = this.#hostList(candidates.flat());
+    const hosts = this.#formatHosts(candidates.flat());
     const fix = `compare the copies with "skein volume inspect ${names}", then choose with "skein volume use ${names} --node NODE"`;
     return { kind: "wait", reason: `volume ${names} has data on several nodes (${hosts}); ${fix}` };
   }
@@ -192,7 +192,7 @@ export class VolumeLocator {
     if (claimed !== undefined) return this.#locateCopies(copies.filter(({ nodeId }) => nodeId === claimed.nodeId));
     const [first] = copies;
     if (first === undefined || copies.some(({ nodeId }) => this.#isAllowed(nodeId))) return anywhere;
-    const reason = `volume ${first.name} has data only on nodes that the constraints exclude (${this.#hostList(copies)})`;
+    const reason = `volume ${first.name} has data only on nodes that the constraints exclude (${this.#formatHosts(copies)})`;
     return { kind: "wait", reason: `${reason}; ${abandonHint([first.name], "NODE")}` };
   }
 
@@ -251,9 +251,9 @@ export class VolumeLocator {
   }
 
   #mountedVolume(source: string, slot: number): MountedVolume {
-    const nameFor = (number: number) =>
-      expandVolumeName(source, getNextTask(this.#service, number), getTemplateNode(placeholder, undefined));
-    const isPerSlot = source.includes("{{") && nameFor(slot) !== nameFor(slot + 1);
+    const getNameForSlot = (number: number) =>
+      expandVolumeName(source, getNextTask(this.#service, number), getTemplateNode(placeholderNodeId, undefined));
+    const isPerSlot = source.includes("{{") && getNameForSlot(slot) !== getNameForSlot(slot + 1);
     const known = isPerSlot ? undefined : this.#mounted.get(source);
     if (known !== undefined) return known;
     const copies = this.#getCopies(source, slot)
@@ -282,7 +282,7 @@ export class VolumeLocator {
   #getCopies(source: string, slot: number): Volume[] {
     const task = getNextTask(this.#service, slot);
     if (!/\{\{.*Node/s.test(source)) {
-      const name = expandVolumeName(source, task, getTemplateNode(placeholder, undefined));
+      const name = expandVolumeName(source, task, getTemplateNode(placeholderNodeId, undefined));
       return name === undefined ? [] : [...this.#view.volumesNamed(name)];
     }
     const prefix = source.slice(0, source.indexOf("{{")).trimEnd();
@@ -315,15 +315,15 @@ export class VolumeLocator {
     return isActive && getAvailability(this.#view, copy) === "available";
   }
 
-  #hostList(copies: readonly Volume[]): string {
+  #formatHosts(copies: readonly Volume[]): string {
     const byNode = new Map(copies.map((copy) => [copy.nodeId, copy]));
     const suffix = (copy: Volume): string => (this.#view.node(copy.nodeId) === undefined ? " (removed)" : "");
-    return shortList([...byNode.values()].map((copy) => `${copy.hostname || copy.nodeId}${suffix(copy)}`));
+    return formatShortList([...byNode.values()].map((copy) => `${copy.hostname || copy.nodeId}${suffix(copy)}`));
   }
 }
 
 /** A dummy node ID for expanding templates that do not refer to the node. */
-const placeholder = "node" as NodeId;
+const placeholderNodeId = "node" as NodeId;
 
 /** Returns the node whose volume copy is claimed by this task's slot, or an empty list if there is no claim. */
 function getClaim(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
@@ -333,10 +333,10 @@ function getClaim(task: Task, isKept: (slot: number) => boolean): readonly NodeI
 }
 
 function waitForReports(hostnames: readonly string[]): VolumeLocation {
-  return { kind: "wait", reason: `waiting for the volume report of ${shortList(hostnames)}`, isBrief: true };
+  return { kind: "wait", reason: `waiting for the volume report of ${formatShortList(hostnames)}`, isBrief: true };
 }
 
-function shortList(names: readonly string[]): string {
+function formatShortList(names: readonly string[]): string {
   const shown = names.toSorted().slice(0, 5).join(", ");
   return names.length > 5 ? `${shown} and ${names.length - 5} more` : shown;
 }

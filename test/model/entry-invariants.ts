@@ -1,6 +1,6 @@
 import { times } from "../../base/limit.ts";
 import { countTasks } from "../../manager/api/convert/service.ts";
-import { isFurther } from "../../manager/plan/reconcile/action.ts";
+import { isLaterState } from "../../manager/plan/reconcile/action.ts";
 import { isFenced } from "../../manager/plan/reconcile/down-node.ts";
 import { isOutdated } from "../../manager/plan/reconcile/outdated.ts";
 import type { TestLeader } from "../../manager/plan/scenario/leader.ts";
@@ -46,7 +46,7 @@ function checkStateAdvances(old: Task, task: Task): void {
   const [from, to] = [old.status.state, task.status.state];
   assertInvariant(compareStates(to, from) >= 0, `${task.id} went back from ${from} to ${to}`);
   assertInvariant(
-    !isFurther(task.desiredState, old.desiredState),
+    !isLaterState(task.desiredState, old.desiredState),
     `the desired state of ${task.id} went back to ${task.desiredState}`,
   );
   assertInvariant(old.nodeId === undefined || old.nodeId === task.nodeId, `${task.id} changed its node`);

@@ -93,7 +93,7 @@ function toRowChange<Table extends TableName>(
 function describeRowChange<Row extends object>(
   type: SwarmEvent["Type"],
   rows: RowChange<Row>,
-  nameOf: (row: Row) => string,
+  getName: (row: Row) => string,
   getAttributes: (row: Row) => Record<string, string>,
 ): EventDescription | undefined {
   const before = ifVisible(rows.before);
@@ -101,15 +101,15 @@ function describeRowChange<Row extends object>(
   if (after === undefined) {
     return before === undefined
       ? undefined
-      : { type, action: "remove", attributes: { name: nameOf(before), ...getStackLabels(before) } };
+      : { type, action: "remove", attributes: { name: getName(before), ...getStackLabels(before) } };
   }
   if (before === undefined)
-    return { type, action: "create", attributes: { name: nameOf(after), ...getStackLabels(after) } };
+    return { type, action: "create", attributes: { name: getName(after), ...getStackLabels(after) } };
   return {
     type,
     action: "update",
     attributes: {
-      name: nameOf(after),
+      name: getName(after),
       ...getStackLabels(after),
       ...diffAttributes(getAttributes(before), getAttributes(after)),
     },

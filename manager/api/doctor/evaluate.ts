@@ -52,14 +52,14 @@ function evaluatePair(
   report: Report,
 ): void {
   const reversed: Pair = [pair[1], pair[0]];
-  const resultOf = (kind: ProbeKind, [from, to]: Pair = pair): ProbeResult | undefined =>
+  const findResult = (kind: ProbeKind, [from, to]: Pair = pair): ProbeResult | undefined =>
     results.get(from)?.find((result) => result.kind === kind && result.peer === to.id);
   const portProblem = (port: "Data" | "Encrypted", [from, to]: Pair): Problem | undefined =>
-    describeProbeFailure(resultOf(`send${port}`, [from, to]), getNodeName(to)) ??
-    describeProbeFailure(resultOf(`receive${port}`, [to, from]), getNodeName(to));
+    describeProbeFailure(findResult(`send${port}`, [from, to]), getNodeName(to)) ??
+    describeProbeFailure(findResult(`receive${port}`, [to, from]), getNodeName(to));
 
   const data = portProblem("Data", pair);
-  if (needsDataPort && resultOf("sendData") !== undefined) {
+  if (needsDataPort && findResult("sendData") !== undefined) {
     const limited = data && {
       ...data,
       cause: `${data.cause}; only unencrypted networks need this port`,
@@ -69,7 +69,7 @@ function evaluatePair(
   }
   // WireGuard works as long as one of the two peers is reachable, so the port is checked only to explain a WireGuard
   // failure.
-  const wireguard = resultOf("wireguard");
+  const wireguard = findResult("wireguard");
   const broken = describeProbeFailure(wireguard, getNodeName(pair[1]));
   const closed = broken && portProblem("Encrypted", pair);
   const isPeerFault = broken && !closed && portProblem("Encrypted", reversed);
@@ -79,7 +79,7 @@ function evaluatePair(
     ? !data && !portProblem("Data", reversed)
     : wireguard !== undefined && !broken;
   if (!isTunnelWorking) return;
-  for (const result of [resultOf("mesh"), resultOf("fullPacket")]) {
+  for (const result of [findResult("mesh"), findResult("fullPacket")]) {
     if (result !== undefined)
       report.add(probeKinds[result.kind], pair, describeProbeFailure(result, getNodeName(pair[1])));
   }

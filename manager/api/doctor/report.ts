@@ -44,9 +44,9 @@ export class Report {
       Warnings: this.#counts.get(`${Check} warning`) ?? 0,
       Errors: this.#counts.get(`${Check} error`) ?? 0,
     }));
-    const keyOf = (candidate: Finding): string =>
+    const getSortKey = (candidate: Finding): string =>
       [candidate.Severity, doctorChecks.indexOf(candidate.Check), candidate.Node, candidate.To].join(" ");
-    const Findings = this.#findings.toSorted((left, right) => (keyOf(left) < keyOf(right) ? -1 : 1));
+    const Findings = this.#findings.toSorted((left, right) => (getSortKey(left) < getSortKey(right) ? -1 : 1));
     return { Healthy: Checks.every(({ Errors }) => Errors === 0), ...size, Checks, Findings, Omitted: this.#omitted };
   }
 }

@@ -83,10 +83,16 @@ async function proxy(proxyRequest: ProxyRequest, response: ServerResponse): Prom
 async function serveFiltered(proxyRequest: ProxyRequest, response: ServerResponse): Promise<void> {
   const { engine, url } = await resolveTarget(proxyRequest);
   if (response.destroyed) return;
-  const gone = new AbortController();
-  response.once("close", () => gone.abort());
+  const cancellation = new AbortController();
+  response.once("close", () => cancellation.abort());
   const headers = getEndToEndHeaders(proxyRequest.request.headers);
-  const respond = await engine.relay({ method: "GET", url, headers, body: new Uint8Array(), signal: gone.signal });
+  const respond = await engine.relay({
+    method: "GET",
+    url,
+    headers,
+    body: new Uint8Array(),
+    signal: cancellation.signal,
+  });
   writeResponse(response, respond, "GET");
 }
 

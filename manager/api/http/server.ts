@@ -247,10 +247,10 @@ function registerRoutes(
   );
   acceptUploads(app);
   const handler = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
-    const gone = new AbortController();
-    const abort = (): void => gone.abort(clientDisconnectedError);
+    const cancellation = new AbortController();
+    const abort = (): void => cancellation.abort(clientDisconnectedError);
     reply.raw.once("close", abort);
-    const incoming = { request, caller: authenticate(request.raw), signal: gone.signal };
+    const incoming = { request, caller: authenticate(request.raw), signal: cancellation.signal };
     const response = await dispatchRequest(incoming, serve).catch((error: unknown) => {
       deniedRequests.record(incoming.caller, request, error);
       return toErrorResponse(error, log, { isRepeatable: isIdempotent(request) });

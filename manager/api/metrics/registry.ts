@@ -99,13 +99,14 @@ export class Metrics {
     // A host that rejoined has two node entries with the same hostname. Label the old entry by ID, so that it does not
     // overwrite the samples of the live node.
     const previous = findPreviousEntries(view.nodes());
-    const nameOf = (node: Node): string => (previous.has(node) ? node.id : (node.description?.hostname ?? node.id));
+    const getNodeLabel = (node: Node): string =>
+      previous.has(node) ? node.id : (node.description?.hostname ?? node.id);
     for (const [id, { reachable }] of manager.managerStates()) {
       const node = view.node(id);
-      gauges.reachable.set({ node: node === undefined ? id : nameOf(node) }, reachable ? 1 : 0);
+      gauges.reachable.set({ node: node === undefined ? id : getNodeLabel(node) }, reachable ? 1 : 0);
     }
     for (const node of view.nodes()) {
-      const name = nameOf(node);
+      const name = getNodeLabel(node);
       for (const directory of getExhaustedDirectories(node)) gauges.diskFull.set({ node: name, directory }, 1);
     }
     const services = listVisibleServices(view);

@@ -111,8 +111,8 @@ interface NamedObject {
  */
 function requireOwnStack(caller: Caller, kind: string, object: NamedObject, all: View): void {
   if (caller.stacks === undefined) return;
-  const given = getStack(kind, object.Labels);
-  const stack = given || (findStackByPrefix(caller, object.Name) ?? caller.stacks[0] ?? "");
+  const labelledStack = getStack(kind, object.Labels);
+  const stack = labelledStack || (findStackByPrefix(caller, object.Name) ?? caller.stacks[0] ?? "");
   if (!caller.stacks.includes(stack) || isNamedAfter(stack, object.Name, listStacks(all))) {
     requireOwnLabels(caller, kind, object);
     return;
@@ -151,8 +151,8 @@ interface SpecContext extends Views {
  */
 function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecContext): void {
   const { all, visible, before } = rows;
-  const isPlaced = before !== undefined && isSame(parseAffinity(before.Labels), parseAffinity(spec.Labels));
-  if (caller.stacks !== undefined && !isPlaced) requireOwnAffinityTargets(caller, spec, rows);
+  const hasSameAffinity = before !== undefined && isSame(parseAffinity(before.Labels), parseAffinity(spec.Labels));
+  if (caller.stacks !== undefined && !hasSameAffinity) requireOwnAffinityTargets(caller, spec, rows);
   // A deployer may scale and relabel a service that an admin set up, as long as its containers stay the same.
   const isUnchanged = before !== undefined && isSame(getContainerInputs(before, all), getContainerInputs(spec, all));
   if (!isUnchanged) requireVisible(spec, visible);
@@ -206,7 +206,7 @@ function mayBeOfOtherStack(caller: Caller, name: string): boolean {
 
 /** An alias or a hostname must not take over the DNS name of another stack's service. */
 function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, before }: SpecContext): void {
-  const attachmentsOf = (candidate: ServiceSpec | undefined) => [
+  const getAttachments = (candidate: ServiceSpec | undefined) => [
     ...(candidate?.Networks ?? []),
     ...(candidate?.TaskTemplate.Networks ?? []),
   ];
@@ -216,10 +216,10 @@ function requireOwnAliases(caller: Caller, spec: ServiceSpec, { all, visible, be
   // and an existing service keeps its aliases and hostname.
   const expected = new Set([
     spec.Name.slice(stack.length + 1),
-    ...attachmentsOf(before).flatMap(({ Aliases = [] }) => Aliases),
+    ...getAttachments(before).flatMap(({ Aliases = [] }) => Aliases),
     previousHostname,
   ]);
-  for (const { Target, Aliases = [] } of attachmentsOf(spec)) {
+  for (const { Target, Aliases = [] } of getAttachments(spec)) {
     const network = visible.network(asId(Target)) ?? visible.networkByName(Target);
     const isShared = network?.spec.Labels[stackLabel] === undefined;
     const isDenied = (alias: string): boolean => {

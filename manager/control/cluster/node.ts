@@ -158,14 +158,19 @@ function rejectOtherIpFamily(draft: Draft, address: string): void {
  * it must not overlap any swarm network or host network.
  */
 function allocateFreeNodeIndex(draft: Draft): number {
-  let foreign: ReadonlySet<number> | undefined;
-  const isForeign = (block: number): boolean => {
+  let conflictingBlocks: ReadonlySet<number> | undefined;
+  const isConflictingBlock = (block: number): boolean => {
     // If nodes already use this address block, it was free when they joined, and networks created since then avoid it.
     if (block === 0 || draft.has("node", "block", `${block}`)) return false;
-    foreign ??= findConflictingBlocks(getCluster(draft).meshPool, [...listSubnets(draft), ...listHostNetworks(draft)]);
-    return foreign.has(block);
+    conflictingBlocks ??= findConflictingBlocks(getCluster(draft).meshPool, [
+      ...listSubnets(draft),
+      ...listHostNetworks(draft),
+    ]);
+    return conflictingBlocks.has(block);
   };
-  return allocateNodeIndex((slice) => draft.has("node", "slice", `${slice}`) || isForeign(getMeshBlock(slice)));
+  return allocateNodeIndex(
+    (slice) => draft.has("node", "slice", `${slice}`) || isConflictingBlock(getMeshBlock(slice)),
+  );
 }
 
 /** Returns the latest time at which any currently issued node certificate can expire. */

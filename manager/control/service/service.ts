@@ -44,7 +44,7 @@ export function createService(
     const deployed = asComposeSpec(draft, existing, command.spec);
     if (deployed === undefined) throw new SkeinError("EXISTS", { kind: "service", name });
     const replacement = { ...command, spec: deployed, registryAuthFrom: "spec" } as const;
-    const { warnings } = replaceUnseen(draft, existing, replacement, context);
+    const { warnings } = overwriteConcurrentChange(draft, existing, replacement, context);
     return { id: existing.id, warnings };
   }
   const scaled = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
@@ -73,7 +73,7 @@ export function updateService(
   if (deployed === undefined) requireInSequence(draft, "service", service, command.version);
   if (command.rollback) return rollBack(draft, service, { now: context.now, by: command.by });
   if (deployed !== undefined && !isInSequence(draft, "service", service, command.version))
-    return replaceUnseen(draft, service, { ...command, spec: deployed }, context);
+    return overwriteConcurrentChange(draft, service, { ...command, spec: deployed }, context);
   const reruns = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
   const result = replaceSpec(draft, service, command, context);
   const updated = requireRow(draft, "service", service.id);
@@ -92,7 +92,12 @@ function hasUnseenRun(draft: Draft, service: Service, version: number): boolean 
  * Overwrites a spec that changed after the caller read it. If two deploys with different compose files run
  * concurrently, the later deploy wins and gets a warning.
  */
-function replaceUnseen(draft: Draft, service: Service, command: Replacement, context: Context): CommandResult {
+function overwriteConcurrentChange(
+  draft: Draft,
+  service: Service,
+  command: Replacement,
+  context: Context,
+): CommandResult {
   const { warnings } = replaceSpec(draft, service, command, context);
   if (draft.get("service", service.id)?.spec === service.spec) return { warnings };
   if (command.overwrite === false) throw new SkeinError("OUT_OF_SEQUENCE", {});

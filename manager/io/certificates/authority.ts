@@ -81,7 +81,7 @@ export async function issueCertificate(
     rootCertificate: roots,
     // The leader comes first, so that the new node connects to it.
     managers: [...leader.managers].sort(
-      (left, grant) => Number(grant.nodeId === port.self) - Number(left.nodeId === port.self),
+      (left, right) => Number(right.nodeId === port.self) - Number(left.nodeId === port.self),
     ),
   };
 }
@@ -122,12 +122,12 @@ async function identifyByExpiredCertificate(
   leader: Leader,
 ): Promise<Identity> {
   const { verifyPresentedCertificate } = await import("../../ca/io/presented-certificate.ts");
-  const shown = verifyPresentedCertificate(request.expiredCertificate ?? "", publicKey, cluster);
-  const { identity } = shown;
+  const presented = verifyPresentedCertificate(request.expiredCertificate ?? "", publicKey, cluster);
+  const { identity } = presented;
   if (identity.clusterId !== cluster.id) {
     throw new SkeinError("FORBIDDEN", { reason: "the certificate belongs to another swarm" });
   }
-  shown.requireLatest(leader.view().node(identity.nodeId)?.certificate);
+  presented.requireLatest(leader.view().node(identity.nodeId)?.certificate);
   return identity;
 }
 
@@ -155,8 +155,8 @@ async function buildCertificateRecord({
     import("../../ca/io/presented-certificate.ts"),
     import("../../ca/io/certificate.ts"),
   ]);
-  const shown = getCallerIdentity(call) === undefined ? undefined : call.getAuthContext().sslPeerCertificate?.raw;
-  const keys = [...(shown === undefined ? [] : [keyDigestOf(shown)]), keyDigest(publicKey)];
+  const presented = getCallerIdentity(call) === undefined ? undefined : call.getAuthContext().sslPeerCertificate?.raw;
+  const keys = [...(presented === undefined ? [] : [keyDigestOf(presented)]), keyDigest(publicKey)];
   return { record: { issuedAt: now, keys }, tls: describeTls(roots) };
 }
 

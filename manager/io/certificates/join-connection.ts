@@ -50,7 +50,7 @@ export class JoinConnection {
   /** Throws SkeinError UNKNOWN unless the peer has a valid manager certificate signed by this root CA (PEM). */
   verifyManager(root: string): void {
     const peer = this.#socket.getPeerX509Certificate();
-    const chain = peer === undefined ? undefined : chainTo(new X509Certificate(root), peer);
+    const chain = peer === undefined ? undefined : buildChain(new X509Certificate(root), peer);
     if (peer === undefined || chain === undefined)
       throw untrustedCertificateError("it is not signed by the swarm's root CA");
     const now = realClock.now();
@@ -104,7 +104,7 @@ export class JoinConnection {
  * Returns the certificate chain from the peer to the root CA, inclusive, or undefined if there is no valid chain.
  * During a CA rotation, the chain includes an intermediate certificate.
  */
-function chainTo(root: X509Certificate, peer: X509Certificate): readonly X509Certificate[] | undefined {
+function buildChain(root: X509Certificate, peer: X509Certificate): readonly X509Certificate[] | undefined {
   const chain = [peer];
   for (let certificate = peer; chain.length <= chainLengthMax; chain.push(certificate)) {
     if (certificate.checkIssued(root) && certificate.verify(root.publicKey)) return [...chain, root];

@@ -59,10 +59,10 @@ export class AssignmentStream {
 
   /** `isIncremental` comes from the `incremental` field of the worker's Hello message. */
   constructor(
-    held: readonly AssignmentBucket[] = [],
+    workerBuckets: readonly AssignmentBucket[] = [],
     { isIncremental = false }: { readonly isIncremental?: boolean } = {},
   ) {
-    this.#workerDigests = new Map(held.map(({ name, digest }) => [name, digest]));
+    this.#workerDigests = new Map(workerBuckets.map(({ name, digest }) => [name, digest]));
     this.#isIncremental = isIncremental;
   }
 
@@ -76,11 +76,11 @@ export class AssignmentStream {
 
   /** Returns the messages that bring the worker up to date with `all`, or an empty list if nothing differs. */
   next(all: DesiredAssignments): readonly AssignmentPart[] {
-    const desired = { ...all, own: this.#isIncremental ? this.#withinPayloadLimit(all.own) : all.own };
+    const desired = { ...all, own: this.#isIncremental ? this.#applyPayloadLimit(all.own) : all.own };
     const { own, shared } = desired;
     const payloadsFollow = own !== all.own;
-    const difference = this.#own === undefined ? undefined : this.#difference(this.#own, desired);
-    const { groups, keys, kept } = difference ?? this.#fullSet(desired);
+    const difference = this.#own === undefined ? undefined : this.#computeDelta(this.#own, desired);
+    const { groups, keys, kept } = difference ?? this.#buildFullSet(desired);
     const isSameState = payloadsFollow === this.#payloadsFollow;
     this.#own = own;
     this.#shared = new Map(shared.map((part) => [part, part.version]));
@@ -110,7 +110,7 @@ export class AssignmentStream {
    * later sets. The worker applies a set atomically, so large configs on a slow link would otherwise delay every other
    * change for this node.
    */
-  #withinPayloadLimit(own: Assignments): Assignments {
+  #applyPayloadLimit(own: Assignments): Assignments {
     if (own === this.#own) return own;
     const missing: (readonly [string, SecretOrConfigItem])[] = [];
     for (const [key, item] of own) {
@@ -118,15 +118,15 @@ export class AssignmentStream {
       if (!(this.#own?.has(key) ?? this.#isOnWorker(key, item))) missing.push([key, item]);
     }
     let bytes = 0;
-    const later = missing
+    const deferred = missing
       .sort(([, left], [, right]) => left.data.length - right.data.length)
       .filter(([, { data }], at) => {
         bytes += data.length;
         return at > 0 && bytes > payloadBytesMax;
       });
-    if (later.length === 0) return own;
+    if (deferred.length === 0) return own;
     const now = new Map(own);
-    for (const [key] of later) now.delete(key);
+    for (const [key] of deferred) now.delete(key);
     return now;
   }
 
@@ -137,7 +137,7 @@ export class AssignmentStream {
     return this.#workerDigests.has(key) && this.#workerDigests.get(key) === digestJson(item);
   }
 
-  #fullSet({ own, shared }: DesiredAssignments): Delta {
+  #buildFullSet({ own, shared }: DesiredAssignments): Delta {
     const groups: SharedGroup[] = [];
     const kept: string[] = [];
     for (const bucket of shared.flatMap((part) => [...getBuckets(part)])) {
@@ -157,7 +157,7 @@ export class AssignmentStream {
    * Computes the delta to send. Returns undefined if the worker's copy of the shared assignments is too old to compute
    * a delta from.
    */
-  #difference(before: Assignments, { own, shared }: DesiredAssignments): Delta | undefined {
+  #computeDelta(before: Assignments, { own, shared }: DesiredAssignments): Delta | undefined {
     const groups: SharedGroup[] = [];
     const keys = new Set<string>();
     for (const part of shared) {

@@ -70,7 +70,7 @@ export class Session {
   /** Resolves when the changes caused by the worker's last message are committed. */
   #lastCommit: Promise<void> = Promise.resolve();
   #welcomed = false;
-  #full = false;
+  #isBufferFull = false;
   #ended = false;
   #managersSent: ManagerAddresses = [];
 
@@ -93,7 +93,7 @@ export class Session {
       }
     });
     call.on("drain", () => {
-      this.#full = false;
+      this.#isBufferFull = false;
       this.update();
     });
     call.on("end", () => {
@@ -111,7 +111,8 @@ export class Session {
   /** Sends the worker its changed assignments. Called after every entry that may affect the worker. */
   update(): void {
     const stream = this.#stream;
-    if (stream === undefined || !this.#welcomed || this.#full || this.#ended || !this.#port.isCaughtUp()) return;
+    if (stream === undefined || !this.#welcomed || this.#isBufferFull || this.#ended || !this.#port.isCaughtUp())
+      return;
     this.#isBehind = this.#sender?.isIdle === false;
     if (this.#isBehind) return;
     const desired = this.#port.getAssignments(this.node);
@@ -132,7 +133,7 @@ export class Session {
   send(message: ManagerMessage, done?: (error?: Error | null) => void): void {
     // Write even if the buffer is full, because unlike assignments, this message cannot be recomputed later. Assignment
     // updates wait for the buffer to drain.
-    if (!this.#ended && !this.#call.write(message, done)) this.#full = true;
+    if (!this.#ended && !this.#call.write(message, done)) this.#isBufferFull = true;
   }
 
   /** Ends the stream with this error as its status, so that the worker connects to another manager or leaves the swarm. */
@@ -190,21 +191,21 @@ export class Session {
   }
 
   #startAssignments(inventory: readonly skein.v1.Shelf.$Properties[]): void {
-    const held = inventory.map(({ name, digest }) => ({ name: name ?? "", digest: digest ?? "" }));
-    this.#stream = new AssignmentStream(held, { isIncremental: this.#sender !== undefined });
+    const workerBuckets = inventory.map(({ name, digest }) => ({ name: name ?? "", digest: digest ?? "" }));
+    this.#stream = new AssignmentStream(workerBuckets, { isIncremental: this.#sender !== undefined });
     this.update();
   }
 
   #handleReports(message: NonNullable<WorkerMessage["reports"]>): void {
     const sequence = message.sequence ?? 0;
-    const given = message.reports ?? [];
+    const rawReports = message.reports ?? [];
     const { reportsPerMessageMax: max } = limits;
-    if (given.length > max) {
+    if (rawReports.length > max) {
       throw new SkeinError("BAD_REQUEST", {
-        reason: `${given.length} reports in one message; at most ${max} are allowed`,
+        reason: `${rawReports.length} reports in one message; at most ${max} are allowed`,
       });
     }
-    const reports = given.map(parseReport);
+    const reports = rawReports.map(parseReport);
     this.#observe({ kind: "reports", nodeId: this.node, reports }, () => this.send({ reportsTaken: { sequence } }));
   }
 

@@ -13,7 +13,7 @@ export class Sessions {
   readonly #assigner: Assigner;
   readonly #sessions = new Map<NodeId, Session>();
   #urgent = new Set<NodeId>();
-  #due: NodeJS.Immediate | undefined;
+  #urgentFlush: NodeJS.Immediate | undefined;
   /** Nodes with deferrable changes, and the timer that flushes them. */
   #deferred = new Set<NodeId>();
   #deferredTimer: NodeJS.Timeout | undefined;
@@ -74,18 +74,23 @@ export class Sessions {
    */
   onCommit(changes: readonly CommittedChange[]): void {
     if (this.#closed) return;
-    const { nodes, deferrable: patient, affectsAll: everybody, canWait } = this.#assigner.onCommit(changes);
+    const {
+      nodes,
+      deferrable: deferrableNodes,
+      affectsAll: affectsAllNodes,
+      canWait,
+    } = this.#assigner.onCommit(changes);
     this.#drains.committed(changes);
-    for (const node of nodes) (patient.has(node) ? this.#deferred : this.#urgent).add(node);
-    if (this.#urgent.size > 0) this.#due ??= setImmediate(() => this.#flushUrgent());
+    for (const node of nodes) (deferrableNodes.has(node) ? this.#deferred : this.#urgent).add(node);
+    if (this.#urgent.size > 0) this.#urgentFlush ??= setImmediate(() => this.#flushUrgent());
     if (this.#deferred.size > 0)
       this.#deferredTimer ??= setTimeout(() => this.#flushDeferred(), this.#debounce.begin(performance.now()));
-    if (everybody) this.#broadcast.request(canWait ? "later" : "soon");
+    if (affectsAllNodes) this.#broadcast.request(canWait ? "later" : "soon");
   }
 
   close(error: unknown): void {
     this.#closed = true;
-    clearImmediate(this.#due);
+    clearImmediate(this.#urgentFlush);
     clearTimeout(this.#deferredTimer);
     this.#broadcast.stop();
     this.#drains.close();
@@ -94,7 +99,7 @@ export class Sessions {
   }
 
   #flushUrgent(): void {
-    this.#due = undefined;
+    this.#urgentFlush = undefined;
     const nodes = this.#urgent;
     this.#urgent = new Set();
     for (const node of nodes) {

@@ -97,13 +97,13 @@ export async function forwardOnce(
   const { path, requestSerialize, responseDeserialize } = managers.forward;
   const call = client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, { ...request, headers });
   const abort = (): void => call.cancel();
-  const both = AbortSignal.any([signal, deposed]);
-  both.addEventListener("abort", abort, { once: true });
-  if (both.aborted) abort();
+  const combinedSignal = AbortSignal.any([signal, deposed]);
+  combinedSignal.addEventListener("abort", abort, { once: true });
+  if (combinedSignal.aborted) abort();
   const parts: AsyncIterator<skein.v1.ForwardResponse.$Properties> = call[Symbol.asyncIterator]();
   try {
     const first = await parts.next();
-    both.removeEventListener("abort", abort);
+    combinedSignal.removeEventListener("abort", abort);
     signal.addEventListener("abort", abort, { once: true });
     if (first.done === true) throw new SkeinError("OUTCOME_UNKNOWN", {});
     const { status, headers: responseHeaders } = first.value;
@@ -114,7 +114,7 @@ export async function forwardOnce(
     });
     return { kind: "answered", response: { status: status ?? 500, headers: Object.fromEntries(named), body } };
   } catch (error) {
-    both.removeEventListener("abort", abort);
+    combinedSignal.removeEventListener("abort", abort);
     if (getRedirect(error) !== undefined || wasNeverSent(error)) return { kind: "notDone" };
     if (signal.aborted) throw signal.reason;
     const decoded = fromServiceError(error);

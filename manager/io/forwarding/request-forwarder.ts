@@ -56,7 +56,7 @@ export class RequestForwarder {
     try {
       return await this.#whileLeading(address, 0, (deposed) => {
         const signal = AbortSignal.any([deposed, this.#options.stopped]);
-        return callOn(this.#clientTo(address), managers.readPoint, { raftId, term }, { signal });
+        return callOn(this.#getClient(address), managers.readPoint, { raftId, term }, { signal });
       });
     } catch (error) {
       if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
@@ -91,7 +91,7 @@ export class RequestForwarder {
   /** Opens a tunnel to a node's Docker Engine through the leader at this address. */
   openTunnel(address: string, node: NodeId): Duplex {
     const { path, requestSerialize, responseDeserialize } = managers.tunnel;
-    const call = this.#clientTo(address).makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+    const call = this.#getClient(address).makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     return new Tunnel(call, { first: { id: node }, convertError: leaderError });
   }
 
@@ -118,7 +118,7 @@ export class RequestForwarder {
    */
   #attempt(address: string, request: ForwardedRequest, signal: AbortSignal): Promise<ForwardResult> {
     return this.#whileLeading(address, isRead(request) ? 0 : deposedGraceMs, (deposed) =>
-      forwardOnce(this.#clientTo(address), request, { signal, deposed }),
+      forwardOnce(this.#getClient(address), request, { signal, deposed }),
     );
   }
 
@@ -143,7 +143,7 @@ export class RequestForwarder {
     }
   }
 
-  #clientTo(address: string): grpc.Client {
+  #getClient(address: string): grpc.Client {
     const channel = this.#options.trust.channel();
     if (this.#client?.address === address && this.#client.channel === channel) return this.#client.client;
     // In-flight calls continue. New calls use the new certificate.

@@ -39,7 +39,7 @@ import { Sessions } from "../dispatcher/sessions.ts";
 import { Tunnels } from "../dispatcher/tunnels.ts";
 import { LogRelay } from "../logs/relay.ts";
 import { getManagerAddresses, type ManagerAddresses } from "../membership/addresses.ts";
-import { FullDiskGuard, isHealthy, logDiskChanges } from "../membership/full-disks.ts";
+import { FullDiskGuard, getLogDiskChanges, isHealthy } from "../membership/full-disks.ts";
 import { type MembershipAction, nextMembershipAction, UnknownMembers } from "../membership/reconcile.ts";
 import { AlertNotifier } from "../monitoring/alerts.ts";
 import { AutoscaleLoop, createUsageReader } from "../monitoring/autoscale-loop.ts";
@@ -90,8 +90,8 @@ export class Leader implements ManagerBackend {
   readonly #options: LeaderOptions;
   readonly #shutdown = new AbortController();
   readonly #watchers = new Set<AsyncQueue<CommittedChange>>();
-  readonly #repeated = new RepeatedUpdates();
-  readonly #unknown = new UnknownMembers();
+  readonly #repeatedUpdates = new RepeatedUpdates();
+  readonly #unknownMembers = new UnknownMembers();
   readonly #diskGuard: FullDiskGuard;
   readonly #stopListening: () => void;
   #managers: ManagerAddresses;
@@ -225,11 +225,11 @@ export class Leader implements ManagerBackend {
   }
 
   wasLastUpdateNoOp(service: Service): boolean {
-    return this.#repeated.has(service);
+    return this.#repeatedUpdates.has(service);
   }
 
   recordNoOpUpdate(service: Service): void {
-    this.#repeated.record(service);
+    this.#repeatedUpdates.record(service);
   }
 
   /**
@@ -241,7 +241,7 @@ export class Leader implements ManagerBackend {
       index,
       nowMs: this.now(),
       managers: [...this.managerStates()].map(([nodeId, state]) => ({ nodeId, ...state })),
-      askedAgain: [...this.#repeated.ids(this.view())],
+      askedAgain: [...this.#repeatedUpdates.ids(this.view())],
     };
   }
 
@@ -383,7 +383,7 @@ export class Leader implements ManagerBackend {
   async #recordFullDisks(): Promise<void> {
     const { raft, store } = this.#options;
     if (!this.loop.isCaughtUp) return;
-    await Promise.all(logDiskChanges(raft.status(), store.state).map((change) => this.loop.observe(change)));
+    await Promise.all(getLogDiskChanges(raft.status(), store.state).map((change) => this.loop.observe(change)));
   }
 
   async #reconcileMembers(): Promise<void> {
@@ -392,7 +392,7 @@ export class Leader implements ManagerBackend {
       const { id: raftId, members, role } = raft.status();
       if (role !== "leader" || store.state.cluster() === undefined) return;
       const nodes = [...store.state.nodes()];
-      const expiredIds = this.#unknown.forgotten({ nodes, members }, this.joining, clock.monotonic());
+      const expiredIds = this.#unknownMembers.forgotten({ nodes, members }, this.joining, clock.monotonic());
       const action = nextMembershipAction({ self, raftId, nodes, members, forgotten: expiredIds });
       if (action === undefined) return;
       this.#options.log("changing Raft membership", { ...action });

@@ -87,15 +87,15 @@ export class LeaderLoop {
     }
     if (this.#shutdown.signal.aborted) return;
     this.#time = this.#createClock(getLastWriteTime(this.#options.store.state));
-    this.#takeOver();
+    this.#startReconnectGrace();
     this.#isCaughtUp = true;
     this.#options.onCaughtUp?.();
     this.#stallCheckAt = clock.monotonic();
     const stallTimer = setInterval(() => this.#detectStall(), stallCheckMs);
     this.#shutdown.signal.addEventListener("abort", () => clearInterval(stallTimer), { once: true });
     while (!this.#shutdown.signal.aborted) {
-      this.#expire();
-      const taken = this.#take();
+      this.#expireNodes();
+      const taken = this.#dequeueInputs();
       if (taken.length > 0 || this.#wakeAt <= this.#time.now()) await this.#runCycle(taken);
       else await this.#sleep();
     }
@@ -153,7 +153,7 @@ export class LeaderLoop {
   }
 
   /** Marks all nodes that are not down as unknown. Each node must connect to this leader before it is ready again. */
-  #takeOver(): void {
+  #startReconnectGrace(): void {
     const { store, clock } = this.#options;
     const unknown: QueuedInput[] = [];
     const expected: NodeId[] = [];
@@ -198,7 +198,7 @@ export class LeaderLoop {
     if (this.#options.load() > busyThreshold) this.#reconnectGrace.markBusy(now);
   }
 
-  #expire(): void {
+  #expireNodes(): void {
     if (this.#options.clock.monotonic() - this.#stallCheckAt > 2 * stallCheckMs) this.#detectStall();
     const now = this.#options.clock.monotonic();
     const expired = now < this.#reconnectGrace.suppressExpiryUntil ? [] : this.#leases.takeExpired(now);
@@ -220,7 +220,7 @@ export class LeaderLoop {
     return ": if this manager was restarted, run `docker swarm unlock` on it";
   }
 
-  #take(): readonly QueuedInput[] {
+  #dequeueInputs(): readonly QueuedInput[] {
     return this.#queue.splice(0, limits.cycleInputsMax).filter((queued) => !queued.isAborted);
   }
 

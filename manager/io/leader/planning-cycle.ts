@@ -54,12 +54,12 @@ export interface CycleOptions {
  * processes the remaining inputs and continues an unfinished plan.
  */
 export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
-  for (let applyInput = countFittingInputs(inputs); ; applyInput = Math.ceil(applyInput / 2)) {
-    const cycle = attemptPlannable(state, inputs.slice(0, applyInput), options);
+  for (let inputCount = countFittingInputs(inputs); ; inputCount = Math.ceil(inputCount / 2)) {
+    const cycle = attemptPlannable(state, inputs.slice(0, inputCount), options);
     if (cycle === undefined) continue;
     const bytes = cycle.entry?.bytes.byteLength ?? 0;
-    if (applyInput <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return cycle;
-    applyInput = cycle.outcomes.length;
+    if (inputCount <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return cycle;
+    inputCount = cycle.outcomes.length;
   }
 }
 
@@ -133,7 +133,7 @@ function attemptCycle(
     // Stop once the entry is full. Otherwise, with a hundred large configs queued, every cycle would encode all of them
     // and then discard all but a few.
     if (size.bytes >= limits.entryBytesMax) break;
-    outcomes.push(take(draft, input, { context, onInternalError, size }));
+    outcomes.push(applyAndAuditInput(draft, input, { context, onInternalError, size }));
   }
   if (inputs.some(hasIdempotencyKey)) evictIdempotencyKeys(draft, context.now);
   if (inputs.some(isUserCommand) && context.now % auditPruneInterval === 0) trimAuditLog(draft, context.now);
@@ -143,7 +143,8 @@ function attemptCycle(
   if (changes.length === 0) return { outcomes, entry: undefined, wakeAt };
   const { now: nowMs } = context;
   const bytes = encodeEntry(nowMs, changes);
-  if (inputs.length <= 1 && bytes.length > limits.proposalBytesMax) throw tooLarge(bytes.length, changes, unplanned);
+  if (inputs.length <= 1 && bytes.length > limits.proposalBytesMax)
+    throw createTooLargeError(bytes.length, changes, unplanned);
   return { outcomes, entry: { bytes, nowMs, changes }, wakeAt };
 }
 
@@ -154,14 +155,18 @@ class EntryTooLargeError extends Error {}
  * is quarantined. Otherwise Raft would reject the same plan in every cycle. Only objects accepted by an older version
  * can be this large.
  */
-function tooLarge(bytes: number, changes: readonly Change[], unplanned: readonly Change[]): UnplannableError {
+function createTooLargeError(
+  bytes: number,
+  changes: readonly Change[],
+  unplanned: readonly Change[],
+): UnplannableError {
   const cause = new EntryTooLargeError(
     `the change exceeds the limit of ${limits.proposalBytesMax} bytes for a Raft entry (${bytes} bytes)`,
   );
-  const given = new Set(unplanned.map(({ row }) => row));
+  const inputRows = new Set(unplanned.map(({ row }) => row));
   const sizes = new Map<string, EntrySize>();
   for (const change of changes) {
-    if (change.row === undefined || given.has(change.row)) continue;
+    if (change.row === undefined || inputRows.has(change.row)) continue;
     if (change.table !== "task" && change.table !== "service") continue;
     const id = change.table === "task" ? change.row.serviceId : change.id;
     const size = sizes.get(id) ?? new EntrySize();
@@ -189,7 +194,7 @@ const auditPruneInterval = 32;
 type ApplyOptions = Pick<CycleOptions, "context" | "onInternalError"> & { readonly size: EntrySize };
 
 /** Applies one input. If a user's command is rejected, only the rejection is recorded, in the audit log. */
-function take(draft: Draft, input: Input, options: ApplyOptions): Outcome {
+function applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions): Outcome {
   const outcome = tryInput(draft, input, options);
   if (outcome.kind === "done" || input.kind !== "command" || input.command.by === undefined) return outcome;
   const { by, askedFrom } = input.command;

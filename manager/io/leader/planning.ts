@@ -35,16 +35,16 @@ export class IncrementalPlanner {
     if (this.#suspension !== undefined && now < this.#suspension.until) return this.#suspension.until;
     this.#draft = draft;
     if (this.#quarantine.retry(draft.changes(), now)) this.#resetCache();
-    const covered = this.#quarantine.mask(draft);
+    const maskedDraft = this.#quarantine.mask(draft);
     try {
       // If a plan is still pending, its entry was too large and was never proposed, so undo its cache updates.
       if (this.#isPlanPending) this.#cache.undo();
       this.#isPlanPending = true;
-      const { wakeAt } = plan(covered, { ...options, dirty: this.#dirty, cache: this.#cache });
+      const { wakeAt } = plan(maskedDraft, { ...options, dirty: this.#dirty, cache: this.#cache });
       if (this.#dirty === "everything") this.#quarantine.writeReasons(draft);
       return Math.min(wakeAt, this.#quarantine.next);
     } catch (error) {
-      throw findFaultyRows(error, covered);
+      throw findFaultyRows(error, maskedDraft);
     }
   }
 

@@ -23,7 +23,7 @@ export interface ReconnectGraceTimes {
 export class ReconnectGrace {
   readonly #missing: Set<NodeId>;
   /** If more nodes than this are missing, assume that they are late rather than down. */
-  readonly #lostMax: number;
+  readonly #plausibleFailuresMax: number;
   readonly #quietMs: number;
   readonly #graceMs: number;
   #suppressExpiryUntil = Number.NEGATIVE_INFINITY;
@@ -32,7 +32,7 @@ export class ReconnectGrace {
 
   constructor(nodes: Iterable<NodeId>, { now, timeoutMs, quietMs, graceMs, timeoutMsMax }: ReconnectGraceTimes) {
     this.#missing = new Set(nodes);
-    this.#lostMax = Math.max(plausibleFailures, this.#missing.size / 2);
+    this.#plausibleFailuresMax = Math.max(plausibleFailures, this.#missing.size / 2);
     this.#quietMs = quietMs;
     this.#graceMs = graceMs;
     this.#end = now + timeoutMs;
@@ -76,7 +76,7 @@ export class ReconnectGrace {
   }
 
   #extend(now: number): void {
-    const quietMs = this.#missing.size > this.#lostMax ? this.#graceMs : this.#quietMs;
+    const quietMs = this.#missing.size > this.#plausibleFailuresMax ? this.#graceMs : this.#quietMs;
     this.#end = Math.min(Math.max(this.#end, now + quietMs), this.#latestEnd);
   }
 }

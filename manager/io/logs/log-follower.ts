@@ -35,7 +35,7 @@ export class LogFollower {
   start(): void {
     const { reader, request, port } = this.#context;
     const timer = setInterval(() => this.#tick(), followTickMs);
-    const unsubscribe = port.onCommit((changes) => this.#committed(changes));
+    const unsubscribe = port.onCommit((changes) => this.#handleCommit(changes));
     reader.onClose(() => {
       clearInterval(timer);
       unsubscribe();
@@ -62,19 +62,19 @@ export class LogFollower {
     } else if (request.target.kind === "task" && isTerminal(task)) this.#finish(task.id);
   }
 
-  #committed(changes: readonly CommittedChange[]): void {
+  #handleCommit(changes: readonly CommittedChange[]): void {
     const { target } = this.#context.request;
     for (const { change } of changes) {
       if (change.table !== "task") continue;
       const { id, row } = change;
       if (row === undefined)
-        this.#removed(id as TaskId); // The cast is safe because the table is "task".
+        this.#handleTaskRemoved(id as TaskId); // The cast is safe because the table is "task".
       else if (target.id === (target.kind === "service" ? row.serviceId : row.id)) this.#follow(row, true);
     }
   }
 
   /** Handles a deleted task. If its log is still being read, nothing happens until that stream ends. */
-  #removed(id: TaskId): void {
+  #handleTaskRemoved(id: TaskId): void {
     if (this.#finished.has(id)) this.#forget(id);
     else if (this.#context.request.target.id === id && !this.#followers.has(id)) this.#finish(id);
   }

@@ -93,7 +93,7 @@ export class TaskFollower {
       const text = replay === undefined ? line.text : replay.filter(line);
       if (text !== undefined) this.#deliver({ ...line, text });
     };
-    const onEnd = (end: SourceEnd): void => this.#ended(end, wasTerminal && this.#position === position);
+    const onEnd = (end: SourceEnd): void => this.#handleStreamEnd(end, wasTerminal && this.#position === position);
     this.#source = reader.open(this.task, { ...request, ...range }, { onLine, onEnd });
   }
 
@@ -129,7 +129,7 @@ export class TaskFollower {
    * A stream also ends without an error when the engine or the worker restarts. So a log is complete only when a request that was made
    * after the task terminated has returned nothing new.
    */
-  #ended(end: SourceEnd, isDrained: boolean): void {
+  #handleStreamEnd(end: SourceEnd, isDrained: boolean): void {
     this.#source = undefined;
     if (end.kind === "failed") this.#noteFailure(end.message);
     const isAbandoned = this.#failures >= failuresMax && this.#isTerminal();

@@ -36,7 +36,7 @@ export function lacksQuorumForSpace({ members }: Members): boolean {
 }
 
 /** Returns the observations that update `fullLogDirectory` in the node rows. */
-export function logDiskChanges({ members }: Members, view: View): readonly Observation[] {
+export function getLogDiskChanges({ members }: Members, view: View): readonly Observation[] {
   return [...view.nodes()].flatMap(({ id: nodeId, manager, fullLogDirectory }) => {
     const member = manager && members.find(({ id }) => id === manager.raftId);
     // Keep the last reported value for an unreachable manager.

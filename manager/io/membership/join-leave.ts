@@ -58,7 +58,8 @@ export async function addManager(
   if (nodeId === port.self || (isRegistered && member?.learner === false && member.address === address)) return {};
   // Skip the connectivity check for a learner. An earlier call already verified its address, and the state transfer may
   // now be saturating its link.
-  if (!(member?.learner === true && member.address === address)) await dialBack(port, { nodeId, address }, signal);
+  if (!(member?.learner === true && member.address === address))
+    await verifyAdvertisedAddress(port, { nodeId, address }, signal);
   leader.joining.add(raftId);
   try {
     const before = row.manager;
@@ -119,8 +120,8 @@ export async function removeManager(
 }
 
 /** Throws SkeinError BAD_REQUEST if the value is not a valid Raft ID. */
-function parseRaftId(given: number | null | undefined): number {
-  if (typeof given === "number" && Number.isSafeInteger(given) && given >= 0) return given;
+function parseRaftId(value: number | null | undefined): number {
+  if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
   throw new SkeinError("BAD_REQUEST", { reason: "invalid Raft ID: must be a non-negative integer" });
 }
 
@@ -142,7 +143,7 @@ function requireRaftIdAvailable(
 }
 
 /** Verifies that the advertised address leads to the calling node, before the quorum starts to depend on that node. */
-async function dialBack(
+async function verifyAdvertisedAddress(
   port: MemberChangePort,
   { nodeId, address }: { readonly nodeId: NodeId; readonly address: string },
   signal: AbortSignal,

@@ -75,7 +75,7 @@ export class ApiRelayHandler {
     const isAuthenticated =
       socket.authorized && parseWorkerIdentity(socket.getPeerCertificate().subject)?.nodeId === node.id;
     const subject = isAuthenticated ? { names: request.names, addresses: request.addresses } : getStoredNames(node);
-    const server = await this.#serverFor(`${node.id}/${request.reason}/${isAuthenticated}`, {
+    const server = await this.#getResponder(`${node.id}/${request.reason}/${isAuthenticated}`, {
       cluster,
       subject,
       message: unavailableReasons[request.reason],
@@ -83,7 +83,7 @@ export class ApiRelayHandler {
     socket.write("\n", () => server.emit("connection", socket));
   }
 
-  #serverFor(key: string, spec: ResponderSpec): Promise<Server> {
+  #getResponder(key: string, spec: ResponderSpec): Promise<Server> {
     const now = this.#options.clock.monotonic();
     for (const [other, { createdAt }] of this.#responders) {
       if (now - createdAt > responderLifetimeMs) this.#responders.delete(other);

@@ -5,9 +5,9 @@ import type { Service } from "../../../model/service/service.ts";
 
 /** Tracks the services with affinity rules, so that placement can skip affinity checks for all other services. */
 export class AffinityIndex {
-  readonly #withRules = new Set<ServiceId>();
+  readonly #servicesWithRules = new Set<ServiceId>();
   /** Maps a service name to the services that have an anti-affinity rule against it. */
-  readonly #apart = new Map<string, Set<ServiceId>>();
+  readonly #antiAffinityByName = new Map<string, Set<ServiceId>>();
 
   /**
    * Call when a service row is written. `undefined` means that the row does not exist. Returns what changed for
@@ -27,7 +27,7 @@ export class AffinityIndex {
 
   /** Whether the service has affinity rules, or is the target of another service's anti-affinity rule. */
   appliesTo({ serviceId, serviceName }: { readonly serviceId: ServiceId; readonly serviceName: string }): boolean {
-    return this.#withRules.has(serviceId) || this.#apart.has(serviceName);
+    return this.#servicesWithRules.has(serviceId) || this.#antiAffinityByName.has(serviceName);
   }
 
   /**
@@ -35,26 +35,26 @@ export class AffinityIndex {
    * match, because within a stack the same name can refer to a different service.
    */
   against(name: string): Iterable<ServiceId> {
-    return this.#apart.get(name) ?? [];
+    return this.#antiAffinityByName.get(name) ?? [];
   }
 
   #add(service: Service | undefined): void {
     const affinity = service === undefined || !exists(service) ? undefined : getServiceSettings(service.spec).affinity;
     if (service === undefined || affinity === undefined) return;
-    this.#withRules.add(service.id);
+    this.#servicesWithRules.add(service.id);
     for (const name of getAntiAffinityNames(affinity)) {
-      const serviceIds = this.#apart.get(name) ?? new Set();
-      this.#apart.set(name, serviceIds.add(service.id));
+      const serviceIds = this.#antiAffinityByName.get(name) ?? new Set();
+      this.#antiAffinityByName.set(name, serviceIds.add(service.id));
     }
   }
 
   #remove(service: Service | undefined): void {
-    if (service === undefined || !this.#withRules.delete(service.id)) return;
+    if (service === undefined || !this.#servicesWithRules.delete(service.id)) return;
     const { affinity } = getServiceSettings(service.spec);
     for (const name of affinity === undefined ? [] : getAntiAffinityNames(affinity)) {
-      const serviceIds = this.#apart.get(name);
+      const serviceIds = this.#antiAffinityByName.get(name);
       serviceIds?.delete(service.id);
-      if (serviceIds?.size === 0) this.#apart.delete(name);
+      if (serviceIds?.size === 0) this.#antiAffinityByName.delete(name);
     }
   }
 }

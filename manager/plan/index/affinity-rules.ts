@@ -21,26 +21,28 @@ export function resolveAffinityRules(service: Service, lookup: AffinityLookup): 
   const { view } = lookup;
   const { affinity } = getServiceSettings(service.spec);
   const candidates = [...lookup.against(service.spec.Name)].flatMap((id) => view.service(id) ?? []);
-  const repelling = candidates.filter((other) => other.id !== service.id && hasAntiAffinity(view, other, service));
-  if (affinity === undefined && repelling.length === 0) return undefined;
+  const conflictingServices = candidates.filter(
+    (other) => other.id !== service.id && hasAntiAffinity(view, other, service),
+  );
+  if (affinity === undefined && conflictingServices.length === 0) return undefined;
   const { needs, prefers, byReserved } = affinity ?? noAffinity;
   const neighbour = (term: AffinityTerm): TaskCounter => {
     const found = resolveService(view, term);
-    return found === undefined ? nowhere : lookup.serviceLoad(found.id);
+    return found === undefined ? noTasks : lookup.serviceLoad(found.id);
   };
   const [together, apart] = [true, false].map((side) => needs.filter(({ isTogether }) => isTogether === side));
-  const foreign = (apart ?? []).filter((term) => resolveService(view, term)?.id !== service.id);
+  const otherServiceTerms = (apart ?? []).filter((term) => resolveService(view, term)?.id !== service.id);
   return {
     together: (together ?? []).map(neighbour),
-    apart: [...foreign.map(neighbour), ...repelling.map(({ id }) => lookup.serviceLoad(id))],
-    isApartFromItself: foreign.length < (apart ?? []).length,
+    apart: [...otherServiceTerms.map(neighbour), ...conflictingServices.map(({ id }) => lookup.serviceLoad(id))],
+    isApartFromItself: otherServiceTerms.length < (apart ?? []).length,
     prefers: prefers.map((term) => ({ neighbour: neighbour(term), isTogether: term.isTogether })),
     byReserved,
   };
 }
 
 const noAffinity: Affinity = { needs: [], prefers: [], byReserved: false };
-const nowhere: TaskCounter = { placedOn: () => 0 };
+const noTasks: TaskCounter = { placedOn: () => 0 };
 
 function hasAntiAffinity(view: View, other: Service, service: Service): boolean {
   const needs = getServiceSettings(other.spec).affinity?.needs ?? [];

@@ -35,29 +35,29 @@ export function createBudget(written: readonly Change[]): Budget {
   let visits = visitsMax;
   const rows = new Set<string>();
   /** Returns undefined if the budget is exhausted. */
-  const unlessFull = (): EntrySize | undefined => {
+  const getSizeUnlessFull = (): EntrySize | undefined => {
     size ??= getSize(written);
-    return size.bytes < limits.entryBytesMax * share ? size : undefined;
+    return size.bytes < limits.entryBytesMax * entryFraction ? size : undefined;
   };
   const spendRows = (candidates: readonly (Service | Network)[]): boolean => {
-    const unpaid = candidates.filter(({ id }) => !rows.has(id));
-    if (unpaid.length === 0) return true;
-    const open = unlessFull();
-    if (open === undefined) return false;
-    for (const row of unpaid) {
+    const uncountedRows = candidates.filter(({ id }) => !rows.has(id));
+    if (uncountedRows.length === 0) return true;
+    const entrySize = getSizeUnlessFull();
+    if (entrySize === undefined) return false;
+    for (const row of uncountedRows) {
       rows.add(row.id);
-      open.addBytes(jsonBytes(row));
+      entrySize.addBytes(jsonBytes(row));
     }
     return true;
   };
   return {
     spend(task, networks = []) {
-      const open = unlessFull();
-      if (open === undefined) return false;
+      const entrySize = getSizeUnlessFull();
+      if (entrySize === undefined) return false;
       // Write the task even if its networks have just used up the budget. Otherwise, with large network rows, no cycle
       // would ever write a task.
       spendRows(networks);
-      open.addTask(task);
+      entrySize.addTask(task);
       return true;
     },
     spendService: (service) => spendRows([service]),
@@ -78,6 +78,6 @@ function getSize(changes: readonly Change[]): EntrySize {
  * The fraction of a Raft entry that the budget may fill. The rest is reserved for writes that the budget does not
  * count: status changes and deletions.
  */
-const share = 0.75;
+const entryFraction = 0.75;
 /** Visiting this many tasks takes about ten milliseconds. */
 const visitsMax = 20_000;

@@ -55,8 +55,8 @@ export class ClusterIndex {
   readonly #addresses = new Map<NodeId, MeshAddresses>();
   readonly #slotIndexes = new Map<ServiceId, SlotIndex>();
   readonly #successors = new SuccessorIndex();
-  #touched = new Set<Host>();
-  #hasMoved = true;
+  #changedHosts = new Set<Host>();
+  #hasMembershipChanged = true;
 
   /**
    * Rows that cannot be indexed are added to `errors`. The index is then incomplete: it can still be used to answer API
@@ -87,12 +87,12 @@ export class ClusterIndex {
   changeTask(before: Task | undefined, after: Task | undefined): void {
     const task = after ?? before;
     if (task === undefined) return;
-    if (after !== undefined) requireReadable(after);
-    for (const pair of this.#successors.of(task)) this.#pair(pair, -1);
+    if (after !== undefined) requireValidTask(after);
+    for (const pair of this.#successors.of(task)) this.#countSuccessorPair(pair, -1);
     if (before !== undefined) this.#uncount(before);
     if (after !== undefined) this.#count(after);
     this.#successors.change(before, after, (id: TaskId) => this.rows.task(id));
-    for (const pair of this.#successors.of(task)) this.#pair(pair, 1);
+    for (const pair of this.#successors.of(task)) this.#countSuccessorPair(pair, 1);
     this.queue.change(before, after);
     this.#slotIndexes.get(task.serviceId)?.change(before, after);
     if (before !== undefined && freesAddresses(before, after)) this.addressFreed();
@@ -111,8 +111,8 @@ export class ClusterIndex {
     // tasks is down or removed.
     if (after === undefined || after.status.state === "down")
       this.mayAddress ||= [...this.rows.networks()].some(({ removedAt }) => removedAt !== undefined);
-    if (this.fleet.setNode(id, after)) this.#hasMoved = true;
-    else this.#touch(this.fleet.get(id));
+    if (this.fleet.setNode(id, after)) this.#hasMembershipChanged = true;
+    else this.#markHostChanged(this.fleet.get(id));
   }
 
   /** Call when a service row is written. Pending tasks with affinity rules may then become schedulable. */
@@ -199,16 +199,16 @@ export class ClusterIndex {
    * left.
    */
   takeTouched(): ReadonlySet<Host> | "all" {
-    const touched = this.#hasMoved ? "all" : this.#touched;
-    this.#touched = new Set();
-    this.#hasMoved = false;
+    const touched = this.#hasMembershipChanged ? "all" : this.#changedHosts;
+    this.#changedHosts = new Set();
+    this.#hasMembershipChanged = false;
     return touched;
   }
 
   #count(task: Task): void {
     this.#serviceLoads.get(task.serviceId)?.add(task);
     if (task.nodeId === undefined || !isAssigned(task)) return;
-    this.#touch(this.fleet.add(task.nodeId, task));
+    this.#markHostChanged(this.fleet.add(task.nodeId, task));
     if (task.crowded === true) addToCount(this.overcommitted, task.nodeId, 1);
     this.#addresses.get(task.nodeId)?.count(task, 1);
   }
@@ -216,28 +216,28 @@ export class ClusterIndex {
   #uncount(task: Task): void {
     this.#serviceLoads.get(task.serviceId)?.remove(task);
     if (task.nodeId === undefined || !isAssigned(task)) return;
-    this.#touch(this.fleet.remove(task.nodeId, task));
+    this.#markHostChanged(this.fleet.remove(task.nodeId, task));
     if (task.crowded === true) addToCount(this.overcommitted, task.nodeId, -1);
     this.#addresses.get(task.nodeId)?.count(task, -1);
   }
 
   /** Adjusts the loads so that a task and its waiting successor are not counted twice. */
-  #pair(pair: SuccessorPair, by: 1 | -1): void {
+  #countSuccessorPair(pair: SuccessorPair, by: 1 | -1): void {
     const { predecessor, successor } = pair;
     this.#serviceLoads.get(predecessor.serviceId)?.pair(pair, by);
     const { nodeId } = predecessor;
     if (nodeId === undefined || !isAssigned(predecessor)) return;
     const isColocated = successor.nodeId === nodeId && isAssigned(successor);
-    this.#touch(this.fleet.pair(nodeId, predecessor, isColocated ? successor : undefined, by));
+    this.#markHostChanged(this.fleet.pair(nodeId, predecessor, isColocated ? successor : undefined, by));
   }
 
-  #touch(host: Host | undefined): void {
-    if (host !== undefined) this.#touched.add(host);
+  #markHostChanged(host: Host | undefined): void {
+    if (host !== undefined) this.#changedHosts.add(host);
   }
 }
 
 /** Throws if the task row is so corrupt that it would later make the planning of other services fail or hang. */
-function requireReadable({ id, status, desiredState, gatewayAddress }: Task): void {
+function requireValidTask({ id, status, desiredState, gatewayAddress }: Task): void {
   const isKnown = taskStates[status.state] !== undefined && taskStates[desiredState] !== undefined;
   if (!isKnown) throw new Error(`task ${id} has an unknown state`);
   if (gatewayAddress !== undefined && typeof gatewayAddress !== "string")

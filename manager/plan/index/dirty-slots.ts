@@ -25,8 +25,8 @@ const noCleanSlots: CleanSlots = { count: 0, has: () => false };
 
 /** Returns the slots that changed since the last full reconciliation, or all slots if that is unknown. */
 export function getDirtySlots(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots {
-  const part = getPart(draft, clusterIndex, service);
-  if (part !== undefined) return part;
+  const changedSlots = getChangedSlots(draft, clusterIndex, service);
+  if (changedSlots !== undefined) return changedSlots;
   const nodes = getMode(service.spec.Mode).kind === "global" ? draft.nodes() : [];
   return { tasks: draft.tasksOfService(service.id), nodes, cleanSlots: noCleanSlots };
 }
@@ -44,7 +44,7 @@ export function markReconciled(
     clusterIndex.slotIndex(draft, service.id).reconciledFingerprint = serviceFingerprint(service);
 }
 
-function getPart(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots | undefined {
+function getChangedSlots(draft: Draft, clusterIndex: ClusterIndex, service: Service): DirtySlots | undefined {
   const slotIndex = clusterIndex.knownSlotIndex(service.id);
   if (slotIndex === undefined) return undefined;
   if (slotIndex.reconciledFingerprint !== serviceFingerprint(service) || isRollingOut(service)) {
@@ -65,7 +65,7 @@ function getPart(draft: Draft, clusterIndex: ClusterIndex, service: Service): Di
   return { tasks, nodes: mode.kind === "global" ? getNodes(draft, slots) : [], cleanSlots };
 }
 
-const irrelevant = [
+const ignoredFields = [
   "spec",
   "meta",
   "previousSpec",
@@ -79,7 +79,7 @@ const irrelevant = [
 /** A fingerprint of the service fields that tasks may depend on. If it changes, all slots must be reconciled. */
 function serviceFingerprint(service: Service): string {
   const { spec } = service;
-  const rest = omit(service, irrelevant);
+  const rest = omit(service, ignoredFields);
   return JSON.stringify([{ ...spec, Mode: undefined }, getMode(spec.Mode).kind, rest]);
 }
 

@@ -17,7 +17,7 @@ export class DueTimes {
   #added = 0;
 
   /** Sets a due time, or clears it if the time is `never`. Returns the previous due time. */
-  set(kind: DueKind, id: string, at: Instant): Instant {
+  set(kind: TimerKind, id: string, at: Instant): Instant {
     const times = this.#times[kind];
     const before = times.get(id) ?? never;
     if (at === before) return before;
@@ -43,7 +43,7 @@ export class DueTimes {
   }
 
   /** Returns the due IDs by kind. They remain due until their time is set again. */
-  due(now: Instant): { readonly [Kind in DueKind]: readonly string[] } {
+  due(now: Instant): { readonly [Kind in TimerKind]: readonly string[] } {
     const due = { service: [] as string[], node: [] as string[], place: [] as string[] };
     const entries = new Map<string, Entry>();
     for (let entry = this.#first(); entry !== undefined && entry.at <= now; entry = this.#first()) {
@@ -75,10 +75,10 @@ export class DueTimes {
  * The kind of work that a timer triggers. "place" schedules pending tasks. It is due when the last cycle ran out of
  * budget before scheduling all of them, or freed an address.
  */
-export type DueKind = "service" | "node" | "place";
+export type TimerKind = "service" | "node" | "place";
 
 interface Entry {
-  readonly kind: DueKind;
+  readonly kind: TimerKind;
   readonly id: string;
   readonly at: Instant;
 }

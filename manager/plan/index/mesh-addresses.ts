@@ -10,12 +10,12 @@ export class MeshAddresses {
   readonly #counts = new Uint16Array(2 * 256);
 
   /** The cached address prefix. The pool and the node index rarely change. */
-  #net = { meshPool: "", slice: 0, text: "" };
+  #prefixCache = { meshPool: "", slice: 0, text: "" };
   /**
    * Caches the most recently allocated address and its last byte, because `count` is usually called with that address
    * next.
    */
-  #found = { address: "", host: 0 };
+  #lastAllocated = { address: "", host: 0 };
 
   constructor(tasks: Iterable<Task>) {
     for (const task of tasks) this.count(task, 1);
@@ -24,11 +24,12 @@ export class MeshAddresses {
   count(task: Task, by: 1 | -1): void {
     const { gatewayAddress } = task;
     if (gatewayAddress === undefined) return;
-    const host = gatewayAddress === this.#found.address ? this.#found.host : getLastByte(gatewayAddress);
-    const held = 2 * host;
-    const remembered = held + 1;
-    this.#counts[remembered] = (this.#counts[remembered] ?? 0) + by;
-    if (!isTerminal(task)) this.#counts[held] = (this.#counts[held] ?? 0) + by;
+    const host =
+      gatewayAddress === this.#lastAllocated.address ? this.#lastAllocated.host : getLastByte(gatewayAddress);
+    const liveIndex = 2 * host;
+    const totalIndex = liveIndex + 1;
+    this.#counts[totalIndex] = (this.#counts[totalIndex] ?? 0) + by;
+    if (!isTerminal(task)) this.#counts[liveIndex] = (this.#counts[liveIndex] ?? 0) + by;
   }
 
   /**
@@ -43,16 +44,20 @@ export class MeshAddresses {
       findFreeMeshHost((candidate) => this.#counts[2 * candidate + 1] !== 0, start) ??
       findFreeMeshHost((candidate) => this.#counts[2 * candidate] !== 0, start);
     if (host === undefined) return undefined;
-    const address = `${this.#getNet(meshPool, nodeIndex)}${host}`;
-    this.#found = { address, host };
+    const address = `${this.#getAddressPrefix(meshPool, nodeIndex)}${host}`;
+    this.#lastAllocated = { address, host };
     return address;
   }
 
-  #getNet(meshPool: string, nodeIndex: number): string {
-    if (this.#net.meshPool !== meshPool || this.#net.slice !== nodeIndex) {
-      this.#net = { meshPool, slice: nodeIndex, text: getNodeGateway(meshPool, nodeIndex).replace(/[^.]*$/, "") };
+  #getAddressPrefix(meshPool: string, nodeIndex: number): string {
+    if (this.#prefixCache.meshPool !== meshPool || this.#prefixCache.slice !== nodeIndex) {
+      this.#prefixCache = {
+        meshPool,
+        slice: nodeIndex,
+        text: getNodeGateway(meshPool, nodeIndex).replace(/[^.]*$/, ""),
+      };
     }
-    return this.#net.text;
+    return this.#prefixCache.text;
   }
 }
 

@@ -36,6 +36,6 @@ export class MissingVirtualIps {
 export function getNetworksWithoutVirtualIp(service: Service): readonly string[] {
   const { spec, endpoint, removedAt } = service;
   if (removedAt !== undefined || spec.EndpointSpec?.Mode === "dnsrr") return [];
-  const given = new Set<string>(endpoint.virtualIps.map(({ networkId }) => networkId));
-  return getNetworks(service).flatMap(({ Target }) => (given.has(Target) ? [] : [Target]));
+  const networksWithVirtualIp = new Set<string>(endpoint.virtualIps.map(({ networkId }) => networkId));
+  return getNetworks(service).flatMap(({ Target }) => (networksWithVirtualIp.has(Target) ? [] : [Target]));
 }

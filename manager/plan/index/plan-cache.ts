@@ -5,7 +5,7 @@ import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { PlanErrors } from "../fault/plan-errors.ts";
 import { ClusterIndex } from "./cluster-index.ts";
-import { type DueKind, DueTimes } from "./due-times.ts";
+import { DueTimes, type TimerKind } from "./due-times.ts";
 
 /**
  * Planner state that the leader caches between cycles, so that a cycle processes only changes. Each leader has its own
@@ -18,7 +18,7 @@ export class PlanCache {
   #base: IndexedView | undefined;
   /** This cycle's writes, kept so that the index can be rolled back. */
   #written: Write[] = [];
-  #planned: { readonly kind: DueKind; readonly id: string; readonly before: Instant }[] = [];
+  #timerChanges: { readonly kind: TimerKind; readonly id: string; readonly before: Instant }[] = [];
   /** True if an index update failed partway. The index is then inconsistent and must be rebuilt. */
   #isInconsistent = false;
 
@@ -36,7 +36,7 @@ export class PlanCache {
     this.#base = draft.base;
     this.#isInconsistent = true;
     this.#written = [];
-    this.#planned = [];
+    this.#timerChanges = [];
     const errors = new PlanErrors();
     const clusterIndex = this.#clusterIndex ?? new ClusterIndex(draft.base, { wholeMax: this.#wholeMax, errors });
     this.#clusterIndex = clusterIndex;
@@ -46,41 +46,43 @@ export class PlanCache {
       // The cast is needed because TypeScript cannot infer that both rows match the table.
       const write = { table, id, before: draft.before(table, id), after } as Write;
       try {
-        this.#take(clusterIndex, write);
+        this.#applyWrite(clusterIndex, write);
       } catch (error) {
         if (write.table === "node") errors.add("node", id, error);
-        else errors.add("service", write.table === "task" ? getService(write) : id, error);
+        else errors.add("service", write.table === "task" ? getServiceId(write) : id, error);
       }
     }
     errors.check();
     this.#isInconsistent = false;
-    draft.onWrite((write) => this.#take(clusterIndex, write));
+    draft.onWrite((write) => this.#applyWrite(clusterIndex, write));
     return clusterIndex;
   }
 
   /** Schedules a service, a node or the pending tasks for reconciliation at the given time. */
-  schedule(kind: DueKind, id: string, at: Instant): void {
-    this.#planned.push({ kind, id, before: this.dueTimes.set(kind, id, at) });
+  schedule(kind: TimerKind, id: string, at: Instant): void {
+    this.#timerChanges.push({ kind, id, before: this.dueTimes.set(kind, id, at) });
   }
 
   /** Rolls back the index and the due times. Called when the Raft entry of the planning cycle was not committed. */
   undo(): void {
     const clusterIndex = this.#clusterIndex;
-    for (const { kind, id, before } of this.#planned.reverse()) this.dueTimes.set(kind, id, before);
+    for (const { kind, id, before } of this.#timerChanges.reverse()) this.dueTimes.set(kind, id, before);
     if (clusterIndex !== undefined && !this.#isInconsistent) {
       if (this.#base !== undefined) clusterIndex.rows = this.#base;
-      for (const write of this.#written.reverse()) updateIndex(clusterIndex, reversed(write));
+      for (const write of this.#written.reverse()) updateIndex(clusterIndex, invertWrite(write));
       // Addresses allocated in this cycle are free again.
       clusterIndex.addressFreed();
       // The undone cycle marked the slots that it reconciled as clean. Reconciling these services in full is simpler
       // than restoring the marks.
-      clusterIndex.invalidateSlots(this.#planned.filter(({ kind }) => kind === "service").map(({ id }) => asId(id)));
+      clusterIndex.invalidateSlots(
+        this.#timerChanges.filter(({ kind }) => kind === "service").map(({ id }) => asId(id)),
+      );
     }
     this.#written = [];
-    this.#planned = [];
+    this.#timerChanges = [];
   }
 
-  #take(clusterIndex: ClusterIndex, write: Write): void {
+  #applyWrite(clusterIndex: ClusterIndex, write: Write): void {
     const wasInconsistent = this.#isInconsistent;
     this.#isInconsistent = true;
     this.#written.push(write);
@@ -89,7 +91,7 @@ export class PlanCache {
   }
 }
 
-function getService({ before, after }: Write & { readonly table: "task" }): string {
+function getServiceId({ before, after }: Write & { readonly table: "task" }): string {
   return (after ?? before)?.serviceId ?? "";
 }
 
@@ -120,7 +122,7 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
   }
 }
 
-function reversed({ table, id, before, after }: Write): Write {
+function invertWrite({ table, id, before, after }: Write): Write {
   // The cast is needed because TypeScript cannot infer that both rows match the table.
   return { table, id, before: after, after: before } as Write;
 }

@@ -18,9 +18,9 @@ export class PendingQueue {
   readonly #entries = new Map<WaitingGroup, Entry>();
   readonly #unschedulable = new Set<WaitingGroup>();
   /** The task groups that depend on volumes and are currently out of the queue. `wakeVolumeUsers` requeues them. */
-  readonly #parked = new Set<WaitingGroup>();
+  readonly #volumeDependentGroups = new Set<WaitingGroup>();
   /** For each node, the pending tasks that must run on that node (such as global tasks), each mapped to its group. */
-  readonly #expectedOn = new Map<NodeId, Map<TaskId, WaitingGroup>>();
+  readonly #preassignedByNode = new Map<NodeId, Map<TaskId, WaitingGroup>>();
   /**
    * Tasks that still need an address on one of their networks. They are queued for a node only after they have their
    * addresses.
@@ -30,15 +30,15 @@ export class PendingQueue {
 
   /** Call when a task row is written. `undefined` means that the row does not exist. */
   change(before: Task | undefined, after: Task | undefined): void {
-    const oldReason = waitsFor(before);
-    const newReason = waitsFor(after);
-    const stays =
+    const oldReason = getWaitReason(before);
+    const newReason = getWaitReason(after);
+    const staysInGroup =
       oldReason === newReason &&
       (before === undefined ||
         after === undefined ||
         (before.nodeId === after.nodeId && isSameGroup(getGroupKey(before), getGroupKey(after))));
-    if (before !== undefined && oldReason !== undefined && !stays) this.#remove(before, oldReason);
-    if (after !== undefined && newReason !== undefined && !stays) this.#add(after, newReason);
+    if (before !== undefined && oldReason !== undefined && !staysInGroup) this.#remove(before, oldReason);
+    if (after !== undefined && newReason !== undefined && !staysInGroup) this.#add(after, newReason);
     const serviceId = (after ?? before)?.serviceId;
     if (serviceId !== undefined) for (const group of this.#groups.get(serviceId) ?? []) this.reopen(group);
   }
@@ -74,8 +74,8 @@ export class PendingQueue {
       this.reopen(group);
       isWoken = true;
     }
-    const nodes = hosts === "all" ? [...this.#expectedOn.keys()] : changed.map(({ node }) => node.id);
-    for (const nodeId of nodes) if (this.#expect(nodeId)) isWoken = true;
+    const nodes = hosts === "all" ? [...this.#preassignedByNode.keys()] : changed.map(({ node }) => node.id);
+    for (const nodeId of nodes) if (this.#requeuePreassigned(nodeId)) isWoken = true;
     return isWoken;
   }
 
@@ -88,7 +88,7 @@ export class PendingQueue {
 
   /** Requeues the groups that depend on volumes, after volumes, nodes or services have changed. */
   wakeVolumeUsers(): void {
-    for (const group of [...this.#parked]) this.reopen(group);
+    for (const group of [...this.#volumeDependentGroups]) this.reopen(group);
   }
 
   /** Returns the services that have a pending preassigned task. */
@@ -123,7 +123,7 @@ export class PendingQueue {
       group.isBeingPlaced = false;
       if (group.size === 0) continue;
       group.failure = failures.get(group);
-      if (group.dependsOnVolumes) this.#parked.add(group);
+      if (group.dependsOnVolumes) this.#volumeDependentGroups.add(group);
       if (group.failure !== undefined) this.#unschedulable.add(group);
       else if (!group.isAwaitingVolumes) this.reopen(group);
     }
@@ -135,17 +135,17 @@ export class PendingQueue {
       this.#addressless.set(task.id, getWaitingTask(task));
       return;
     }
-    const group = this.#buildGroup(task) ?? this.#begin(task);
+    const group = this.#findGroup(task) ?? this.#createGroup(task);
     group.put(task);
     if (task.nodeId === undefined) {
       const entry = this.#entries.get(group);
       if (entry !== undefined && byAge(getWaitingTask(task), entry.first) < 0) this.#push(group);
       return;
     }
-    const expected = this.#expectedOn.get(task.nodeId);
-    if (expected === undefined) this.#expectedOn.set(task.nodeId, new Map([[task.id, group]]));
-    else expected.set(task.id, group);
-    this.#expect(task.nodeId);
+    const preassigned = this.#preassignedByNode.get(task.nodeId);
+    if (preassigned === undefined) this.#preassignedByNode.set(task.nodeId, new Map([[task.id, group]]));
+    else preassigned.set(task.id, group);
+    this.#requeuePreassigned(task.nodeId);
   }
 
   #remove(task: Task, waitReason: WaitReason): void {
@@ -153,30 +153,30 @@ export class PendingQueue {
       this.#addressless.delete(task.id);
       return;
     }
-    const group = this.#buildGroup(task);
+    const group = this.#findGroup(task);
     if (group === undefined) return;
     group.delete(task.id);
     if (task.nodeId !== undefined) {
-      const expected = this.#expectedOn.get(task.nodeId);
-      expected?.delete(task.id);
-      if (expected?.size === 0) this.#expectedOn.delete(task.nodeId);
-      this.#expect(task.nodeId);
+      const preassigned = this.#preassignedByNode.get(task.nodeId);
+      preassigned?.delete(task.id);
+      if (preassigned?.size === 0) this.#preassignedByNode.delete(task.nodeId);
+      this.#requeuePreassigned(task.nodeId);
     }
     if (group.size > 0) return;
     this.#unschedulable.delete(group);
-    this.#parked.delete(group);
+    this.#volumeDependentGroups.delete(group);
     this.#entries.delete(group);
     const remaining = this.#groups.get(task.serviceId)?.filter((other) => other !== group) ?? [];
     if (remaining.length > 0) this.#groups.set(task.serviceId, remaining);
     else this.#groups.delete(task.serviceId);
   }
 
-  #buildGroup(task: Task): WaitingGroup | undefined {
+  #findGroup(task: Task): WaitingGroup | undefined {
     const key = getGroupKey(task);
     return this.#groups.get(task.serviceId)?.find((group) => group.isFor(key));
   }
 
-  #begin(task: Task): WaitingGroup {
+  #createGroup(task: Task): WaitingGroup {
     const group = new WaitingGroup(getGroupKey(task));
     this.#groups.set(task.serviceId, [...(this.#groups.get(task.serviceId) ?? []), group]);
     return group;
@@ -189,7 +189,7 @@ export class PendingQueue {
   reopen(group: WaitingGroup): void {
     if (group.isBeingPlaced) return;
     this.#unschedulable.delete(group);
-    this.#parked.delete(group);
+    this.#volumeDependentGroups.delete(group);
     group.isAwaitingVolumes = false;
     group.failure = undefined;
     const hasWork = !group.isPreassigned || group.open.size > 0;
@@ -197,13 +197,13 @@ export class PendingQueue {
   }
 
   /** Requeues the tasks that are preassigned to this node. Returns true if there are any. */
-  #expect(nodeId: NodeId): boolean {
-    const expected = this.#expectedOn.get(nodeId);
-    for (const [id, group] of expected ?? []) {
+  #requeuePreassigned(nodeId: NodeId): boolean {
+    const preassigned = this.#preassignedByNode.get(nodeId);
+    for (const [id, group] of preassigned ?? []) {
       group.open.add(id);
       this.reopen(group);
     }
-    return expected !== undefined;
+    return preassigned !== undefined;
   }
 
   #push(group: WaitingGroup): void {
@@ -224,7 +224,7 @@ interface Entry {
 type WaitReason = "address" | "node";
 
 /** Returns what a task is waiting for, or undefined if it is not pending. */
-function waitsFor(task: Task | undefined): WaitReason | undefined {
+function getWaitReason(task: Task | undefined): WaitReason | undefined {
   if (task === undefined || !isLive(task) || isAssigned(task)) return undefined;
   return task.status.state === "new" ? "address" : "node";
 }

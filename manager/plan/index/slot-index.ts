@@ -12,13 +12,13 @@ export class SlotIndex {
   /** The service's fingerprint at the last full reconciliation. Undefined if a full reconciliation is needed. */
   reconciledFingerprint: string | undefined;
   readonly #slots = new Map<SlotKey, SlotTasks>();
-  readonly #touched = new Set<SlotKey>();
+  readonly #dirtySlots = new Set<SlotKey>();
   /**
    * Slots with a task that is waiting for its start time or for its node. They are included in every reconciliation of
    * the service.
    */
   readonly #waiting = new Set<SlotKey>();
-  #filled = 0;
+  #filledCount = 0;
 
   constructor(tasks: Iterable<Task>) {
     for (const task of tasks) this.#count(task, 1);
@@ -33,11 +33,11 @@ export class SlotIndex {
 
   /** Marks the slot as dirty. */
   touch(slot: SlotKey): void {
-    this.#touched.add(slot);
+    this.#dirtySlots.add(slot);
   }
 
   touchAll(): void {
-    for (const slot of this.#slots.keys()) this.#touched.add(slot);
+    for (const slot of this.#slots.keys()) this.#dirtySlots.add(slot);
   }
 
   /**
@@ -45,13 +45,13 @@ export class SlotIndex {
    * allow to stop yet.
    */
   markClean(held: Iterable<SlotKey>): void {
-    this.#touched.clear();
-    for (const slot of held) this.#touched.add(slot);
+    this.#dirtySlots.clear();
+    for (const slot of held) this.#dirtySlots.add(slot);
   }
 
   /** Returns the slots to reconcile. */
   getDirtySlots(): ReadonlySet<SlotKey> {
-    return new Set([...this.#touched, ...this.#waiting]);
+    return new Set([...this.#dirtySlots, ...this.#waiting]);
   }
 
   has(slot: SlotKey): boolean {
@@ -60,7 +60,7 @@ export class SlotIndex {
 
   /** The number of slots with a task that is not marked for removal. */
   get size(): number {
-    return this.#filled;
+    return this.#filledCount;
   }
 
   tasksIn(slots: Iterable<SlotKey>): readonly TaskId[] {
@@ -74,10 +74,10 @@ export class SlotIndex {
     if (by === 1) slot.ids.add(task.id);
     else slot.ids.delete(task.id);
     if (task.desiredState !== "remove") slot.staying += by;
-    if (waits(task)) slot.ready += by;
+    if (isWaiting(task)) slot.ready += by;
     if (isLive(task) && task.away !== undefined && key === task.slot) slot.away += by;
     if (isLive(task) && task.away === undefined) slot.here += by;
-    this.#filled += Number(slot.staying > 0) - Number(wasFilled);
+    this.#filledCount += Number(slot.staying > 0) - Number(wasFilled);
     if (slot.ready > 0 || (slot.away > 0 && slot.here === 0)) this.#waiting.add(key);
     else this.#waiting.delete(key);
     if (slot.ids.size > 0) this.#slots.set(key, slot);
@@ -86,7 +86,7 @@ export class SlotIndex {
 }
 
 /** Whether a task waits for its start time or for its node. */
-function waits(task: Task): boolean {
+function isWaiting(task: Task): boolean {
   const { desiredState, nodeId, status, away, evacuates, startAfter } = task;
   // The task terminated before it was started. Its slot is retried at `startAfter`.
   if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined;

@@ -26,7 +26,7 @@ export function getSlotKey({ spec }: Pick<Service, "spec">, task: Task): number 
 
 /** Groups tasks into slots by slot number. */
 export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
-  return [...Map.groupBy(remaining(tasks), (task) => task.slot)].map(([number, members]) => {
+  return [...Map.groupBy(withoutRemovedTasks(tasks), (task) => task.slot)].map(([number, members]) => {
     const ordered = members.length > 1 ? members.sort(byAge) : members;
     return { number, tasks: ordered, wanted: ordered.every(isDesiredAlive) ? ordered : ordered.filter(isDesiredAlive) };
   });
@@ -36,7 +36,7 @@ export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
  * Returns the `count` lowest unused slot numbers, starting at `first`. The result is limited to the number of tasks
  * that one planning cycle can place, and the next cycle creates the rest.
  */
-export function lowestUnused(first: number, count: number, isUsed: (number: number) => boolean): readonly number[] {
+export function findLowestUnused(first: number, count: number, isUsed: (number: number) => boolean): readonly number[] {
   const wanted = Math.min(count, limits.placementsPerCycleMax);
   const numbers: number[] = [];
   for (let number = first; numbers.length < wanted; number += 1) if (!isUsed(number)) numbers.push(number);
@@ -48,7 +48,9 @@ export function lowestUnused(first: number, count: number, isUsed: (number: numb
  * always has a node.
  */
 export function slotsByNode(tasks: readonly Task[]): readonly Slot[] {
-  const placed = remaining(tasks).flatMap((task) => (task.nodeId === undefined ? [] : [{ task, nodeId: task.nodeId }]));
+  const placed = withoutRemovedTasks(tasks).flatMap((task) =>
+    task.nodeId === undefined ? [] : [{ task, nodeId: task.nodeId }],
+  );
   return [...Map.groupBy(placed, ({ nodeId }) => nodeId)].map(([nodeId, entries]) => {
     const members = entries.map(({ task }) => task).sort(byAge);
     return { number: 0, nodeId, tasks: members, wanted: members.filter(isDesiredAlive) };
@@ -60,6 +62,6 @@ function byAge(left: Task, right: Task): number {
   return left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1);
 }
 
-function remaining(tasks: readonly Task[]): readonly Task[] {
+function withoutRemovedTasks(tasks: readonly Task[]): readonly Task[] {
   return tasks.filter((task) => task.desiredState !== "remove");
 }

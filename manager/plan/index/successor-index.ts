@@ -10,12 +10,12 @@ export class SuccessorIndex {
   readonly #byPredecessor = new Map<TaskId, Succession>();
 
   /** Call when a task row is written. `rowOf` looks up the predecessor. */
-  change(before: Task | undefined, after: Task | undefined, rowOf: (id: TaskId) => Task | undefined): void {
+  change(before: Task | undefined, after: Task | undefined, getTask: (id: TaskId) => Task | undefined): void {
     const id = (after ?? before)?.id;
     const own = id === undefined ? undefined : this.#byPredecessor.get(id);
     if (own !== undefined) own.predecessor = after;
-    if (after !== undefined && isSuccessor(after)) this.#wait(after, after.startAfterTask, rowOf);
-    else if (before !== undefined && isSuccessor(before)) this.#leave(before, before.startAfterTask);
+    if (after !== undefined && isSuccessor(after)) this.#addSuccessor(after, after.startAfterTask, getTask);
+    else if (before !== undefined && isSuccessor(before)) this.#removeSuccessor(before, before.startAfterTask);
   }
 
   get isEmpty(): boolean {
@@ -46,14 +46,14 @@ export class SuccessorIndex {
     return { predecessor, successor };
   }
 
-  #wait(task: Task, id: TaskId, rowOf: (id: TaskId) => Task | undefined): void {
+  #addSuccessor(task: Task, id: TaskId, getTask: (id: TaskId) => Task | undefined): void {
     const known = this.#byPredecessor.get(id);
-    const succession = known ?? { predecessor: rowOf(id), waiting: new Map<TaskId, Task>() };
+    const succession = known ?? { predecessor: getTask(id), waiting: new Map<TaskId, Task>() };
     succession.waiting.set(task.id, task);
     if (known === undefined) this.#byPredecessor.set(id, succession);
   }
 
-  #leave(task: Task, id: TaskId): void {
+  #removeSuccessor(task: Task, id: TaskId): void {
     const succession = this.#byPredecessor.get(id);
     succession?.waiting.delete(task.id);
     if (succession?.waiting.size === 0) this.#byPredecessor.delete(id);

@@ -10,7 +10,7 @@ export class TasksBySlot {
   readonly #draft: Draft;
   readonly #service: Service;
   readonly #clusterIndex: ClusterIndex;
-  #byPlace: ReadonlyMap<unknown, readonly Task[]> | undefined;
+  #tasksBySlot: ReadonlyMap<unknown, readonly Task[]> | undefined;
 
   constructor(draft: Draft, service: Service, clusterIndex: ClusterIndex) {
     this.#draft = draft;
@@ -19,18 +19,18 @@ export class TasksBySlot {
   }
 
   /** Returns the current rows of a slot's tasks. */
-  in(place: SlotKey): readonly Task[] {
-    return this.#idsIn(place).flatMap((id) => this.#draft.task(id) ?? []);
+  in(slotKey: SlotKey): readonly Task[] {
+    return this.#getTaskIds(slotKey).flatMap((id) => this.#draft.task(id) ?? []);
   }
 
-  #idsIn(place: SlotKey): readonly Task["id"][] {
+  #getTaskIds(slotKey: SlotKey): readonly Task["id"][] {
     // The slot index stores tasks with slot number 0 under their node ID, so it cannot be used for the first slot of a
     // replicated job, which is also numbered 0.
-    const slotIndex = place === 0 ? undefined : this.#clusterIndex.knownSlotIndex(this.#service.id);
-    if (slotIndex !== undefined) return slotIndex.tasksIn([place]);
-    this.#byPlace ??= Map.groupBy(this.#draft.tasksOfService(this.#service.id), (task) =>
+    const slotIndex = slotKey === 0 ? undefined : this.#clusterIndex.knownSlotIndex(this.#service.id);
+    if (slotIndex !== undefined) return slotIndex.tasksIn([slotKey]);
+    this.#tasksBySlot ??= Map.groupBy(this.#draft.tasksOfService(this.#service.id), (task) =>
       getSlotKey(this.#service, task),
     );
-    return (this.#byPlace.get(place) ?? []).map(({ id }) => id);
+    return (this.#tasksBySlot.get(slotKey) ?? []).map(({ id }) => id);
   }
 }

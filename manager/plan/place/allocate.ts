@@ -50,7 +50,7 @@ function allocateAttachments(
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
     const isSearched = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));
     const free =
-      (isSearched ? freeAddress(draft, network, Address, task) : undefined) ??
+      (isSearched ? findFreeAddress(draft, network, Address, task) : undefined) ??
       findDownNodeAddress(draft, task, network);
     if (free === undefined && hasManagedAddresses(network)) {
       if (Address === undefined) full.add(network.id);
@@ -68,7 +68,7 @@ function allocateAttachments(
     });
   }
   // Reserve the addresses only after all were found, so that the task holds no address if any of its networks is full.
-  for (const free of found) take(draft, free);
+  for (const free of found) advanceNextHost(draft, free);
   return { attachments };
 }
 
@@ -99,7 +99,7 @@ function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
     if (port.PublishMode === "host") return [port];
     const findKept = () => before.find((old) => isSameEntry(old, port) && !chosen.has(portKey(old)));
     const requested = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
-    const published = requested ?? findKept()?.PublishedPort ?? freePort(draft, port.Protocol, chosen);
+    const published = requested ?? findKept()?.PublishedPort ?? findFreePort(draft, port.Protocol, chosen);
     if (published === undefined) return [];
     const allocated = { ...port, PublishedPort: published };
     chosen.add(portKey(allocated));
@@ -111,7 +111,7 @@ function isSameEntry(old: PortConfig, port: PortConfig): boolean {
   return old.PublishMode === port.PublishMode && old.Protocol === port.Protocol && old.TargetPort === port.TargetPort;
 }
 
-function freePort(draft: Draft, protocol: string, chosen: ReadonlySet<string>): number | undefined {
+function findFreePort(draft: Draft, protocol: string, chosen: ReadonlySet<string>): number | undefined {
   try {
     return allocatePort(protocol, (key) => chosen.has(key) || isPortTaken(draft, key));
   } catch (error) {
@@ -127,8 +127,8 @@ function allocateVirtualIps(draft: Draft, service: Service): readonly VirtualIp[
     const network = draft.get("network", target);
     if (network === undefined || !hasVirtualIps(draft, target)) return [];
     const kept = service.endpoint.virtualIps.find(({ networkId }) => networkId === network.id);
-    const free = kept === undefined ? freeAddress(draft, network) : undefined;
-    if (free !== undefined) take(draft, free);
+    const free = kept === undefined ? findFreeAddress(draft, network) : undefined;
+    if (free !== undefined) advanceNextHost(draft, free);
     const address = kept?.address ?? free?.address;
     return address === undefined ? [] : [{ networkId: network.id, address, ...getIpv6AddressField(network, address) }];
   });
@@ -145,13 +145,18 @@ interface FreeAddress {
  * Returns the network's next free address, or the requested address if it is free. On a full network, it reclaims the
  * address of a stopped container.
  */
-function freeAddress(draft: Draft, given: Network, desired?: string, forTask?: Task): FreeAddress | undefined {
-  const network = draft.network(given.id) ?? given;
+function findFreeAddress(
+  draft: Draft,
+  knownNetwork: Network,
+  desired?: string,
+  forTask?: Task,
+): FreeAddress | undefined {
+  const network = draft.network(knownNetwork.id) ?? knownNetwork;
   if (desired !== undefined)
     return isAddressTaken(draft, network.id, desired) ? undefined : { network, ...withPrefix(network, desired) };
   const allocated = allocateNextAddress(network, (address) => isAddressTaken(draft, network.id, address));
   if (allocated !== undefined) return { network, ...allocated };
-  return releaseAddress(draft, network.id, forTask) ? freeAddress(draft, network, desired, forTask) : undefined;
+  return releaseAddress(draft, network.id, forTask) ? findFreeAddress(draft, network, desired, forTask) : undefined;
 }
 
 /**
@@ -164,9 +169,9 @@ function findDownNodeAddress(draft: Draft, { serviceId, slot }: Task, network: N
   if (network.kind !== "local" || network.subnet === "" || slot === 0) return undefined;
   const tasks = [...draft.tasksOfService(serviceId)].filter((task) => task.slot === slot && !isTerminal(task));
   const isLost = ({ nodeId }: Task): boolean => nodeId !== undefined && draft.node(nodeId)?.status.state === "down";
-  const addressOf = (task: Task) => task.attachments.find(({ networkId }) => networkId === network.id)?.address ?? [];
-  const used = new Set(tasks.filter((task) => !isLost(task)).flatMap(addressOf));
-  const address = tasks.flatMap(addressOf).find((candidate) => !used.has(candidate));
+  const getAddress = (task: Task) => task.attachments.find(({ networkId }) => networkId === network.id)?.address ?? [];
+  const used = new Set(tasks.filter((task) => !isLost(task)).flatMap(getAddress));
+  const address = tasks.flatMap(getAddress).find((candidate) => !used.has(candidate));
   return address === undefined ? undefined : { network, address, nextHost: network.nextHost };
 }
 
@@ -175,6 +180,6 @@ function withPrefix(network: Network, address: string): Pick<FreeAddress, "addre
 }
 
 /** Advances the search position past this address. The task or service row records that the address is taken. */
-function take(draft: Draft, { network, nextHost }: FreeAddress): void {
+function advanceNextHost(draft: Draft, { network, nextHost }: FreeAddress): void {
   draft.put("network", { ...network, nextHost });
 }

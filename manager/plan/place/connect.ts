@@ -13,11 +13,11 @@ export function connect(draft: Draft, service: Service, task: Task): void {
   const Networks = getNetworks(service);
   const kept = task.attachments.filter(({ networkId }) => Networks.some(({ Target }) => Target === networkId));
   const added = Networks.filter(({ Target }) => !kept.some(({ networkId }) => networkId === Target));
-  const { attachments } = withAttachments(draft, onNetworks(service, added), { ...task, attachments: [] }, new Set());
-  if (attachments.length < added.length) draft.put("service", onNetworks(service, task.spec.Networks ?? []));
+  const { attachments } = withAttachments(draft, withNetworks(service, added), { ...task, attachments: [] }, new Set());
+  if (attachments.length < added.length) draft.put("service", withNetworks(service, task.spec.Networks ?? []));
   else draft.put("task", { ...task, spec: { ...task.spec, Networks }, attachments: [...kept, ...attachments] });
 }
 
-function onNetworks(service: Service, Networks: readonly NetworkAttachmentConfig[]): Service {
+function withNetworks(service: Service, Networks: readonly NetworkAttachmentConfig[]): Service {
   return { ...service, spec: { ...service.spec, TaskTemplate: { ...service.spec.TaskTemplate, Networks } } };
 }

@@ -34,8 +34,8 @@ function findSharedResource(network: Network, removed: Network, service: Service
   // A standalone container does not wait for an overlay subnet. `docker run` cannot wait, and overlapping overlay
   // subnets are harmless because overlay networks are isolated from each other.
   if (service.attachedTo !== undefined && network.kind !== "local") return undefined;
-  const subnetsOf = (row: Network) => getIpv4Pools(row).map(({ subnet }) => parseSubnet(subnet));
-  const isShared = subnetsOf(network).some((subnet) => subnetsOf(removed).some((other) => overlaps(subnet, other)));
+  const getSubnets = (row: Network) => getIpv4Pools(row).map(({ subnet }) => parseSubnet(subnet));
+  const isShared = getSubnets(network).some((subnet) => getSubnets(removed).some((other) => overlaps(subnet, other)));
   return isShared ? "subnet" : undefined;
 }
 

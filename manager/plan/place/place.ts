@@ -27,7 +27,7 @@ import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-aff
 /** Assigns each pending task a node, or records why it has none. Returns false if the cycle's budget ran out. */
 export function placeWaiting(draft: Draft, cycle: PlanContext): boolean {
   const { clusterIndex } = cycle;
-  findAddresses(draft, cycle);
+  allocateMissingAddresses(draft, cycle);
   clusterIndex.queue.wake(clusterIndex.takeTouched());
   do {
     if (!placeRound(draft, cycle)) return false;
@@ -68,23 +68,24 @@ function placeRound(draft: Draft, cycle: PlanContext): boolean {
  * Retries address allocation for services and tasks on full networks, if an address may have been freed. If the budget
  * runs out, the next cycle continues.
  */
-function findAddresses(draft: Draft, cycle: PlanContext): void {
+function allocateMissingAddresses(draft: Draft, cycle: PlanContext): void {
   const { clusterIndex } = cycle;
   if (!clusterIndex.isAddressDue) return;
   clusterIndex.mayAddress = false;
-  clusterIndex.mayAddress ||= !(findVirtualAddresses(draft, cycle) && findTaskAddresses(draft, cycle));
+  clusterIndex.mayAddress ||= !(allocateMissingVirtualIps(draft, cycle) && allocateTaskAddresses(draft, cycle));
   cycle.errors.check();
 }
 
 /** Returns false if the budget ran out. */
-function findTaskAddresses(draft: Draft, cycle: PlanContext): boolean {
+function allocateTaskAddresses(draft: Draft, cycle: PlanContext): boolean {
   const { clusterIndex } = cycle;
   for (const id of clusterIndex.queue.addressless()) {
     const task = draft.task(id);
     const service = task === undefined ? undefined : draft.service(task.serviceId);
     if (task === undefined || service === undefined) continue;
     try {
-      if (!write(draft, cycle, task, withAttachments(draft, service, task, clusterIndex.full))) return false;
+      if (!writeWithinBudget(draft, cycle, task, withAttachments(draft, service, task, clusterIndex.full)))
+        return false;
     } catch (error) {
       cycle.errors.add("service", service.id, error);
     }
@@ -96,11 +97,11 @@ function findTaskAddresses(draft: Draft, cycle: PlanContext): boolean {
  * Allocates missing virtual IPs before any task addresses, because a service without a virtual IP cannot be resolved by
  * name. Returns false if the budget ran out.
  */
-function findVirtualAddresses(draft: Draft, cycle: PlanContext): boolean {
+function allocateMissingVirtualIps(draft: Draft, cycle: PlanContext): boolean {
   const full = new Set<string>();
   for (const id of cycle.clusterIndex.missingVirtualIps.inOrder()) {
     try {
-      if (!findVirtualAddress(draft, cycle, id, full)) return false;
+      if (!allocateServiceVirtualIps(draft, cycle, id, full)) return false;
     } catch (error) {
       cycle.errors.add("service", id, error);
     }
@@ -108,7 +109,7 @@ function findVirtualAddresses(draft: Draft, cycle: PlanContext): boolean {
   return true;
 }
 
-function findVirtualAddress(
+function allocateServiceVirtualIps(
   draft: Draft,
   { clusterIndex, budget }: PlanContext,
   id: ServiceId,
@@ -124,16 +125,16 @@ function findVirtualAddress(
 }
 
 /** Writes a pending task's new row. Returns false without writing if the budget ran out. */
-function write(
+function writeWithinBudget(
   draft: Draft,
   cycle: PlanContext,
   task: Task,
   next: Task,
-  like: Pick<Task, "spec" | "ports"> = next,
+  sizeTemplate: Pick<Task, "spec" | "ports"> = next,
 ): boolean {
   if (next === task) return true;
   // A row already written in this cycle has already been deducted from the budget.
-  if (!draft.touched("task", task.id) && !cycle.budget.spend(like)) return false;
+  if (!draft.touched("task", task.id) && !cycle.budget.spend(sizeTemplate)) return false;
   draft.replace("task", task, next);
   return true;
 }
@@ -162,7 +163,7 @@ class Placer {
 
   /** Returns false if the budget ran out. */
   placeAll(): boolean {
-    const first = this.#first();
+    const first = this.#getOldestTask();
     const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
     this.isAlone = isPlacedAlone(first);
     const isStartFirst = first.byUpdate === true && !this.isAlone;
@@ -184,11 +185,12 @@ class Placer {
     const group = withPredecessor(this.#buildGroup(first), predecessor);
     const selector = place(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
     let explanation: Explanation | undefined;
-    const homes = this.#getHomes(first);
+    const volumeLocator = this.#createVolumeLocator(first);
     for (const { id } of this.#group.inOrder()) {
       const waiting = assertPresent(this.#draft.task(id), "a waiting task");
-      const task = homes === undefined ? waiting : this.#followVolumes(waiting, homes, { group, serviceLoad });
-      if (!write(this.#draft, this.#cycle, waiting, task, first)) return false;
+      const task =
+        volumeLocator === undefined ? waiting : this.#followVolumes(waiting, volumeLocator, { group, serviceLoad });
+      if (!writeWithinBudget(this.#draft, this.#cycle, waiting, task, first)) return false;
       if (task.nodeId !== undefined || this.#awaitingVolumes.has(id)) continue;
       const host = explanation === undefined ? selector.best() : undefined;
       if (host === undefined && explanation === undefined) {
@@ -198,14 +200,14 @@ class Placer {
       const next =
         host === undefined
           ? withExplanation(task, assertPresent(explanation, "a reason"))
-          : this.#assign(task, host, chosen);
-      if (!write(this.#draft, this.#cycle, task, next, first)) return false;
+          : this.#assign(task, host, assignedMessage);
+      if (!writeWithinBudget(this.#draft, this.#cycle, task, next, first)) return false;
       if (host !== undefined) selector.taken();
     }
     return true;
   }
 
-  #getHomes({ serviceId, spec }: Task): SlotVolumeLocator | undefined {
+  #createVolumeLocator({ serviceId, spec }: Task): SlotVolumeLocator | undefined {
     const service = hasNodeVolumes(spec) ? this.#draft.service(serviceId) : undefined;
     if (service === undefined || !followsVolumes(service)) return undefined;
     return new SlotVolumeLocator(this.#draft, service, new TasksBySlot(this.#draft, service, this.#cycle.clusterIndex));
@@ -217,10 +219,10 @@ class Placer {
    */
   #followVolumes(
     task: Task,
-    homes: SlotVolumeLocator,
+    volumeLocator: SlotVolumeLocator,
     { group, serviceLoad }: { group: Group; serviceLoad: ServiceLoad },
   ): Task {
-    const location = homes.locate(task);
+    const location = volumeLocator.locate(task);
     const located = withLocation(task, location);
     this.#group.dependsOnVolumes = true;
     if (location.kind === "wait") this.#awaitingVolumes.add(task.id);
@@ -228,7 +230,7 @@ class Placer {
     const host = location.preferred
       .flatMap((nodeId) => this.#cycle.clusterIndex.fleet.get(nodeId) ?? [])
       .find((candidate) => confirm(group, candidate, (nodeId) => serviceLoad.liveOn(nodeId)) === undefined);
-    return host === undefined ? located : this.#assign(located, host, chosen);
+    return host === undefined ? located : this.#assign(located, host, assignedMessage);
   }
 
   /** Whether all remaining tasks in the group are waiting for their volumes. */
@@ -241,7 +243,7 @@ class Placer {
    * Returns false if the budget ran out.
    */
   confirmEach(): boolean {
-    const first = this.#first();
+    const first = this.#getOldestTask();
     const serviceLoad = this.#cycle.clusterIndex.serviceLoad(this.#draft, first.serviceId);
     const group = this.#buildGroup(first);
     for (const { id } of this.#group.inOrder()) {
@@ -254,21 +256,21 @@ class Placer {
         const explanation = confirm(taskGroup, host, (node) => serviceLoad.liveOn(node) - Number(node === task.nodeId));
         const next =
           explanation === undefined
-            ? this.#assign(task, host, confirmed)
+            ? this.#assign(task, host, confirmedMessage)
             : withExplanation(
                 task,
                 task.homeId === undefined
                   ? explanation
                   : { ...explanation, text: explainVolumeWait(task, host, explanation.text) },
               );
-        if (!write(this.#draft, this.#cycle, task, next, first)) return false;
+        if (!writeWithinBudget(this.#draft, this.#cycle, task, next, first)) return false;
       }
       this.#group.open.delete(id);
     }
     return true;
   }
 
-  #first(): Task {
+  #getOldestTask(): Task {
     return assertPresent(
       this.#draft.task(assertPresent(this.#group.first(), "the first task of a pending group").id),
       "a waiting task",
@@ -306,8 +308,8 @@ class Placer {
   }
 }
 
-const chosen = "scheduler assigned task to node";
-const confirmed = "scheduler confirmed task can run on preassigned node";
+const assignedMessage = "scheduler assigned task to node";
+const confirmedMessage = "scheduler confirmed task can run on preassigned node";
 
 function withPredecessor(group: Group, predecessor: Task | undefined): Group {
   return predecessor === undefined ? group : { ...group, predecessor };
@@ -338,10 +340,10 @@ function claimResources({ spec }: Task, { node, load }: Host, predecessor?: Task
  * any service.
  */
 function assignHostPorts(draft: Draft, ports: readonly PortConfig[], { load }: Host): readonly PortConfig[] {
-  if (ports.every((port) => !isOpen(port))) return ports;
+  if (ports.every((port) => !needsDynamicPort(port))) return ports;
   const own = new Set(getHostPorts(ports));
   return ports.map((port) => {
-    if (!isOpen(port)) return port;
+    if (!needsDynamicPort(port)) return port;
     const taken = (key: string): boolean => own.has(key) || load.ports.has(key) || isPortTaken(draft, key);
     const bound = { ...port, PublishedPort: allocatePort(port.Protocol, taken) };
     for (const key of getHostPorts([bound])) own.add(key);
@@ -349,7 +351,7 @@ function assignHostPorts(draft: Draft, ports: readonly PortConfig[], { load }: H
   });
 }
 
-function isOpen(port: PortConfig): boolean {
+function needsDynamicPort(port: PortConfig): boolean {
   return port.PublishMode === "host" && (port.PublishedPort ?? 0) === 0;
 }
 

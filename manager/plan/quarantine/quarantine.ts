@@ -45,7 +45,7 @@ const statusUpdatesMax = 100;
  */
 export class Quarantine implements RowMask {
   readonly #entries = { node: new Map<string, Entry>(), service: new Map<string, Entry>() };
-  readonly #heldCache = new WeakMap<Task, { readonly task: Task | undefined }>();
+  readonly #countableTasks = new WeakMap<Task, { readonly task: Task | undefined }>();
   #base: { readonly of: IndexedView; readonly view: IndexedView } | undefined;
 
   /**
@@ -86,11 +86,11 @@ export class Quarantine implements RowMask {
    * Quarantines nodes and services. Returns the reasons that are new, or undefined if every given row was already
    * quarantined.
    */
-  add(culprits: readonly FaultyRow[], view: IndexedView, now: Instant): readonly string[] | undefined {
-    const open = culprits.filter(({ table, id }) => !this.#isQuarantined(table, id));
-    if (open.length === 0) return undefined;
+  add(faultyRows: readonly FaultyRow[], view: IndexedView, now: Instant): readonly string[] | undefined {
+    const newFaults = faultyRows.filter(({ table, id }) => !this.#isQuarantined(table, id));
+    if (newFaults.length === 0) return undefined;
     this.#base = undefined;
-    return open.flatMap(({ table, id, cause, isLasting }) => {
+    return newFaults.flatMap(({ table, id, cause, isLasting }) => {
       const before = this.#entries[table].get(id);
       const delayMs = nextBackoffDelay({ first: delayMsMin, max: delayMsMax }, before?.delayMs);
       const until = isLasting ? never : now + delayMs;
@@ -113,10 +113,10 @@ export class Quarantine implements RowMask {
   /** Writes the quarantine reasons into the user-visible status fields, and clears outdated reasons. */
   writeReasons(draft: Draft): void {
     const nodes = [...draft.nodes()].filter(({ id, status }) =>
-      needsUpdate(status?.message, this.#reasonFor("node", id)),
+      needsUpdate(status?.message, this.#getReason("node", id)),
     );
     for (const node of nodes.slice(0, statusUpdatesMax)) {
-      draft.put("node", { ...node, status: { ...node.status, message: this.#reasonFor("node", node.id) ?? "" } });
+      draft.put("node", { ...node, status: { ...node.status, message: this.#getReason("node", node.id) ?? "" } });
     }
     const tasks = [...draft.tasks()].filter((task) => {
       const { status, desiredState, serviceId } = task;
@@ -124,18 +124,18 @@ export class Quarantine implements RowMask {
       // A pending task's previous error is replaced, because it no longer explains why the task is pending.
       return needsUpdate(
         getQuarantineReason(status.error) ?? "",
-        isLive(task) ? this.#reasonFor("service", serviceId) : undefined,
+        isLive(task) ? this.#getReason("service", serviceId) : undefined,
       );
     });
     for (const task of tasks.slice(0, statusUpdatesMax)) {
       const { error: _, blocked: __, ...status } = task.status;
-      const error = this.#reasonFor("service", task.serviceId);
+      const error = this.#getReason("service", task.serviceId);
       draft.put("task", { ...task, status: error === undefined ? status : { ...status, error } });
     }
   }
 
   maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] | undefined {
-    const reason = table === "node" ? this.#reasonFor("node", row.id) : undefined;
+    const reason = table === "node" ? this.#getReason("node", row.id) : undefined;
     // The casts are needed because TypeScript cannot infer the row type from the table name.
     if (reason !== undefined) return createPlaceholderNode(row as Node, reason) as Rows[Name];
     if (!this.isReadOnly(table, row)) return row;
@@ -159,14 +159,14 @@ export class Quarantine implements RowMask {
     return this.#entries[table].get(id)?.isQuarantined === true;
   }
 
-  #reasonFor(table: FaultyRow["table"], id: string): string | undefined {
+  #getReason(table: FaultyRow["table"], id: string): string | undefined {
     const entry = this.#entries[table].get(id);
     return entry?.isQuarantined === true ? entry.reason : undefined;
   }
 
   #getCountableTask(task: Task): Task | undefined {
-    const known = this.#heldCache.get(task) ?? { task: toCountableTask(task) };
-    this.#heldCache.set(task, known);
+    const known = this.#countableTasks.get(task) ?? { task: toCountableTask(task) };
+    this.#countableTasks.set(task, known);
     return known.task;
   }
 }

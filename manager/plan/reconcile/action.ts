@@ -65,11 +65,11 @@ export function mergeResults(results: readonly ReconcileResult[]): ReconcileResu
  */
 export function setDesiredStates(tasks: readonly Task[], desired: DesiredState): readonly Action[] {
   return tasks
-    .filter((task) => isFurther(task.desiredState, desired))
+    .filter((task) => isLaterState(task.desiredState, desired))
     .map((task) => ({ kind: "want", task, desired }) as const);
 }
 
-export function isFurther(from: DesiredState, to: DesiredState): boolean {
+export function isLaterState(from: DesiredState, to: DesiredState): boolean {
   return order[from] < order[to];
 }
 

@@ -9,12 +9,12 @@ import { getSlot, type SlotKey } from "../index/slot-index.ts";
  */
 export class DisruptionBudget {
   readonly isLimited: boolean;
-  #left: number;
-  readonly #heldCache = new Set<SlotKey>();
+  #remaining: number;
+  readonly #blockedSlots = new Set<SlotKey>();
 
   constructor(left = Number.POSITIVE_INFINITY) {
     this.isLimited = left !== Number.POSITIVE_INFINITY;
-    this.#left = left;
+    this.#remaining = left;
   }
 
   /**
@@ -24,22 +24,22 @@ export class DisruptionBudget {
   take(tasks: readonly Task[]): boolean {
     const count = tasks.filter(isAvailable).length;
     if (count === 0) return true;
-    if (count > this.#left) {
-      for (const task of tasks) this.#heldCache.add(getSlot(task));
+    if (count > this.#remaining) {
+      for (const task of tasks) this.#blockedSlots.add(getSlot(task));
       return false;
     }
-    this.#left -= count;
+    this.#remaining -= count;
     return true;
   }
 
   /** Deducts tasks that stop regardless of the budget. */
   lose(tasks: readonly Task[]): void {
-    this.#left -= tasks.filter(isAvailable).length;
+    this.#remaining -= tasks.filter(isAvailable).length;
   }
 
   /** The replica slots with a task that the budget did not allow to stop. */
   get held(): Iterable<SlotKey> {
-    return this.#heldCache;
+    return this.#blockedSlots;
   }
 }
 

@@ -44,12 +44,12 @@ export function findSurplus(tasks: readonly Task[]): readonly Task[] {
   if (survivor === undefined) return [];
   const candidates = [
     ...live.filter((task) => task !== survivor && task.away === undefined),
-    ...awayAfter(live, survivor),
+    ...getNewerAwayTasks(live, survivor),
   ];
   return candidates.filter((task) => task.specVersion === survivor.specVersion && task.replaces !== survivor.id);
 }
 
-function awayAfter(live: readonly Task[], survivor: Task): readonly Task[] {
+function getNewerAwayTasks(live: readonly Task[], survivor: Task): readonly Task[] {
   return live.slice(live.indexOf(survivor) + 1).filter((task) => task.away !== undefined);
 }
 

@@ -18,17 +18,19 @@ export function reconcileGlobal(
 ): ReconcileResult {
   const { service, tasks, nodes, view, now, disruptionBudget } = input;
   const slots = slotsByNode(tasks);
-  const suitable = suitableNodes(service, nodes);
+  const suitable = getEligibleNodes(service, nodes);
   const kept = slots.filter(({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
-  const left = slots.filter((slot) => !kept.includes(slot));
-  const taken = new Set(kept.filter((slot) => slot.wanted.length > 0 || isSettled(slot)).map(({ nodeId }) => nodeId));
-  const vacant = [...suitable.values()].filter((node) => isOpen(node) && !taken.has(node.id));
+  const ineligibleSlots = slots.filter((slot) => !kept.includes(slot));
+  const taken = new Set(
+    kept.filter((slot) => slot.wanted.length > 0 || hasExitedPermanently(slot)).map(({ nodeId }) => nodeId),
+  );
+  const vacant = [...suitable.values()].filter((node) => acceptsNewTasks(node) && !taken.has(node.id));
   const repairs = kept.map((slot) => ({ slot, ...repairSlot(slot, input) }));
   const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
   const paused = (slot: Slot) => isPaused(slot, suitable.get(slot.nodeId ?? ""));
   const updatable = steady.filter((slot) => taken.has(slot.nodeId) && !paused(slot));
   const actions: readonly Action[] = [
-    ...left.flatMap((slot) => leave(slot, view)),
+    ...ineligibleSlots.flatMap((slot) => stopSlot(slot, view)),
     ...repairs.flatMap((result) => result.actions),
     ...vacant.map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "running" }) as const),
   ];
@@ -55,11 +57,11 @@ export function reconcileGlobal(
 function isPaused({ wanted }: Slot, node: Node | undefined): boolean {
   const isPrepared = node?.status.state === "ready" && wanted.some((task) => isSuccessor(task) && isAssigned(task));
   const isDiskFull = node !== undefined && getExhaustedDirectories(node).length > 0;
-  return (!isOpen(node) || isDiskFull) && !isPrepared;
+  return (!acceptsNewTasks(node) || isDiskFull) && !isPrepared;
 }
 
 /** Whether tasks may be started on the node now. */
-export function isOpen(node: Node | undefined): boolean {
+export function acceptsNewTasks(node: Node | undefined): boolean {
   return node?.spec.Availability === "active" && !isDownOrLocked(node);
 }
 
@@ -67,18 +69,18 @@ export function isOpen(node: Node | undefined): boolean {
  * Returns the nodes that are not drained and that match the service's constraints and platform, by ID. Includes down
  * nodes.
  */
-export function suitableNodes(service: Service, nodes: Iterable<Node>): ReadonlyMap<string, Node> {
+export function getEligibleNodes(service: Service, nodes: Iterable<Node>): ReadonlyMap<string, Node> {
   const spec = service.spec.TaskTemplate;
   const constraints = getConstraints(spec);
   const suitable = [...nodes]
     .filter((node) => node.spec.Availability !== "drain")
     .filter((node) => satisfiesConstraints(constraints, node) && matchesPlatform(spec, node))
-    .sort((left, right) => (left.id < right.id ? -1 : 1));
+    .sort((ineligibleSlots, right) => (ineligibleSlots.id < right.id ? -1 : 1));
   return new Map(suitable.map((node) => [node.id, node]));
 }
 
 /** Stops the tasks on a node that is no longer eligible. Their history is kept until the node is removed. */
-function leave(slot: Slot, view: View): readonly Action[] {
+function stopSlot(slot: Slot, view: View): readonly Action[] {
   const member = slot.nodeId !== undefined && view.node(slot.nodeId) !== undefined;
   return setDesiredStates(slot.tasks, member ? "shutdown" : "remove");
 }
@@ -87,7 +89,7 @@ function leave(slot: Slot, view: View): readonly Action[] {
  * Whether the slot's last task exited on its own and the restart policy forbids a restart. A task that the managers
  * stopped, or whose node failed, is always replaced.
  */
-function isSettled(slot: Slot): boolean {
+function hasExitedPermanently(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || newest.away !== undefined || shouldRestart(newest, slot.tasks)) return false;
   return exitedOnItsOwn(newest);

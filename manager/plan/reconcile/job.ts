@@ -3,10 +3,10 @@ import { maxOf, minOf } from "../../../base/collections.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { RunResult } from "../../../model/service/job-run.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
-import { lowestUnused, type Slot, slotsByNode, slotsByNumber } from "../index/slot.ts";
+import { findLowestUnused, type Slot, slotsByNode, slotsByNumber } from "../index/slot.ts";
 import { type Action, mergeResults, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { isNodeRetained } from "./down-node.ts";
-import { isOpen, suitableNodes } from "./global.ts";
+import { acceptsNewTasks, getEligibleNodes } from "./global.ts";
 import type { ReconcileContext } from "./loss.ts";
 import { promote, repairSlot, shouldRestart } from "./restart.ts";
 
@@ -26,16 +26,16 @@ export interface JobResult extends ReconcileResult {
 export function reconcileReplicatedJob(
   input: JobInput & { readonly concurrent: number; readonly completions: number },
 ): JobResult {
-  const { current, outdated } = byIteration(input);
+  const { current, outdated } = splitByIteration(input);
   const slots = slotsByNumber(current);
   const known = new Set(slots.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ number }) => number));
   const activeCount = slots.filter((slot) => slot.wanted.length > 0 && !isDone(slot)).length;
   const open = input.completions - [...known].filter((number) => number < input.completions).length;
-  const starts = lowestUnused(0, Math.min(open, input.concurrent - activeCount), (number) => known.has(number)).map(
+  const starts = findLowestUnused(0, Math.min(open, input.concurrent - activeCount), (number) => known.has(number)).map(
     (slot) => ({ kind: "start", slot, desired: "complete" }) as const,
   );
   const past = retireTasks(outdated, ({ slot }) => slot < input.completions);
-  const result = mergeResults([advance(input, slots), { actions: [...past, ...starts], wakeAt: never }]);
+  const result = mergeResults([reconcileJobSlots(input, slots), { actions: [...past, ...starts], wakeAt: never }]);
   const required = slots.filter(({ number }) => number < input.completions);
   return required.length < input.completions ? result : { ...result, ...getRunOutcome(required) };
 }
@@ -43,18 +43,18 @@ export function reconcileReplicatedJob(
 /** Reconciles a global job towards one completed task of this iteration on each eligible node. */
 export function reconcileGlobalJob(input: JobInput): JobResult {
   const { service, view } = input;
-  const { current, outdated } = byIteration(input);
-  const suitable = suitableNodes(service, view.nodes());
+  const { current, outdated } = splitByIteration(input);
+  const suitable = getEligibleNodes(service, view.nodes());
   const slots = slotsByNode(current);
   const kept = slots.filter(({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
   const left = slots.filter((slot) => !kept.includes(slot)).flatMap((slot) => slot.wanted.filter(isLive));
   const known = new Set(kept.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ nodeId }) => nodeId));
   const starts = [...suitable.values()]
-    .filter((node) => isOpen(node) && !known.has(node.id))
+    .filter((node) => acceptsNewTasks(node) && !known.has(node.id))
     .map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "complete" }) as const);
   const past = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
   const actions: readonly Action[] = [...past, ...setDesiredStates(left, "shutdown"), ...starts];
-  const result = mergeResults([advance(input, kept), { actions, wakeAt: never }]);
+  const result = mergeResults([reconcileJobSlots(input, kept), { actions, wakeAt: never }]);
   // A job run can finish without the failed nodes. If such a node returns with its task still running, the task
   // continues.
   const required = kept.filter(({ nodeId }) => isNodeExpected(suitable.get(nodeId ?? ""), input));
@@ -68,7 +68,7 @@ function isNodeExpected(node: Node | undefined, { service, now }: JobInput): boo
 /**
  * Restarts failed tasks and starts waiting tasks. Once a task has completed, all other tasks in its slot are stopped.
  */
-function advance(input: JobInput, slots: readonly Slot[]): ReconcileResult {
+function reconcileJobSlots(input: JobInput, slots: readonly Slot[]): ReconcileResult {
   const [done, open] = [slots.filter(isDone), slots.filter((slot) => !isDone(slot))];
   const repairs = open.map((slot) => ({ slot, ...repairSlot(slot, input) }));
   const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
@@ -97,7 +97,7 @@ function getRunOutcome(slots: readonly Slot[]): Pick<JobResult, "ended"> {
   return { ended: { outcome: "failed", endedAt, ...(failed.error !== undefined && { error: failed.error }) } };
 }
 
-function byIteration({ service, tasks }: JobInput): { readonly current: Task[]; readonly outdated: Task[] } {
+function splitByIteration({ service, tasks }: JobInput): { readonly current: Task[]; readonly outdated: Task[] } {
   const isCurrent = (task: Task) => task.jobIteration === service.jobIteration;
   return { current: tasks.filter(isCurrent), outdated: tasks.filter((task) => !isCurrent(task)) };
 }
@@ -106,8 +106,8 @@ function byIteration({ service, tasks }: JobInput): { readonly current: Task[]; 
  * Stops the tasks of earlier job runs. A task and its logs are kept as history if its slot still exists in the job, and
  * are removed otherwise.
  */
-function retireTasks(tasks: readonly Task[], hasPlace: (task: Task) => boolean): readonly Action[] {
-  return tasks.flatMap((task) => setDesiredStates([task], hasPlace(task) ? "shutdown" : "remove"));
+function retireTasks(tasks: readonly Task[], hasSlot: (task: Task) => boolean): readonly Action[] {
+  return tasks.flatMap((task) => setDesiredStates([task], hasSlot(task) ? "shutdown" : "remove"));
 }
 
 /**

@@ -5,7 +5,7 @@ import type { Slot } from "../index/slot.ts";
 import { type Action, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { isDisplaced, isLostAnyway, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { isOutdated } from "./outdated.ts";
-import { buildReplacement, getRetry, isUpdating, markAsUpdateStep, repairSlot, shouldRestart } from "./restart.ts";
+import { buildReplacement, getRetryTime, isUpdating, markAsUpdateStep, repairSlot, shouldRestart } from "./restart.ts";
 
 /** The result of reconciling a slot whose task is leaving its node. */
 export interface MoveResult extends ReconcileResult {
@@ -65,7 +65,7 @@ function ensureSuccessor(
   if (actions.length > 0) {
     return movingResult(actions.map((action) => (action.kind === "start" ? { ...action, ...successor } : action)));
   }
-  if (evaluations.some((evaluation) => getRetry(evaluation) > context.now)) return movingResult([], wakeAt);
+  if (evaluations.some((evaluation) => getRetryTime(evaluation) > context.now)) return movingResult([], wakeAt);
   const live = otherTasks.filter(isLive);
   // Discard outdated successors, and successors that wait for the old task to stop. With start-first, the old task
   // waits for its successor, so the two would deadlock.

@@ -16,7 +16,7 @@ export function isOutdated(task: Task, service: Service, view: View): boolean {
   const desired = getTaskSpec(service);
   const sameApartFromPlacement =
     task.spec.ForceUpdate >= desired.ForceUpdate &&
-    isSame(toCompare(task.spec, desired), toCompare(desired, desired)) &&
+    isSame(toComparableSpec(task.spec, desired), toComparableSpec(desired, desired)) &&
     hasPorts(task, service.endpoint.ports);
   const node = task.nodeId === undefined ? undefined : view.node(task.nodeId);
   if (!sameApartFromPlacement || node === undefined) return true;
@@ -47,7 +47,7 @@ function maskAssignedPorts(ports: readonly PortConfig[], requested: readonly Por
 }
 
 /** Masks a log driver that came from the cluster defaults, which does not count as a spec difference. */
-function toCompare(spec: TaskSpec, desired: TaskSpec): unknown {
+function toComparableSpec(spec: TaskSpec, desired: TaskSpec): unknown {
   return { ...spec, Placement: undefined, ForceUpdate: undefined, LogDriver: desired.LogDriver && spec.LogDriver };
 }
 

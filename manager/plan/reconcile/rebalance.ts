@@ -31,7 +31,7 @@ interface RebalanceContext {
 export function reconcileRebalance(service: Service, context: RebalanceContext): ReconcileResult {
   const { rebalance: status, spec } = service;
   if (service.removedAt !== undefined) return noActions;
-  if (status?.state === "running") return proceed(service, status, context);
+  if (status?.state === "running") return continueRebalance(service, status, context);
   if (!getServiceSettings(spec).isRebalancedAlone || getRebalanceBlocker(service) !== undefined) return noActions;
   if (!isUneven(service, context)) return noActions;
   const cooldownUntil = (status?.endedAt ?? 0) + times.rebalanceCooldownMs;
@@ -43,8 +43,13 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
   // tasks are removed, so check again later.
   if (computeMoves(service, tasks, context).length === 0)
     return { actions: [], wakeAt: context.now + times.rebalanceCooldownMs };
-  const begun: RebalanceStatus = { state: "running", startedAt: context.now, message: "moving tasks", auto: true };
-  return { actions: [{ kind: "rebalance", status: begun }], wakeAt: never };
+  const runningStatus: RebalanceStatus = {
+    state: "running",
+    startedAt: context.now,
+    message: "moving tasks",
+    auto: true,
+  };
+  return { actions: [{ kind: "rebalance", status: runningStatus }], wakeAt: never };
 }
 
 /** Returns the moves that a rebalance of the service would make now. */
@@ -54,7 +59,7 @@ export function previewMoves(view: View, service: Service, now: Instant): readon
   return computeMoves(service, stayingTasks(tasks), { view, clusterIndex: new ClusterIndex(view), now });
 }
 
-function proceed(service: Service, status: RebalanceStatus, context: RebalanceContext): ReconcileResult {
+function continueRebalance(service: Service, status: RebalanceStatus, context: RebalanceContext): ReconcileResult {
   const { view, now } = context;
   const reason = getRebalanceBlocker(service);
   const stopped = (cause: string, actions?: readonly Action[]): ReconcileResult =>
@@ -80,10 +85,10 @@ function proceed(service: Service, status: RebalanceStatus, context: RebalanceCo
   const freeSlots = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busy.length);
   // New tasks are placed later in this cycle, so check shortly afterwards whether they got a node.
   const recheckAt = created.some(isUnplaced) ? now + times.rebalanceCheckMs : never;
-  return { actions: moves.slice(0, freeSlots).map(start), wakeAt: minOf([recheckAt, ...busy]) };
+  return { actions: moves.slice(0, freeSlots).map(toStartAction), wakeAt: minOf([recheckAt, ...busy]) };
 }
 
-function start({ task, to }: Move): Action {
+function toStartAction({ task, to }: Move): Action {
   return { kind: "start", slot: task.slot, nodeId: to, desired: "running", replaces: task.id };
 }
 
@@ -127,8 +132,8 @@ function getPlacedTasks(view: View, id: ServiceId): readonly Task[] {
 
 /** Returns the tasks that are not being replaced. */
 function stayingTasks(tasks: readonly Task[]): readonly Task[] {
-  const given = new Set<TaskId>(tasks.flatMap(({ replaces }) => replaces ?? []));
-  return tasks.filter(({ id }) => !given.has(id));
+  const replacedIds = new Set<TaskId>(tasks.flatMap(({ replaces }) => replaces ?? []));
+  return tasks.filter(({ id }) => !replacedIds.has(id));
 }
 
 function computeMoves(service: Service, tasks: readonly Task[], context: RebalanceContext): readonly Move[] {

@@ -3,7 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
-import { lowestUnused, type Slot, slotsByNumber } from "../index/slot.ts";
+import { findLowestUnused, type Slot, slotsByNumber } from "../index/slot.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { evaluateSlot, isLostAnyway, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { move } from "./move.ts";
@@ -23,12 +23,12 @@ export function reconcileReplicated(
 ): ReconcileResult {
   const { service, replicas, tasks, cleanSlots, view, now, disruptionBudget } = input;
   const slots = slotsByNumber(tasks);
-  const filled = slots.filter((slot) => slot.wanted.length > 0 || isSettled(slot, service));
+  const filled = slots.filter((slot) => slot.wanted.length > 0 || hasExitedPermanently(slot, service));
   const remaining = replicas - cleanSlots.count;
   const steadiest = filled.length <= remaining ? filled : sortByKeepPriority(filled).slice(0, remaining);
   const kept = steadiest.toSorted((left, right) => left.number - right.number);
   const used = new Set(kept.map(({ number }) => number));
-  const vacant = lowestUnused(1, remaining - kept.length, (number) => used.has(number) || cleanSlots.has(number));
+  const vacant = findLowestUnused(1, remaining - kept.length, (number) => used.has(number) || cleanSlots.has(number));
   const surplus = kept.length === slots.length ? [] : getSurplusSlots(slots, kept, vacant);
   const evaluations = kept.map((slot) => ({ slot, evaluations: evaluateSlot(slot, input) }));
   if (disruptionBudget.isLimited) {
@@ -82,7 +82,7 @@ function isHealthy(evaluations: readonly TaskEvaluation[]): boolean {
  * Whether the slot's last task terminated and the restart policy forbids a replacement. The slot then counts as filled
  * until the service is updated.
  */
-function isSettled(slot: Slot, service: Service): boolean {
+function hasExitedPermanently(slot: Slot, service: Service): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined || shouldRestart(newest, slot.tasks)) return false;
   // A rollback must reach every slot, even if the failed spec's restart policy forbids restarts.

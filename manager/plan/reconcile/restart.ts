@@ -31,7 +31,7 @@ export function repairSlot(
   const lost = evaluations.filter(({ loss }) => loss !== undefined);
   // A task on a down node (`away`) keeps its desired state. If it is still running when the node returns, it is kept
   // instead of its replacement.
-  const [ended, staying] = [evaluations.filter(isOver), evaluations.filter((candidate) => !isOver(candidate))];
+  const [ended, staying] = [evaluations.filter(mustStop), evaluations.filter((candidate) => !mustStop(candidate))];
   const marks = markAway(staying);
   // Do not stop other tasks in the pass that marks a task as `away`.
   const surplus =
@@ -44,9 +44,9 @@ export function repairSlot(
   const alive = lost.length < slot.wanted.length;
   // If a node returns without its task of a global service, do not restart the task here. `reconcileGlobal` treats the
   // slot as vacant and fills it.
-  const isOpened = slot.nodeId !== undefined && newest?.loss === "gone";
-  if (newest === undefined || alive || isOpened || !shouldRestart(newest.task, slot.tasks)) return { actions, wakeAt };
-  const retryAt = getRetry(newest);
+  const isVacant = slot.nodeId !== undefined && newest?.loss === "gone";
+  if (newest === undefined || alive || isVacant || !shouldRestart(newest.task, slot.tasks)) return { actions, wakeAt };
+  const retryAt = getRetryTime(newest);
   if (retryAt > context.now) {
     const remaining = actions.filter((action) => action.kind !== "want" || action.task !== newest.task);
     return { actions: remaining, wakeAt: Math.min(wakeAt, retryAt) };
@@ -60,11 +60,11 @@ export function repairSlot(
  * retry waits until that task's start time. Otherwise the next task would be prepared immediately, and would pull from
  * the registry in a tight loop.
  */
-export function getRetry({ task, loss }: TaskEvaluation): Instant {
+export function getRetryTime({ task, loss }: TaskEvaluation): Instant {
   return loss === "ended" && task.desiredState === "ready" ? (getStartAfter(task) ?? 0) : 0;
 }
 
-function isOver({ loss }: TaskEvaluation): boolean {
+function mustStop({ loss }: TaskEvaluation): boolean {
   return loss !== undefined && loss !== "away";
 }
 

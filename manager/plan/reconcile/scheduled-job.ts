@@ -22,23 +22,23 @@ export function reconcileSchedule({ service, view, now }: ScheduleInput, job: ()
   const { runs } = service;
   const { schedule } = getServiceSettings(service.spec);
   if (runs === undefined || schedule === undefined) return job();
-  const open = findActiveRun(runs);
-  const result: JobResult = open === undefined ? noActions : job();
+  const activeRun = findActiveRun(runs);
+  const result: JobResult = activeRun === undefined ? noActions : job();
   if (result.ended !== undefined) {
     if (result.actions.length > 0) return result; // Apply the actions for the run's last tasks first.
-    const endedAt = Math.max(result.ended.endedAt, open?.startedAt ?? 0);
+    const endedAt = Math.max(result.ended.endedAt, activeRun?.startedAt ?? 0);
     return updateRuns({ ...runs, history: endActiveRun(runs.history, { ...result.ended, endedAt }) });
   }
   if (schedule.suspend || view.cluster()?.schedulesSuspendedAt !== undefined) return result;
   const { queued, ...rest } = runs;
-  if (queued !== undefined && open === undefined) return begin(service, rest, queued, now);
+  if (queued !== undefined && activeRun === undefined) return startRun(service, rest, queued, now);
   const { due = never } = runs;
   if (due > now) return mergeResults([result, { actions: [], wakeAt: due }]);
-  return decide(service, schedule, runs, { first: due, now });
+  return handleDueRun(service, schedule, runs, { first: due, now });
 }
 
 /** Starts, queues or skips a run that is due. If several runs are due, only the latest may start. */
-function decide(
+function handleDueRun(
   service: Service,
   schedule: Schedule,
   { due: _, ...runs }: JobRuns,
@@ -50,9 +50,9 @@ function decide(
   const history = isMissed ? appendRun(runs.history, { due: first, outcome: "missed" }) : runs.history;
   const decided: JobRuns = { ...runs, ...(next === undefined ? {} : { due: next }), history };
   if (isTooLate) return updateRuns(decided);
-  if (findActiveRun(runs) === undefined) return begin(service, decided, last, now);
+  if (findActiveRun(runs) === undefined) return startRun(service, decided, last, now);
   if (schedule.overlap === "replace") {
-    return begin(
+    return startRun(
       service,
       { ...decided, history: endActiveRun(history, { outcome: "replaced", endedAt: now }) },
       last,
@@ -63,7 +63,7 @@ function decide(
   return updateRuns({ ...decided, history: appendRun(history, { due: last, outcome: "skipped" }) });
 }
 
-function begin(service: Service, runs: JobRuns, due: Instant, now: Instant): ReconcileResult {
+function startRun(service: Service, runs: JobRuns, due: Instant, now: Instant): ReconcileResult {
   const iteration = (service.jobIteration ?? 0) + 1;
   const history = appendRun(runs.history, { due, iteration, startedAt: now, outcome: "running" });
   return { actions: [{ kind: "runs", runs: { ...runs, history }, iteration }], wakeAt: never };

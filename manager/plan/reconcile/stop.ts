@@ -9,9 +9,9 @@ import { type ReconcileResult, setDesiredStates } from "./action.ts";
  * and logs. On start, the earlier tasks are removed, so that their failed attempts and the restart policy cannot block
  * the new tasks. Returns undefined if there is nothing to do.
  */
-export function reconcileHalt(service: Service, tasks: readonly Task[]): ReconcileResult | undefined {
+export function reconcileStoppedService(service: Service, tasks: readonly Task[]): ReconcileResult | undefined {
   if (getServiceSettings(service.spec).isStopped)
-    return { actions: setDesiredStates(tasks.filter(isToStop), "shutdown"), wakeAt: never };
+    return { actions: setDesiredStates(tasks.filter(mustStop), "shutdown"), wakeAt: never };
   const startedAt = service.startedAt ?? 0;
   const past = tasks.filter((task) => task.meta.createdAt < startedAt && !isDesiredAlive(task));
   const actions = setDesiredStates(past, "remove");
@@ -19,7 +19,7 @@ export function reconcileHalt(service: Service, tasks: readonly Task[]): Reconci
 }
 
 /** Whether a stopped service must stop this task. Completed job tasks are exempt. */
-function isToStop(task: Task): boolean {
+function mustStop(task: Task): boolean {
   const isDone = task.jobIteration !== undefined && task.status.state === "complete";
   return isDesiredAlive(task) && !isDone;
 }

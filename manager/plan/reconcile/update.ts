@@ -52,7 +52,7 @@ export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving = [] } = input;
   // Only a slot with several tasks can have an old task to stop in favour of a new task.
   const shared = steady.filter(({ wanted }) => wanted.length > 1);
-  const handovers = new Map(shared.map((slot) => [slot, handOver(slot, input)]));
+  const handovers = new Map(shared.map((slot) => [slot, stopReplacedTasks(slot, input)]));
   const stopped = { actions: [...handovers.values()].flat(), wakeAt: never };
   const state = service.updateStatus?.state;
   if (state === "paused" || state === "rollback_paused") return stopped;
@@ -72,8 +72,8 @@ function advanceUpdate(
   { dirty, free }: { readonly dirty: readonly Slot[]; readonly free: readonly Slot[] },
 ): ReconcileResult {
   const { service, slots, now } = input;
-  const begun = service.updateStatus?.completedAt === undefined ? service.updateStatus : undefined;
-  const status = begun ?? { state: "updating", startedAt: now, message: "update in progress" };
+  const currentStatus = service.updateStatus?.completedAt === undefined ? service.updateStatus : undefined;
+  const status = currentStatus ?? { state: "updating", startedAt: now, message: "update in progress" };
   const config = getUpdateConfig(service, status);
   const created = slots.flatMap((slot) => getNewestUpdateTask(slot, input, status.startedAt));
   const failure = findFailure(config, input, { dirty, since: status.startedAt });
@@ -82,9 +82,9 @@ function advanceUpdate(
   const busy = created.filter((task) => busyUntil(task, config) > now);
   const freeSlots =
     (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busy.length);
-  const chosen = free.map((slot) => replace(slot, config, input));
+  const chosen = free.map((slot) => buildUpdateStep(slot, config, input));
   const started = selectSteps(chosen, freeSlots, input.disruptionBudget);
-  const announce: readonly Action[] = begun === undefined ? [{ kind: "updateStatus", status }] : [];
+  const announce: readonly Action[] = currentStatus === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
     { actions: announce, wakeAt: never },
     ...started,
@@ -113,7 +113,7 @@ function selectSteps(
  * or a placement change can leave several tasks that match the current spec. In that case the running task is kept, or
  * the oldest task if several are running.
  */
-function handOver(slot: Slot, { service, view, disruptionBudget }: UpdateInput): readonly Action[] {
+function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: UpdateInput): readonly Action[] {
   const live = slot.wanted.filter(isLive);
   const old = live.filter((task) => isOutdated(task, service, view));
   const clean = live.filter((task) => !old.includes(task));
@@ -132,14 +132,14 @@ function handOver(slot: Slot, { service, view, disruptionBudget }: UpdateInput):
   }
   const spare = findSurplusTasks(clean, survivor);
   const config = getUpdateConfig(service, service.updateStatus);
-  const isOver = (task: Task): boolean => {
+  const mayStop = (task: Task): boolean => {
     if (survivor.status.state === "running") return true;
     // Decide by the successor's desired state, not by the update order, which may have changed since the successor was
     // created. Otherwise a successor that waits for the old task to stop would wait forever.
     if (survivor.desiredState === "ready") return mayTakeOver(survivor, task, view);
     return config.Order !== "start-first";
   };
-  const done = [...old.filter(isOver), ...spare];
+  const done = [...old.filter(mayStop), ...spare];
   return setDesiredStates(
     done.filter((task) => disruptionBudget.take([task])),
     "shutdown",
@@ -172,7 +172,7 @@ function isDirty(slot: Slot, { service, view }: UpdateInput): boolean {
 }
 
 /** Returns the update step for one slot. If the slot must wait before retrying, the result has only a `wakeAt`. */
-function replace(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput): ReconcileResult {
+function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput): ReconcileResult {
   const successor = buildSuccessor(slot);
   const live = slot.wanted.filter(isLive);
   const present = getActiveTasks(slot);
@@ -294,13 +294,13 @@ function failedEarly(task: Task, config: UpdateConfig): boolean {
 }
 
 function handleFailure(service: Service, status: UpdateStatus, config: UpdateConfig, { id }: Task): Action {
-  const because = `due to failure or early termination of task ${id}`;
+  const cause = `due to failure or early termination of task ${id}`;
   const wantsRollback = config.FailureAction === "rollback";
   const rollingBack = status.state === "rollback_started";
-  const message = `${wantsRollback && rollingBack ? "rollback" : "update"} paused ${because}`;
+  const message = `${wantsRollback && rollingBack ? "rollback" : "update"} paused ${cause}`;
   const paused: UpdateStatus = { ...status, state: rollingBack ? "rollback_paused" : "paused", message };
   if (wantsRollback && !rollingBack && service.previousSpec !== undefined) {
-    return { kind: "rollBack", message: `${rolledBack} ${because}`, paused };
+    return { kind: "rollBack", message: `${rolledBack} ${cause}`, paused };
   }
   return { kind: "updateStatus", status: paused };
 }

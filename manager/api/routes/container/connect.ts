@@ -180,10 +180,10 @@ function getSwarmNetworks({ container, attachedTask }: NetworkChange): readonly 
     swarmConnections.some(({ swarmId }) => swarmId === Target),
   );
   const unknown = swarmConnections.filter(({ swarmId }) => !known.some(({ Target }) => Target === swarmId));
-  const requestOf = container.isRunning ? toAttachmentRequest : toOriginalRequest;
+  const toRequest = container.isRunning ? toAttachmentRequest : toOriginalRequest;
   return [
     ...known,
-    ...unknown.map((connection) => ({ Target: connection.swarmId, ...requestOf(connection, container.name) })),
+    ...unknown.map((connection) => ({ Target: connection.swarmId, ...toRequest(connection, container.name) })),
   ];
 }
 

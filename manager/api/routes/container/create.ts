@@ -195,9 +195,13 @@ async function createOnSwarm(
  * send the MAC addresses of the previous container.
  */
 function getMacWarnings(requestedEndpoints: readonly Endpoint[], endpoints: readonly Endpoint[]): readonly string[] {
-  const macOf = ({ endpoint }: Endpoint): string => asString(endpoint["MacAddress"]);
+  const getMacAddress = ({ endpoint }: Endpoint): string => asString(endpoint["MacAddress"]);
   return requestedEndpoints
-    .filter((connection) => macOf(connection) !== "" && !endpoints.some((other) => macOf(other) === macOf(connection)))
+    .filter(
+      (connection) =>
+        getMacAddress(connection) !== "" &&
+        !endpoints.some((other) => getMacAddress(other) === getMacAddress(connection)),
+    )
     .map(
       ({ network }) =>
         `MacAddress has no effect on ${network}: on an overlay network it is derived from the IP address`,

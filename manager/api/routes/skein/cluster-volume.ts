@@ -125,10 +125,10 @@ async function requestUsage(
 }
 
 function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap<string, VolumeUsage>): VolumeCopy[] {
-  const usersOf = createUserLookup(view);
+  const findUsers = createUserLookup(view);
   return copies.map((copy) => {
     const { bytes, containers } = usage.get(copy.id) ?? {};
-    const users = usersOf(copy);
+    const users = findUsers(copy);
     const tasks = users.length === 0 ? [] : tasksMounting(view, copy);
     return {
       Name: copy.name,
