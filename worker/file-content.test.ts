@@ -48,7 +48,7 @@ test.each([
 });
 
 test("preserves binary data in a template", () => {
-  const bytes = Buffer.from([0, 255, 128, 123, 123, 49, 125, 125, 192]); // … {{1}} …
+  const bytes = Buffer.from([0, 255, 128, 123, 123, 49, 125, 125, 192]); // The template is "{{1}}" surrounded by binary data.
   const item = { ...payload("config", "c9", ""), data: bytes.toString("base64") };
   const result = renderContent(item, task, node, assignments).bytes;
   expect([...result]).toEqual([0, 255, 128, 49, 192]);
@@ -71,7 +71,7 @@ test.each([
   ['{{config "key"}}', "template: config target key not found"],
   ['{{secret "late"}}', "secret late not found"],
   ["{{.Nothing}} hush", "expanding config c9 failed: template: can't evaluate field Nothing"],
-])("rejects %s without revealing the rest of the content", (text, reason) => {
+])("rejects %s without revealing the rest of the file's content in the error", (text, reason) => {
   const run = (): string => expanded(payload("config", "c9", text));
   expect(run).toThrow(reason);
   expect(run).not.toThrow("hush");

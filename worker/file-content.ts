@@ -8,7 +8,9 @@ import type { Struct, Value } from "../model/template/value.ts";
 /** The content of a secret or config, as seen by one task. */
 export interface FileContent {
   readonly bytes: Uint8Array;
-  /** Whether the content must never be written to disk, because it is a secret or a config that includes one. */
+  /**
+   * True for a secret, and for a config whose template includes a secret. Such content must never be written to disk.
+   */
   readonly isSecret: boolean;
 }
 
@@ -25,7 +27,8 @@ export function renderContent(
 ): FileContent {
   const data = atob(item.data);
   if (item.template !== true) return { bytes: bytesOf(data), isSecret: item.kind === "secret" };
-  // Go strings are bytes, and binary data must be preserved, so each character here represents one byte.
+  // Templates are expanded on strings with one character per byte, because Go strings are byte sequences and binary
+  // data must be preserved.
   let isSecret = item.kind === "secret";
   const { Env = [] } = expandTemplates(task, node).ContainerSpec;
   const variables = parseEnvironment(Env);
@@ -82,7 +85,7 @@ function toByteStrings(value: Value): Value {
       [...(value as ReadonlyMap<string, Value>)].map(([key, one]) => [byteString(key), toByteStrings(one)]),
     );
   }
-  return typeof value === "object" ? byteStrings(value as Struct) : value; // Any other object is a struct.
+  return typeof value === "object" ? byteStrings(value as Struct) : value; // The cast is safe because every object that is not a map is a struct.
 }
 
 /** Encodes the string as UTF-8, with one character per byte. */

@@ -20,7 +20,7 @@ function searching(known: readonly string[], fraction = 0): LeaderSearch {
 }
 
 describe("dial order", () => {
-  test("staggers dials from a random starting point while no manager responds", () => {
+  test("connects to the managers at staggered times, starting with a random manager, while none responds", () => {
     for (const [fraction, order] of [
       [0, ["a", "b", "c"]],
       [0.5, ["b", "c", "a"]],
@@ -37,7 +37,7 @@ describe("dial order", () => {
     }
   });
 
-  test("delays the first dial by a random fraction of the spread period", () => {
+  test("delays the first connection attempt by a random fraction of the reconnect window", () => {
     for (const [fraction, from] of [
       [0.25, 50],
       [0.75, 150],
@@ -64,7 +64,7 @@ describe("dial order", () => {
     }
   });
 
-  test("staggers dials further apart when thousands of workers are reconnecting", () => {
+  test("spaces connection attempts further apart when thousands of workers are reconnecting", () => {
     for (const [spreadMs, staggerMs, timeoutMs] of [
       [0, 200, 8_000],
       [300, 200, 8_000],
@@ -79,21 +79,21 @@ describe("dial order", () => {
     }
   });
 
-  test("dials the next manager immediately when the first has responded", () => {
+  test("tries the next manager immediately when the first manager responds that it is not the leader", () => {
     const leaderSearch = searching(["a", "b"]);
     expect(dialedAt(leaderSearch, 0)).toEqual(["a"]);
     leaderSearch.markFailed("a", 3);
     expect(dialedAt(leaderSearch, 3)).toEqual(["b"]);
   });
 
-  test("dials nothing until a manager address is known", () => {
+  test("makes no connection attempt until a manager address is known", () => {
     const leaderSearch = searching([], 0.9);
     expect(leaderSearch.next(0)).toEqual({ wakeAt: Number.POSITIVE_INFINITY });
     leaderSearch.hint("x");
     expect(dialedAt(leaderSearch, 1)).toEqual(["x"]);
   });
 
-  test("dials a confirmed leader first, and delays the other dials", () => {
+  test("tries a confirmed leader first, and delays the attempts to other managers", () => {
     const leaderSearch = new LeaderSearch(["a", "b"], randomOf(0));
     leaderSearch.confirmLeader("b");
     leaderSearch.begin(0);
@@ -102,7 +102,7 @@ describe("dial order", () => {
     expect([2_100, 2_300, 2_500].map((now) => dialedAt(leaderSearch, now))).toEqual([["b"], [], []]);
   });
 
-  test("dials a hinted leader next, even if its address is new", () => {
+  test("tries the leader that a follower redirected to next, even if its address was unknown", () => {
     const leaderSearch = searching(["a", "b"]);
     dialedAt(leaderSearch, 0);
     leaderSearch.hint("x");
@@ -110,7 +110,7 @@ describe("dial order", () => {
     expect(dialedAt(leaderSearch, 5)).toEqual(["x"]);
   });
 
-  test("does not dial a manager that already has an attempt or a session", () => {
+  test("does not dial a manager that already has a pending attempt or an open session", () => {
     const leaderSearch = searching(["a"]);
     dialedAt(leaderSearch, 0);
     leaderSearch.hint("a");
@@ -134,7 +134,7 @@ describe("dial order", () => {
     expect(dials).toBeLessThanOrEqual(25);
   });
 
-  test("dials the lost leader last", () => {
+  test("tries the previous leader last after losing the session with it", () => {
     const leaderSearch = searching(["a", "b", "c"]);
     dialedAt(leaderSearch, 0);
     leaderSearch.markConnected(1);
@@ -172,7 +172,7 @@ describe("backoff", () => {
     expect(retryDelays(leaderSearch, 20_000, 2)).toEqual([2_000, 2_000]);
   });
 
-  test("resets after a stable session, but not after a short-lived session", () => {
+  test("resets the backoff after a stable session, but not after a short-lived session", () => {
     for (const { lasted, pause } of [
       { lasted: 1_999, pause: 2_000 },
       { lasted: 2_000, pause: 100 },
@@ -199,7 +199,7 @@ describe("backoff", () => {
 /** A simulated host. Returns its response and delay when it is dialed at time `now`. */
 type Host = (now: number) => { readonly afterMs: number; readonly says: "welcome" | { readonly leader?: string } };
 
-/** Runs the search in virtual time, and returns the time at which a manager sent its welcome. */
+/** Runs the search in virtual time, and returns the time at which a manager accepted the session. */
 function search(leaderSearch: LeaderSearch, hosts: Readonly<Record<string, Host>>, from: number): number {
   const scheduled: { readonly at: number; readonly happen: () => "welcome" | undefined }[] = [];
   const start = (address: string, timeoutMs: number, now: number): void => {
@@ -257,7 +257,7 @@ describe("when the leader's host disappears", () => {
   });
 
   test.each(fractions)(
-    "finds the new leader as quickly when the old session ended first (random value %d)",
+    "finds the new leader just as quickly when the old session had already ended (random value %d)",
     (fraction) => {
       const leaderSearch = new LeaderSearch(["old", "follower", "next"], randomOf(fraction));
       const alone: Host = () => ({ afterMs: 20, says: "welcome" });

@@ -2,7 +2,7 @@ import { backoffDelay, withJitter } from "../base/backoff.ts";
 import type { Random } from "../base/clock.ts";
 import { never } from "../base/clock.ts";
 
-/** One manager to dial, and how long to wait for its welcome. */
+/** A manager to connect to, and how long to wait for its welcome message. */
 export interface Dial {
   readonly address: string;
   readonly timeoutMs: number;
@@ -15,9 +15,9 @@ export interface DialStep {
 }
 
 interface DialState {
-  /** Whether there is an attempt or a session with this manager, which prevents another dial. */
+  /** Whether there is a pending attempt or an open session with this manager. A busy manager is not dialed again. */
   busy: boolean;
-  /** While this manager is busy, no other manager is dialed before this time. */
+  /** While the attempt to this manager is pending, no other manager is dialed before this time. */
   exclusiveUntil: number;
   endedAt: number;
   /**
@@ -60,8 +60,8 @@ export class LeaderSearch {
   }
 
   /**
-   * Starts a search, because the leader is lost or suspect. Resets the backoff, unless the last session was shorter
-   * than `stableSessionMs`. The first dial is delayed by a random fraction of `spreadMs`.
+   * Starts a search because the session was lost or the leader has missed heartbeats. Resets the backoff, unless the
+   * last session was shorter than `stableSessionMs`. The first dial is delayed by a random fraction of `spreadMs`.
    */
   begin(now: number, spreadMs = 0): void {
     const readyAt = now + this.#random.fraction() * spreadMs;
@@ -115,8 +115,8 @@ export class LeaderSearch {
   }
 
   /**
-   * Records that this manager has just served a request as the leader. It is dialed next, and other dials are delayed
-   * for longer.
+   * Records that this manager has just served a request as the leader. The manager is dialed next, and gets more time
+   * to respond before other managers are dialed.
    */
   confirmLeader(address: string): void {
     this.#confirmedLeader = address;
@@ -143,8 +143,8 @@ export class LeaderSearch {
   /** Records that the manager is not the leader, is unreachable, or has closed the session. */
   markFailed(address: string, now: number): void {
     const state = this.#getState(address);
-    // Retries are frequent at first, because a new leader marks late nodes as down. Later they slow down to reduce the
-    // load on the managers.
+    // Retry frequently at first, because a new leader marks nodes as down if they reconnect late. Later, retry less
+    // often to reduce the load on the managers.
     const most = now - this.#startedAt < urgentMs ? retryMs.urgent : retryMs.most;
     const delayMs = withJitter(
       backoffDelay({ first: retryMs.first, max: most }, state.failures),
@@ -160,8 +160,8 @@ export class LeaderSearch {
   }
 
   /**
-   * The hinted leader comes first, then the manager whose last attempt or session ended longest ago. A lost leader
-   * therefore comes last.
+   * Defines the dial order. The presumed leader comes first, followed by the manager whose last attempt or session
+   * ended longest ago. The leader whose session was just lost therefore comes last.
    */
   #isBefore(left: readonly [string, DialState], right: readonly [string, DialState]): boolean {
     if (left[0] === this.#hint) return true;
@@ -196,15 +196,15 @@ export class LeaderSearch {
 }
 
 /**
- * The delay between two dials while the first is unanswered. `certain` applies to a leader that has just issued this
- * node's certificate: if it is slow, many nodes are joining, and dialing other managers would add load. `many` is the
- * maximum, for when many workers search at once.
+ * How long to wait for a manager's response before also dialing the next manager. `certain` applies to a leader that
+ * has just issued this node's certificate: if that leader is slow, many nodes are joining, and dialing other managers
+ * would add load. `many` is the upper limit, used when many workers search at once.
  */
 const staggerMs = { certain: 1_500, other: 200, many: 4_000 } as const;
 /**
- * How long to wait for a manager's welcome. This does not delay other dials. When thousands of workers reconnect at
- * once, their handshakes queue up and retrying makes it worse. The timeout therefore covers all of them, and grows for
- * a host that has timed out before.
+ * How long to wait for a manager's welcome message. Other managers are dialed in the meantime. When thousands of
+ * workers reconnect at once, their handshakes queue up and retries would add to the queue. The timeout is therefore
+ * long enough for all of those handshakes, and grows for a manager that has timed out before.
  */
 const timeoutMs = { first: 8_000, most: 32_000 } as const;
 const retryMs = { first: 100, urgent: 300, most: 2_000 } as const;

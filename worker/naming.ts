@@ -5,12 +5,12 @@ import { formatTaskName } from "../model/service/service.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
 
 /**
- * The labels on a task's container. Other tools read Docker Swarm's labels. `managed` distinguishes Skein's containers
- * from those of a real Swarm.
+ * The labels on a task's container. Docker Swarm's labels are included because other tools read them. `managed`
+ * distinguishes Skein's containers from Docker Swarm's containers.
  */
 export const label = {
   managed: managedLabel,
-  /** Set on standalone containers, together with `managed` and instead of the other labels. */
+  /** Set on standalone containers. Such containers have only this label and `managed`. */
   attachment: attachmentLabel,
   task: "com.docker.swarm.task",
   taskId: "com.docker.swarm.task.id",
@@ -27,8 +27,8 @@ export const label = {
 const taskMarker = "task";
 
 /**
- * Returns the ID of the task that represents a standalone container. Returns undefined for a task's own container,
- * which may inherit that label from its service or image.
+ * Returns the ID of the task that represents a standalone container. Returns undefined for a regular task's container,
+ * even if it has inherited the attachment label from its service or image.
  */
 export function getAttachmentTaskId(labels: Labels): string | undefined {
   return labels[label.managed] === taskMarker ? undefined : labels[label.attachment];

@@ -8,28 +8,28 @@ import { sampleContainer, sampleTask } from "./test/sample.ts";
 const task = sampleTask("t1", { attachments: [{ networkId: asId("n1"), address: "10.0.1.3/24", aliases: [] }] });
 const standalone: TaskItem = { ...task, spec: { ...task.spec, Runtime: "attachment" } };
 
-test("reports the start and the hostname before the ports are open", () => {
+test("reports that the container has started, with its hostname, before its ports are open", () => {
   const container = { hostname: "peer1", exposedPorts: [80] };
   expect(reportsOf(task, container, { state: "starting" })).toMatchObject([
     { state: "starting", isStarted: true, hostname: "peer1" },
   ]);
 });
 
-test("does not report the start while the health check has not passed", () => {
+test("does not report the container as started until its health check has passed", () => {
   expect(reportsOf(task, { health: "starting", exposedPorts: [80] }, { state: "starting" })).toEqual([]);
 });
 
-test("reports the hostname of a running task once when an older version reported none", () => {
+test("reports the hostname of a running task once if an older version did not report it", () => {
   expect(reportsOf(task, { hostname: "peer1" })).toMatchObject([{ state: "running", hostname: "peer1" }]);
 });
 
-test("sends no report when the hostname is the short ID or unknown, or the task has no network", () => {
+test("sends no hostname report when the hostname is unknown or is the short container ID, or when the task has no network", () => {
   expect(reportsOf(task, { hostname: "c1" })).toEqual([]);
   expect(reportsOf(task, {}, { hostname: "peer1" })).toEqual([]);
   expect(reportsOf(sampleTask("t1"), { hostname: "peer1" })).toEqual([]);
 });
 
-test("reports the new name of a standalone container once", () => {
+test("reports the new name of a renamed standalone container only once", () => {
   const reports = reportsOf(standalone, { name: "new", hostname: "ledger" }, { containerName: "old" });
   expect(reports).toMatchObject([{ state: "running", containerName: "new", hostname: "ledger" }]);
 });

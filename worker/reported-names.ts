@@ -21,7 +21,10 @@ export function findReportedNames({ item, container, report }: TaskContext): Rep
   return { ...(hostname && { hostname }), ...(containerName && { containerName }) };
 }
 
-/** True after a rename, and for a container whose last report was made by a version that reported no names. */
+/**
+ * Returns whether the container's DNS names differ from the last report. This happens after a rename, and when the last
+ * report came from an older version that did not report names.
+ */
 export function hasUnreportedNames(context: TaskContext): boolean {
   const { hostname, containerName } = findReportedNames(context);
   return hostname !== context.report?.hostname || containerName !== context.report?.containerName;

@@ -318,7 +318,7 @@ describe("stopping", () => {
     ]);
   });
 
-  test("delays the stop signal while the leader reports that other nodes use the task, up to a timeout", () => {
+  test("delays the stop signal, up to a timeout, while other nodes' load balancers still use the task", () => {
     const draining = { ...stopping, item: sampleTask("t1", { desiredState: "shutdown", isDraining: true }) };
     expect(timeline(draining, () => true)[0]).toBe(`+${drainWaitMs + times.drainMs} signal SIGTERM`);
     const released = { ...stopping, stop: { because: "wanted", since: now - 700 } } as const;
@@ -369,7 +369,7 @@ describe("stopping", () => {
     expect(timeline(starting, () => true)).toEqual(["+0 signal SIGTERM", "+0 shutdown: shutdown"]);
   });
 
-  test("waits for a lagging data plane, up to a timeout", () => {
+  test("delays the stop, up to a timeout, until the data plane has applied the change", () => {
     const lines = timeline({ ...stopping, path: { ready: false, since: now } }, () => true);
     expect(lines[0]).toBe("+3500 signal SIGTERM");
   });
@@ -417,7 +417,7 @@ test("includes the container's details and host ports in reports", () => {
   expect(nextStep(context({ state: "running", container: exited(3) }), now)).toMatchObject({ report: { exitCode: 3 } });
 });
 
-test("reports an error as rejected before the start, and as failed afterwards", () => {
+test("reports a task as rejected for an error before its start, and as failed for a later error", () => {
   const failureState = (state: TaskState): string => failureReport(context({ state }), "no").state;
   expect([failureState("accepted"), failureState("preparing"), failureState("ready")]).toEqual([
     "rejected",

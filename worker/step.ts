@@ -16,11 +16,11 @@ export interface TaskContext {
   readonly isUnassigned: boolean;
   /** The last report about the task, if there is one. */
   readonly report?: TaskReport;
-  /** When this process made that report, or loaded it after a restart. */
+  /** When this process created the last report, or loaded it after a restart. */
   readonly reportedAt: MonotonicTime;
   /** The task's container, if there is one. */
   readonly container?: ContainerStatus;
-  /** Whether this process has created the container, or finished creating it, with all its networks. */
+  /** Whether this process has verified that the container is created and connected to all its networks. */
   readonly containerReady: boolean;
   /** Whether the image was present on this host when last checked. */
   readonly imageReady: boolean;
@@ -50,8 +50,8 @@ export interface StopProgress {
   readonly signaledAt?: MonotonicTime;
   readonly killedAt?: MonotonicTime;
   /**
-   * The time by which the container should have exited: when it was killed, or the end of its grace period if the
-   * engine rejected the signal.
+   * The time by which the container should have exited. This is when it was killed or, if the engine rejected the
+   * signal, the end of its grace period.
    */
   readonly overdueSince?: MonotonicTime;
 }
@@ -74,10 +74,13 @@ export type Step =
 export const dataPlaneTimeoutMs = 20_000;
 /** How long a stop waits for the data plane. A broken data plane must not keep a task from stopping. */
 const dataPlaneStopWaitMs = 3_000;
-/** How long a stop waits for the leader to clear `isDraining`. The leader's own timeout is shorter, so this applies without a leader. */
+/**
+ * How long a stop waits for the leader to clear `isDraining`. The leader's own drain timeout is shorter, so this
+ * timeout matters only when there is no leader.
+ */
 export const drainWaitMs = drainTimeoutMs + 1_000;
 const killAgainMs = 10_000;
-/** How long a standalone container may take to appear after its address was assigned. */
+/** How long to wait for a standalone container to be created after its address was assigned. */
 const standaloneCreateTimeoutMs = 30_000;
 const idle: Step = { do: "wait", until: never };
 
@@ -140,9 +143,10 @@ export function failureReport(context: TaskContext, error: string): NewReport {
 
 function stepPreparing(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
-  // A container from before this process started may lack networks if its creation was interrupted.
+  // A container that an earlier worker process created may lack some networks if its creation was interrupted.
   if (container !== undefined && (context.containerReady || container.state !== "created")) {
-    // The "ready" state is reported only if the task is meant to stay in it.
+    // The "ready" state is reported only if it is the task's desired state. Otherwise the task goes straight to
+    // "starting".
     const waits = context.item?.desiredState === "ready";
     return reportStatus(context, waits ? { state: "ready", message: "prepared" } : starting);
   }
@@ -161,7 +165,8 @@ function stepCreate(context: TaskContext, now: MonotonicTime): Step {
 
 function stepStarting(context: TaskContext, now: MonotonicTime): Step {
   const { container } = context;
-  // A task that waited for a volume creates its container only now. An existing container may lack networks.
+  // A task that waited for a volume has no container yet, so create it now. Also repeat the creation for an existing
+  // container, which may lack some networks.
   if (!hadContainer(context) && !context.containerReady && (container?.state ?? "created") === "created")
     return stepCreate(context, now);
   if (container === undefined) return reportMissingContainer(context);
@@ -169,10 +174,12 @@ function stepStarting(context: TaskContext, now: MonotonicTime): Step {
   if (container.state === "exited") return reportExit(context, container);
   if (container.health === "unhealthy" || context.stop !== undefined) return stepStop(context, now, "unhealthy");
   if (container.health === "starting") return idle;
-  // A running task receives traffic. A health check is a better readiness signal than open ports.
+  // A task receives traffic once it is reported as running, so wait for its ports first. This is skipped if the
+  // container has a health check, which is a better readiness signal.
   const ports = context.item && awaitedPorts(context.item, container);
   if (container.health === "none" && ports !== undefined && context.listens !== true) {
-    // DNS records must not wait for the ports: clustered applications resolve their own name and their peers before they listen.
+    // Report the start before waiting for the ports, so that DNS records are published. Clustered applications resolve
+    // their own name and their peers before they listen.
     return context.report?.isStarted === true
       ? { do: "listen", ports }
       : reportStatus(context, { ...starting, isStarted: true });
@@ -227,7 +234,7 @@ function drain(context: TaskContext, stop: StopProgress, now: MonotonicTime): St
   return { do: "note", stop: { ...stop, signalAt: now + (isServing ? times.drainMs : 0) } };
 }
 
-/** Returns the stop progress after the engine has responded but failed to send the signal. */
+/** Returns the updated stop progress after the engine failed to deliver a signal to the container. */
 export function afterFailedSignal(context: TaskContext, stop: StopProgress, now: MonotonicTime): StopProgress {
   const graceLeftMs = stop.signaledAt === undefined ? graceMs(context) : 0;
   return { ...stop, overdueSince: stop.overdueSince ?? now + graceLeftMs };
@@ -257,7 +264,7 @@ function reportExit(context: TaskContext, container: ContainerStatus): Step {
     return reportStatus(context, { state: "complete", message: "finished" });
   const exit = `task: non-zero exit (${container.exitCode})`;
   const error = container.exitCode === 0 ? cause : cause === "" ? exit : `${exit}: ${cause}`;
-  // Without a health check, a container has started even if it exited before it was reported as running.
+  // A container without a health check counts as started, even if it exited before it was reported as running.
   const message = container.health === "none" ? "started" : (context.report?.message ?? "");
   return reportStatus(context, { state: "failed", message, error });
 }
@@ -274,7 +281,10 @@ function reportMissingContainer(context: TaskContext): Step {
   return { do: "report", report: failureReport(context, error) };
 }
 
-/** Whether a container has been reported. Every prepared task has a container, unless it is waiting for a volume. */
+/**
+ * Returns whether a container was ever reported for the task. Every prepared task has a container, unless it is waiting
+ * for a volume.
+ */
 function hadContainer({ report }: TaskContext): boolean {
   return report?.containerId !== undefined;
 }

@@ -4,9 +4,9 @@ import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 import type { ContainerEndpoint, ContainerNetwork } from "./container.ts";
 
 /**
- * Returns the names of the engine networks that the task's container must stay connected to. A task without an overlay
- * network may join the gateway network late or never, so that network is required only if the container was created on
- * it.
+ * Returns the names of the Docker networks that the task's container must stay connected to. A task without an overlay
+ * network may be connected to the gateway network later or not at all, so the gateway network is required only if the
+ * container was created on it.
  */
 export function requiredNetworks(
   task: TaskItem,
@@ -24,9 +24,9 @@ function usesSkeinDriver({ network }: EngineAttachment): boolean {
 }
 
 /**
- * Returns the attachments that restore the disconnected networks, or undefined if that requires a new container. The
- * engine's built-in drivers may assign a different address, and interface sysctls are applied only when the container
- * starts.
+ * Returns the attachments that restore the disconnected networks, or undefined if only a new container can restore
+ * them. That is the case for Docker's built-in drivers, which may assign a different address, and for interface
+ * sysctls, which are applied only when the container starts.
  */
 export function reconnectionsOf(
   task: TaskItem,
@@ -43,7 +43,9 @@ export function reconnectionsOf(
 
 export interface InterfaceFault {
   readonly reason: string;
-  /** The fault is at the other end of the veth pair, where the data plane may still repair it. */
+  /**
+   * Set if the fault is at the end of the veth pair outside the container, where the data plane may still repair it.
+   */
   readonly isOutside?: true;
 }
 
@@ -54,7 +56,8 @@ export function findInterfaceFault(
   isSelfManaged: boolean,
 ): InterfaceFault | undefined {
   if (isSelfManaged) {
-    // VPN clients and virtual machines move addresses to their own interfaces, so this only counts interfaces.
+    // Only count the interfaces instead of checking their addresses, because VPN clients and virtual machines move
+    // addresses to their own interfaces.
     const present = interfaces.filter(({ kind, isUp }) => isUp && ["veth", "macvlan", "ipvlan"].includes(kind));
     if (present.length < endpoints.length) return { reason: "a network interface was deleted or is down" };
     const working = present.filter(({ kind, hasCarrier }) => hasCarrier || kind !== "veth");
@@ -68,15 +71,16 @@ export function findInterfaceFault(
     if (found === undefined) return { reason: `no interface has the address ${address} of network ${network}` };
     const subject = `interface ${found.name} of network ${network}`;
     if (!found.isUp) return { reason: `${subject} is down` };
-    // A macvlan interface has no carrier while the host's cable is unplugged, which a new container would not fix.
+    // A missing carrier is a fault only for a veth interface. A macvlan interface has no carrier while the host's cable
+    // is unplugged, and a new container would not fix that.
     if (found.kind === "veth" && !found.hasCarrier) return { reason: `${subject} has no carrier`, isOutside: true };
   }
   return undefined;
 }
 
 /**
- * Returns this node's tasks that have no overlay network and whose service publishes a port. A task that started before
- * the port was published is only on the engine's networks.
+ * Returns this node's tasks that have no overlay network and whose service publishes a port. If such a task started
+ * before the port was published, its container is not connected to the gateway network yet.
  */
 export function publishedWithoutNetwork(assignments: Assignments): readonly TaskItem[] {
   const items = [...assignments.values()];

@@ -46,7 +46,7 @@ test("compares a plugin volume's driver name, and its options only if the engine
   expect(matchesRequest(volume({}), requested)).toBe(false);
 });
 
-test("allows recreating only volumes that point to data elsewhere", () => {
+test("allows a volume to be recreated only if its data is stored elsewhere", () => {
   expect(isDeviceReference(volume(nfs))).toBe(true);
   expect(isDeviceReference(volume({ type: "none", o: "bind", device: "/srv/data" }))).toBe(true);
   expect(isDeviceReference(volume({}))).toBe(false);

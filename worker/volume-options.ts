@@ -2,8 +2,9 @@ import type { Labels } from "../model/cluster/meta.ts";
 import type { Mount } from "../model/service/spec.ts";
 
 /*
- * If a volume with the requested name exists, the engine uses it and ignores the requested options. The worker
- * therefore compares them first, and rejects the task if they cannot take effect.
+ * The driver and options of a volume. If a volume with the requested name already exists, the engine uses it and
+ * ignores the requested options. The worker therefore compares the options first, and rejects the task if the requested
+ * options cannot take effect.
  */
 
 interface Volume {
@@ -22,12 +23,16 @@ export function requestedVolume({ Type, Source = "", VolumeOptions }: Mount): Vo
 export function matchesRequest(volume: Volume, requested: Volume): boolean {
   if (requested.driver !== "" && driverName(requested.driver) !== driverName(volume.driver)) return false;
   if (Object.keys(requested.options).length === 0) return true;
-  // The engine has no options for a plugin volume that was created on another node.
+  // The engine does not know the options of a plugin volume that was created on another node, so they cannot be
+  // compared.
   if (volume.driver !== "local" && Object.keys(volume.options).length === 0) return true;
   return canonical(volume.options) === canonical(requested.options);
 }
 
-/** Whether the volume only refers to a device to mount. Such a volume holds no data itself, and can be recreated. */
+/**
+ * Returns whether the volume only refers to a device or remote share to mount. Such a volume holds no data itself, and
+ * can safely be recreated.
+ */
 export function isDeviceReference({ driver, options }: Volume): boolean {
   return driver === "local" && (options["device"] ?? "") !== "";
 }

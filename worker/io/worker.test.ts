@@ -69,7 +69,7 @@ test("replaces a mounted Docker socket with Skein's, unless the task opts out", 
   expect(mounted("web.1.t2")).toEqual(Mounts);
 });
 
-test("removes a task from the data plane before signaling it, and removes its container when it is unassigned", async () => {
+test("removes a task from the data plane before sending its stop signal, and removes its container when the task is unassigned", async () => {
   harness.leader.assign(sampleTask("t1"));
   await harness.start();
   await harness.untilState("t1", "running");
@@ -82,7 +82,7 @@ test("removes a task from the data plane before signaling it, and removes its co
   await until("the container is gone", () => engine.containers.size === 0);
 });
 
-test("inspects a container only on start and exit, and looks up its image once", async () => {
+test("inspects a container only when it starts and exits, and looks up its image only once", async () => {
   const [inspect, imageId] = [vi.spyOn(engine, "inspect"), vi.spyOn(engine, "imageId")];
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   await harness.start();
@@ -97,25 +97,28 @@ test("inspects a container only on start and exit, and looks up its image once",
   expect(inspect).toHaveBeenCalledTimes(4);
 });
 
-test.each([-3_600_000, 3_600_000])("keeps the stop grace period when the clock is changed by %i ms", async (ms) => {
-  const stubborn = taskWith("t1", { Command: ["stubborn"] });
-  harness.leader.assign(stubborn, sampleTask("t2", { slot: 2 }));
-  await harness.start();
-  await harness.untilState("t1", "running");
-  await harness.untilState("t2", "running");
-  harness.leader.change([{ ...stubborn, desiredState: "shutdown" }]);
-  await until("the stop signal", () => engine.calls.includes("signal web.1.t1 SIGTERM"));
-  harness.clock.setByMs = ms;
-  engine.setHealth("web.1.t1", "none"); // Makes the worker inspect the container again.
-  engine.exit("web.2.t2", 0);
-  await harness.untilState("t2", "complete");
-  expect(engine.calls).not.toContain("signal web.1.t1 SIGKILL");
-  harness.clock.passedMs = times.stopGraceMs;
-  engine.setHealth("web.1.t1", "none");
-  await harness.untilState("t1", "shutdown");
-});
+test.each([-3_600_000, 3_600_000])(
+  "keeps the stop grace period unchanged when the wall clock jumps by %i ms",
+  async (ms) => {
+    const stubborn = taskWith("t1", { Command: ["stubborn"] });
+    harness.leader.assign(stubborn, sampleTask("t2", { slot: 2 }));
+    await harness.start();
+    await harness.untilState("t1", "running");
+    await harness.untilState("t2", "running");
+    harness.leader.change([{ ...stubborn, desiredState: "shutdown" }]);
+    await until("the stop signal", () => engine.calls.includes("signal web.1.t1 SIGTERM"));
+    harness.clock.setByMs = ms;
+    engine.setHealth("web.1.t1", "none"); // Makes the worker inspect the container again.
+    engine.exit("web.2.t2", 0);
+    await harness.untilState("t2", "complete");
+    expect(engine.calls).not.toContain("signal web.1.t1 SIGKILL");
+    harness.clock.passedMs = times.stopGraceMs;
+    engine.setHealth("web.1.t1", "none");
+    await harness.untilState("t1", "shutdown");
+  },
+);
 
-test("keeps a prepared task ready until its desired state is running", async () => {
+test("keeps a prepared task in the ready state until its desired state is running", async () => {
   harness.leader.assign(sampleTask("t1", { desiredState: "ready" }));
   await harness.start();
   await harness.untilState("t1", "ready");
@@ -142,7 +145,7 @@ test("pulls the image and creates the container of a replacement task while the 
   expect(harness.leader.statesOf("t1").at(-1)).toBe("running");
 });
 
-describe("a task that publishes a port", () => {
+describe("when a task publishes a port", () => {
   const ports = [{ Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" }] as const;
   const listening = "   0: 00000000:0050 00000000:0000 0A 00000000:00000000\n";
   let sockets: string;
@@ -158,7 +161,7 @@ describe("a task that publishes a port", () => {
     await until("the container to start", () => engine.calls.includes("start web.1.t1"));
   });
 
-  test("is reported as running once it listens on the port", async () => {
+  test("reports the task as running once it listens on the port", async () => {
     harness.leader.change([sampleTask("t2", { slot: 2 })]);
     await harness.untilState("t2", "running");
     await harness.untilState("t1", "starting");
@@ -166,18 +169,18 @@ describe("a task that publishes a port", () => {
     await harness.untilState("t1", "running");
   });
 
-  test("is reported as started before it listens", async () => {
+  test("reports the task's container as started before it listens on the port", async () => {
     await until("the start is reported", () => harness.leader.lastOf("t1")?.isStarted === true);
     expect(harness.leader.lastOf("t1")?.state).toBe("starting");
   });
 
-  test("is reported as running after a timeout if it never listens", async () => {
+  test("reports the task as running after a timeout if it never listens on the port", async () => {
     await harness.untilState("t1", "starting");
     harness.clock.passedMs = listenMs;
     await harness.untilState("t1", "running");
   });
 
-  test("fails without reaching the running state if it exits before listening", async () => {
+  test("fails the task without reporting it as running if it exits before listening on the port", async () => {
     await harness.untilState("t1", "starting");
     await rm(sockets, { recursive: true }); // The process disappears from /proc before the engine reports the exit.
     engine.exit("web.1.t1", 3);
@@ -185,7 +188,7 @@ describe("a task that publishes a port", () => {
     expect(harness.leader.statesOf("t1")).not.toContain("running");
   });
 
-  test("is stopped immediately when it is shut down before listening", async () => {
+  test("stops the task immediately if it is shut down before listening on the port", async () => {
     harness.leader.change([sampleTask("t1", { ports, desiredState: "shutdown" })]);
     await harness.untilState("t1", "shutdown");
     expect(harness.leader.statesOf("t1")).not.toContain("running");
@@ -245,7 +248,7 @@ test("remembers the images pulled for tasks across a restart", async () => {
   }
 });
 
-test("rejects a task on an engine error before the start, and fails it on an error at the start", async () => {
+test("marks a task as rejected on an engine error before its start, and as failed on an error during its start", async () => {
   engine.failNext("create", new EngineError("refused", 'invalid mount config for type "bind"'));
   harness.leader.assign(sampleTask("t1"));
   await harness.start();
@@ -343,7 +346,7 @@ test("expands a config template that includes a secret, and keeps it in memory",
   expect(await readFile(join(harness.secretsDir, "tasks", "t1", "1-c1"), "utf8")).toBe("t1: opensesame");
 });
 
-test("returns a standalone container's networks once its attachment has been assigned", async () => {
+test("returns the network settings of a standalone container once its task has been assigned", async () => {
   path.network = sampleNetwork;
   const worker = await harness.start();
   const pending = worker.attachedTask(asId("t1"), undefined, AbortSignal.timeout(10_000));
@@ -372,7 +375,7 @@ test("removes a network that no task needs", async () => {
   await until("the network is gone", async () => (await engine.networks(label.managed)).length === 0);
 });
 
-test("hides a terminated task from the data plane, even after a restart, because its address may be reused", async () => {
+test("omits a terminated task from the data plane, even after a restart, because its address may be reused", async () => {
   harness.leader.assign(sampleTask("t1"));
   const first = await harness.start();
   await harness.untilState("t1", "running");

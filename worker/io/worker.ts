@@ -71,7 +71,10 @@ export interface WorkerOptions {
   onFatal(error: unknown): void;
 }
 
-/** How long `docker stop` and similar commands wait for the leader. They also work without one. */
+/**
+ * How long `docker stop` and similar commands wait for the leader to commit the container's new state. The commands
+ * also succeed without a leader.
+ */
 const reportWaitMs = 3_000;
 
 export interface Worker {
@@ -80,8 +83,9 @@ export interface Worker {
   leader(): string | undefined;
   managers(): readonly string[];
   /**
-   * Returns the network settings for the standalone container that this task represents. Waits until its networks are
-   * ready and, with `awaited`, until this node has received that change to the task. Throws the signal's abort reason.
+   * Returns the network settings for the standalone container that this task represents. Waits until the container's
+   * networks are ready. If `awaited` is given, also waits until this node has received that change to the task. Throws
+   * the signal's abort reason.
    */
   attachedTask(id: TaskId, awaited: AwaitedChange | undefined, signal: AbortSignal): Promise<AttachedTask>;
   /** Like `attachedTask`, but finds the task by its container. Returns undefined if there is none. */
@@ -132,15 +136,17 @@ class WorkerImpl implements Worker {
   #assignments: Assignments = new Map();
   #version = 0;
   /**
-   * Whether a leader has sent a complete set since this process started. Until then, an unknown task may still be
-   * desired.
+   * Whether a leader has sent the complete assignments since this process started. Until then, the container of an
+   * unknown task must not be removed, because the task may still be desired.
    */
   #hasCompleteSet = false;
   /** The leader has announced secrets or configs that have not arrived yet. */
   #payloadsFollow = false;
   #description: Promise<NodeDescription> | undefined;
   #saving: NodeJS.Timeout | undefined;
-  /** Resolves on the next report, assignment set or data plane change, and is then replaced by a new promise. */
+  /**
+   * Resolves on the next task report, assignment update or data plane change, and is then replaced by a new promise.
+   */
   #changeSignal = Promise.withResolvers<void>();
   /** The error of the last failed cleanup. */
   #lastCleanupError: string | undefined;
@@ -232,8 +238,8 @@ class WorkerImpl implements Worker {
       }),
       assignments: () => this.#assignments,
       bucketDigests: buildInventory,
-      // A saved task may have exited while this process was down. If it were reported as running, the leader would stop
-      // its replacement on another node.
+      // Send no saved reports until the containers have been checked, because a task may have exited while this process
+      // was down. If such a task were reported as running, the leader would stop its replacement on another node.
       currentReports: () => (this.#executor.isOpen ? this.#reports() : []),
       onAssignments: (assignments, complete, payloadsFollow) => {
         this.#payloadsFollow = payloadsFollow;
@@ -267,8 +273,8 @@ class WorkerImpl implements Worker {
   }
 
   restore(assignments: Assignments, reports: readonly TaskReport[]): void {
-    // Without saved state, waits for the leader's assignments. An empty set would wipe a data plane that containers are
-    // using.
+    // If there is no saved state, wait for the leader's assignments. Applying empty assignments would wipe a data plane
+    // that containers are still using.
     if (assignments.size === 0) return;
     // Restores the reports first, because they show which tasks have terminated and must be hidden from the data plane.
     for (const report of reports) if (assignments.has(`task/${report.taskId}`)) this.#executor.recordReport(report);
@@ -316,7 +322,8 @@ class WorkerImpl implements Worker {
     try {
       record.containerId ??= container.id;
       await abortable(this.#executor.inspectAndAdvance(record), signal);
-      // Sent even if nothing has changed, because the leader keeps the reservation for a start until the next report.
+      // Send the report even if nothing has changed, because the leader keeps a starting container's addresses and
+      // ports reserved until the next report.
       if (record.context.report !== undefined) this.#session.report(record.context.report);
       await this.#session.untilCommitted(record.id, signal);
     } catch (error) {
@@ -363,11 +370,11 @@ class WorkerImpl implements Worker {
   }
 
   #stop(options: { readonly containersStay: boolean }): Promise<void> {
-    // If the engine is also unavailable, the host is probably shutting down. No restart is announced then, so that the
-    // leader marks the node as down sooner.
+    // If the engine is also unavailable, the host is probably shutting down. In that case, do not announce a restart,
+    // so that the leader marks the node as down sooner.
     if (this.#stopped === undefined && !(options.containersStay && this.#watcher.isWaiting))
       this.#session.announceShutdown(options);
-    // Runs only once, because another worker may own the directory by the second call.
+    // Stop only once, because by the time of a second call another worker may own the state directory.
     this.#stopped ??= this.#halt().then(() => this.#logSaveFailure(this.#store.close()));
     return this.#stopped;
   }
@@ -391,7 +398,7 @@ class WorkerImpl implements Worker {
     this.#notify();
     this.#save();
     this.#options.onAssignments?.(assignments);
-    // The first complete set identifies orphaned containers, which can now be removed.
+    // The first complete set of assignments reveals which containers are orphaned, so check all containers now.
     if (first) this.#runInBackground(this.#watcher.sync());
   }
 
@@ -400,11 +407,12 @@ class WorkerImpl implements Worker {
       await abortable(this.#changeSignal.promise, signal);
   }
 
-  /** The only place where assignments change. They go to the data plane first, then to the tasks. */
+  /** The only place where the assignments change. Updates the data plane first, and then the tasks. */
   #applyAssignments(assignments: Assignments): void {
     const before = this.#assignments;
     const { after, changed, dropped } = diffAssignments(before, assignments);
-    // Nothing has changed, which is typical after a reconnect. The data plane retries automatically.
+    // Nothing has changed, which is typical after a reconnect. The data plane needs no new call, because it retries
+    // failures automatically.
     if (changed.length === 0 && dropped.length === 0) return;
     this.#assignments = after;
     this.#version += 1;
@@ -449,7 +457,7 @@ class WorkerImpl implements Worker {
         const isFirst = !this.#executor.isOpen;
         this.#executor.open();
         if (isFirst) for (const report of this.#reports()) this.#session.report(report);
-        this.#health.markAvailable("engine"); // Only after the check, because earlier reports may be stale.
+        this.#health.markAvailable("engine"); // Resume the session only after the containers have been checked, because earlier reports may be stale.
         this.#runInBackground(this.#cleanUp());
         this.#recording ??= this.#usage.run().catch((error: unknown) => this.#options.onFatal(error));
       },
@@ -468,7 +476,7 @@ class WorkerImpl implements Worker {
   /** Removes networks and files that no task needs. */
   async #cleanUp(): Promise<void> {
     if (!this.#hasCompleteSet) return;
-    await this.#openPorts(); // Retries any connections that failed when the ports were published.
+    await this.#openPorts(); // Retries connecting containers to the gateway network, in case that failed when their ports were published.
     await this.#actions.taskFiles.keepOnly(new Set(this.#executor.records.keys()));
     const needed = (): ReadonlySet<string> | undefined => this.#actions.neededNetworks(this.#activeAssignments());
     if (needed() !== undefined) await this.#actions.networks.removeUnused((name) => needed()?.has(name) ?? true);
@@ -511,8 +519,8 @@ class WorkerImpl implements Worker {
   }
 
   /**
-   * Returns the node description for templates. It is fetched only once, because the fields that templates use never
-   * change while the node is up, and the request costs the engine more than a create.
+   * Returns the node description for template expansion. It is fetched only once, because the fields that templates use
+   * never change while the node is up, and the request is more expensive for the engine than creating a container.
    */
   #describeOnce(): Promise<NodeDescription> {
     this.#description ??= this.#options.describe().catch((error: unknown) => {
@@ -522,7 +530,10 @@ class WorkerImpl implements Worker {
     return this.#description;
   }
 
-  /** Saves after a delay of `saveMs`, because ten tasks that start together pass through dozens of states. */
+  /**
+   * Schedules a save after `saveMs`. Saves are batched because ten tasks that start together go through dozens of state
+   * changes.
+   */
   #save(): void {
     this.#saving ??= setTimeout(() => {
       this.#saving = undefined;

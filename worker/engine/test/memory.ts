@@ -32,33 +32,37 @@ interface FakeContainer {
 export type MemoryCall = "pull" | "create" | "start" | "signal" | "remove" | "connect" | "ensureNetwork";
 
 /**
- * An in-memory engine for tests and simulations. It passes the same contract as the real engine. Containers run until a
- * test or a signal stops them (exit code 143, or 137 for SIGKILL). A container with the command ["stubborn"] ignores
- * all signals but SIGKILL.
+ * An in-memory engine for tests and simulations. It passes the same contract tests as the real engine. Containers run
+ * until a test or a signal stops them (exit code 143, or 137 for SIGKILL). A container with the command ["stubborn"]
+ * ignores all signals except SIGKILL.
  */
 export class MemoryEngine implements Engine {
-  /** The names of local images, or the ID of an image whose tag has moved. A pull adds images from `registry`. */
+  /**
+   * The names of the local images. An image whose tag has moved to another image is listed by its ID. A pull adds
+   * images from `registry`.
+   */
   readonly images = new Set<string>();
   readonly registry = new Set<string>();
-  /** The current image ID of each moved tag, locally and in the registry. */
+  /** For each tag that has moved to another image, the current image ID locally and in the registry. */
   readonly #movedTags = { here: new Map<string, string>(), registry: new Map<string, string>() };
   /** Makes pulls hang, as with a very slow registry. */
   pullsHang = false;
   /** Makes pulls fail with a registry timeout. */
   isRegistrySilent = false;
   /**
-   * Makes starts hang, as with a very slow volume. Requests about those containers then fail, as with a real engine.
+   * Makes container starts hang, as with a very slow volume. Requests about those containers then fail, as they do with
+   * a real engine.
    */
   startsHang = false;
-  /** The names of containers that `list` returns but `inspect` fails for. */
+  /** The names of containers that appear in `list` but cannot be inspected. */
   readonly damaged = new Set<string>();
-  /** The names of containers that `list` returns but for which other requests time out. */
+  /** The names of containers that appear in `list`, but for which all other requests time out. */
   readonly busy = new Set<string>();
   /** Makes every call time out, while the event streams stay open. */
   hangs = false;
   /** The mount point of every volume. */
   volumeDirectory = "/absent";
-  /** Every volume has data. */
+  /** Every local volume that this engine creates is reported as containing data. */
   readonly volumeStore = new MemoryVolumeStore();
   /** A log of all mutating calls, such as "create web.1.t1". */
   readonly calls: string[] = [];
@@ -284,7 +288,7 @@ export class MemoryEngine implements Engine {
     if (this.busy.has(fake.status.name)) throw new EngineError("away", "the engine did not respond");
     const isRequested = ({ stream }: LogLine): boolean => request[stream];
     const before = fake.lines.filter(isRequested);
-    // There is no await since `before` was read, so no line is lost in between.
+    // No line can be missed here, because there has been no `await` since `before` was read.
     const after = request.follow && fake.status.state === "running" ? fake.logFeed.branch(signal) : [];
     const count = request.tail === "all" ? before.length : Number(request.tail);
     const since = parseSince(request.since);

@@ -44,7 +44,10 @@ export class ContainerActions {
   readonly networks: NetworkManager;
   readonly taskFiles: TaskFiles;
   readonly #volumes: VolumeManager;
-  /** Tasks that are known to be on the gateway network. After a restart, the engine is queried again. */
+  /**
+   * The tasks whose containers are known to be connected to the gateway network. The set is not saved, so the engine is
+   * queried again after a restart.
+   */
   readonly #onMesh = new Set<TaskId>();
   readonly #options: ContainerActionsOptions;
 
@@ -88,7 +91,7 @@ export class ContainerActions {
       for (const attachment of plan.networking.attachments.slice(1)) await this.#connect(id, attachment);
       return container;
     } catch (error) {
-      // A user may have removed a network, so the next attempt checks all of them again.
+      // The failure may be because a user removed a network, so make the next attempt check all networks again.
       this.networks.invalidate();
       throw error;
     }
@@ -102,8 +105,9 @@ export class ContainerActions {
   }
 
   /**
-   * Connects running containers to the gateway network if their service has published a port since they started. Until
-   * then, they only needed the engine's bridge. `containerOf` returns the ID of a task's running container.
+   * Connects running containers to the gateway network if their service has published a port since they started. Before
+   * that, these containers needed only Docker's default bridge. `containerOf` returns the ID of a task's running
+   * container.
    */
   async openPorts(containerOf: (task: TaskItem) => string | undefined): Promise<void> {
     const { dataplane, engine, assignments } = this.#options;
@@ -121,7 +125,7 @@ export class ContainerActions {
 
   /** Reconnects a running container to networks that the engine has disconnected it from. */
   async reconnect(containerId: string, attachments: readonly EngineAttachment[]): Promise<void> {
-    this.networks.invalidate(); // An engine that leaves its built-in swarm also removes the networks.
+    this.networks.invalidate(); // The networks may no longer exist either, for example because the engine left its built-in swarm mode.
     for (const attachment of attachments) {
       await this.networks.ensure(attachment.network);
       const driverOptions = { ...attachment.driverOptions, [reconnectedOption]: "true" };
@@ -129,7 +133,10 @@ export class ContainerActions {
     }
   }
 
-  /** Repeats `openPorts` for a task without an overlay network, if its gateway network is no longer among the `connected` networks. */
+  /**
+   * Reconnects a task that has no overlay network to the gateway network, if `openPorts` connected it earlier but that
+   * network is no longer in `connected`.
+   */
   async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
     const { dataplane, assignments } = this.#options;
     const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
@@ -177,7 +184,8 @@ export class ContainerActions {
       return statusFromListing({ id, labels: plan.labels, state: "created", health: "none" });
     } catch (error) {
       if (!isEngineError(error, "conflict")) throw error;
-      // The name contains the task ID, so an earlier call must have created the container and lost the response.
+      // The container name contains the task ID, so a name conflict means that an earlier call created the container
+      // but its response was lost.
       const found = await engine.inspect(plan.name);
       if (found?.labels[label.taskId] !== task.id) throw error;
       return found;
@@ -189,7 +197,7 @@ export class ContainerActions {
     try {
       await ignoreAlreadyConnected(engine.connect(id, attachment));
     } catch (error) {
-      if (!isEngineError(error, "away")) await engine.remove(id); // The container is useless without this network.
+      if (!isEngineError(error, "away")) await engine.remove(id); // Remove the container, because it cannot run correctly without this network.
       throw error;
     }
   }

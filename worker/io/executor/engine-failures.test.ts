@@ -8,7 +8,7 @@ import { sampleTask } from "../../test/sample.ts";
 import { until, WorkerHarness } from "../test/harness.ts";
 import { RecordingDataPlane } from "../test/recording-data-plane.ts";
 
-/* Task behavior while the engine fails, hangs or is unavailable. */
+/* Tests task behavior while the Docker Engine fails, hangs or is unavailable. */
 
 let engine: MemoryEngine;
 let harness: WorkerHarness;
@@ -40,7 +40,7 @@ test("treats a listed container that cannot be inspected as exited, unless it is
   await until("both are gone", () => engine.containers.size === 1);
 });
 
-test("keeps the task and the node running when a container is too busy to be inspected", async () => {
+test("keeps the task running and the node ready when inspecting a container times out", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -58,7 +58,7 @@ test("keeps the task and the node running when a container is too busy to be ins
   expect(harness.leader.statesOf("t1")).toEqual(["running"]);
 });
 
-test("stops other tasks and recovers from a restart while some starts hang", async () => {
+test("can still stop other tasks, and recover after a restart, while some container starts hang", async () => {
   harness.leader.assign(sampleTask("t0"));
   const first = await harness.start();
   await harness.untilState("t0", "running");
@@ -76,7 +76,7 @@ test("stops other tasks and recovers from a restart while some starts hang", asy
   for (const { id } of slow) await harness.untilState(id, "running");
 });
 
-test("fails no task while the engine is unavailable, and detects changes afterwards", async () => {
+test("does not fail any task while the engine is unavailable, and detects container changes once it is back", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   await harness.start();
   await harness.untilState("t1", "running");

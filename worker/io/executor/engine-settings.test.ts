@@ -12,8 +12,8 @@ import { taskWith } from "../../test/sample.ts";
 import { ContainerActions } from "./actions.ts";
 
 /*
- * Runs the worker's client against a stub Engine API, for engine settings that a test cannot enable in the host's
- * kernel.
+ * Runs the worker's Docker client against a stub Engine API, to test engine settings that cannot be enabled on the test
+ * host.
  */
 
 const isRoot = process.getuid?.() === 0;
@@ -105,7 +105,7 @@ test("lists enabled managed plugins by type, and reads them again after a plugin
   await vi.waitFor(async () => expect(await pluginNames()).toEqual(["Log loki:latest", "Volume local"]));
 });
 
-test("describes the node when the engine denies the plugin list", async () => {
+test("still builds the node description when the engine denies the request to list plugins", async () => {
   responses["/plugins"] = undefined;
   expect(await pluginNames()).toEqual(["Volume local"]);
 });
@@ -147,7 +147,7 @@ test.runIf(isRoot)("gives secrets and configs the container's SELinux label", as
   expect(execFileSync("stat", ["--format=%C", ...mounted], { encoding: "utf8" })).toBe(`${MountLabel}\n`.repeat(2));
 });
 
-test("names SELinux and the cause when a file cannot be labeled", async () => {
+test("reports an error that mentions SELinux and the cause when a file cannot be labeled", async () => {
   responses["/containers/c1/json"] = { MountLabel: "system_u:object_r:container_file_t:s0" };
   await expect(engine.relabel("c1", [`${directory}/absent`])).rejects.toThrow(/SELinux label .*absent/);
 });

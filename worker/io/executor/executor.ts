@@ -48,8 +48,9 @@ const retryMs = { first: 100, max: 5_000 } as const;
 const failuresBeforeWarning = 5;
 
 /**
- * Drives every task with nextStep(). Each task runs one action at a time, with at most workerParallelMax concurrent
- * starts and as many stops. nextStep() runs again whenever a task's assignment, container or data plane state changes.
+ * Runs the actions that nextStep() chooses for each task. Each task runs one action at a time. Across all tasks, at
+ * most `workerParallelMax` starts and the same number of stops run concurrently. nextStep() is called again whenever a
+ * task's assignment, container or data plane state changes.
  */
 export class Executor {
   readonly #options: ExecutorOptions;
@@ -61,8 +62,8 @@ export class Executor {
   };
   readonly #pendingActions = new Set<Promise<void>>();
   /**
-   * False until the engine's containers have been listed once. No task is driven before that, because an undiscovered
-   * container would be created again.
+   * False until the engine's containers have been listed once. No task is processed before that, because a container
+   * that has not been discovered yet would be created a second time.
    */
   #open = false;
 
@@ -91,13 +92,13 @@ export class Executor {
     return this.#semaphores.starting.inUse;
   }
 
-  /** Starts driving tasks, once the engine's containers have been listed. */
+  /** Starts processing tasks. Called once the engine's containers have been listed. */
   open(): void {
     this.#open = true;
     for (const record of this.#records.values()) this.advance(record);
   }
 
-  /** Drives the tasks whose assignments are newer than `version`, after the data plane has changed. */
+  /** Advances the tasks whose assignments are newer than `version`. Called after the data plane has changed. */
   advanceNewer(version: number): void {
     for (const record of this.#records.values()) if (record.version > version) this.advance(record);
   }
@@ -107,8 +108,8 @@ export class Executor {
     const { clock, signal } = this.#options;
     if (!this.#open || signal.aborted) return;
     if (record.abortController !== undefined) {
-      // Cancels a pull immediately, and a start that has been pending for a long time. The engine may still complete
-      // that start.
+      // If the task is no longer desired, abort its current action. A pull is canceled immediately, and a start is
+      // abandoned if it has been pending for a long time. The engine may still complete that start.
       if (record.context.isUnassigned || isShuttingDown(record.context.item))
         record.abortController.abort(new Error("the task is no longer desired"));
       return;
@@ -137,13 +138,13 @@ export class Executor {
     this.record(report.taskId).update({ report, reportedAt: this.#options.clock.monotonic() });
   }
 
-  /** Inspects the task's container, then drives the task. */
+  /** Inspects the task's container, and then runs the task's next steps. */
   async inspectAndAdvance(record: TaskRecord): Promise<void> {
     try {
       await record.refresh();
     } catch (error) {
       if (!isEngineError(error, "away")) throw error;
-      return; // The watcher also detects the outage, and checks all containers once the engine is back.
+      return; // The engine is unavailable. The container watcher also detects this, and checks all containers once the engine is back.
     }
     this.advance(record);
   }
@@ -252,17 +253,20 @@ export class Executor {
         !isEngineError(error, "away") || (action.do === "signal" && (await respondsToPing(this.#options.engine)));
       if (action.do === "signal" && isEngineAvailable) this.#recordFailedSignal(record, now);
       record.markFailed(now, withJitter(backoffDelay(retryMs, record.failures), this.#options.random.fraction()));
-      // Logged once, because the task's state does not show the problem and an operator may need to act.
+      // Log one warning for repeated failures, because the task's state does not show the problem and an operator may
+      // need to act.
       if (record.failures === failuresBeforeWarning)
         log("warn", `${action.do} operation keeps failing`, { task: record.id, reason });
       else log("debug", `${action.do} operation failed; retrying`, { task: record.id, reason });
       return;
     }
-    // A user may have removed a network, which older engines only detect at start.
+    // The failure may be because a user removed a network. Older engines detect a missing network only when the
+    // container starts.
     if (action.do === "start") this.#options.actions.networks.invalidate();
     log("warn", `${action.do} operation failed`, { task: record.id, reason });
     const text = action.do === "start" ? `starting container failed: ${withCause(reason)}` : reason;
-    // The engine sets an exit code for a failed start. If the inspection fails too, the report has no exit code.
+    // Inspect the container to get the exit code that the engine sets for a failed start. If the inspection also fails,
+    // the report has no exit code.
     if (action.do === "start") await record.refresh().catch(() => undefined);
     this.report(failureReport(this.#contextOf(record), text));
   }
@@ -272,12 +276,12 @@ export class Executor {
     if (stop !== undefined) record.update({ stop: afterFailedSignal(this.#contextOf(record), stop, now) });
   }
 
-  /** Whether to retry the action. If not, the task fails. */
+  /** Returns whether the failed action should be retried. Otherwise the task fails. */
   #isRetryable(record: TaskRecord, action: EngineAction, error: unknown, now: number): boolean {
     if (isEngineError(error, "away") || action.do === "signal" || action.do === "remove") return true;
     if (action.do !== "create") return false;
-    // A network with this name is being replaced. The timeout starts when the stop grace period of the old network's
-    // containers has expired.
+    // An old network with the same name is being replaced, but containers are still stopping on it. Do not start the
+    // retry timeout until their stop grace period has expired.
     if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
       record.failingSince = now;
     const known = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;
@@ -301,7 +305,10 @@ function isShuttingDown(item: TaskItem | undefined): boolean {
   return item?.desiredState === "shutdown" || item?.desiredState === "remove";
 }
 
-/** Adds a hint, because the engine returns only the kernel's errno for an unsupported interface type. */
+/**
+ * Adds a hint about the missing kernel module, because for an unsupported interface type the engine returns only the
+ * kernel's error text.
+ */
 function withCause(reason: string): string {
   const [, driver] = /(ipvlan|macvlan) port: operation not supported/.exec(reason) ?? [];
   return driver === undefined ? reason : `${reason} (the ${driver} kernel module is missing on this node)`;

@@ -5,7 +5,10 @@ import { sampleTask } from "../../test/sample.ts";
 import { WorkerHarness } from "../test/harness.ts";
 import { RecordingDataPlane } from "../test/recording-data-plane.ts";
 
-/** Like Docker Engine, keeps the container in the state "created" and sets its exit code when the command is missing. */
+/**
+ * A fake engine that, like the Docker Engine, leaves the container in the "created" state and sets an exit code when
+ * the command does not exist.
+ */
 class MissingCommandEngine extends MemoryEngine {
   #exitCode = 0;
 

@@ -8,8 +8,8 @@ export const listenMs = 5_000;
 const pollMs = { first: 10, most: 100 } as const;
 
 /**
- * Returns the externally reachable TCP ports in a network namespace. If it returns undefined, /proc is read instead,
- * which is much slower.
+ * Returns the externally reachable TCP ports in a network namespace. If the function returns undefined, the caller
+ * reads /proc instead, which is much slower.
  */
 export type OpenPorts = (namespace: string) => readonly number[] | undefined;
 
@@ -35,7 +35,8 @@ export async function untilListening(options: ListeningOptions): Promise<void> {
     const elapsedMs = clock.monotonic() - started;
     const open = openPorts?.(`${directory}/ns/net`) ?? socketTables(directory).flatMap(parseListeningPorts);
     if (elapsedMs >= listenMs || isListening(ports, open)) return;
-    // The polling interval grows with the startup time, because many containers may start at once.
+    // The polling interval grows the longer the container takes to start, because many containers may be starting at
+    // once.
     await wait(Math.min(pollMs.first + elapsedMs / 4, pollMs.most), signal);
   }
 }

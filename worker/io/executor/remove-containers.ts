@@ -26,8 +26,8 @@ export async function removeContainers(engine: Engine, log: Log): Promise<void> 
 }
 
 /**
- * Retries, because on a slow disk a removal can exceed the request timeout. The engine rejects a second removal while
- * the first is in progress.
+ * Removes a container, with retries. On a slow disk a removal can exceed the request timeout, and the engine rejects a
+ * second removal while the first is in progress.
  */
 async function remove(engine: Engine, id: string): Promise<void> {
   const timeout = AbortSignal.timeout(removalMsMax);
@@ -38,7 +38,7 @@ async function remove(engine: Engine, id: string): Promise<void> {
       const isInProgress = isEngineError(error, "away") || isEngineError(error, "conflict");
       if (!isInProgress || timeout.aborted) throw error;
       await engine.ping(); // Throws if the engine is completely unresponsive.
-      await wait(retryMs, timeout).catch(() => undefined); // On timeout, the last attempt throws its own error.
+      await wait(retryMs, timeout).catch(() => undefined); // The timeout is not an error here. After it expires, one last attempt runs and throws the engine's error.
     }
   }
 }

@@ -36,7 +36,7 @@ export class Semaphore {
   #release(): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free += 1;
-    else next(); // Passes the permit on directly, so that no other job can take it.
+    else next(); // Passes the permit directly to the next waiting job, so that a newly arriving job cannot take it first.
   }
 }
 

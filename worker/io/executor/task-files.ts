@@ -42,8 +42,9 @@ export class TaskFiles {
   }
 
   /**
-   * Writes the secrets and configs that the task references. Throws NOT_FOUND while one of them has not been assigned,
-   * and INVALID for a bad template. File owners are offset by `root`, the host UID and GID of root in the container.
+   * Writes the secrets and configs that the task references. Throws NOT_FOUND if one of them has not been assigned yet,
+   * and INVALID for a bad template. `root` is the host UID and GID of the container's root user, and is added to each
+   * file's owner ids.
    */
   async write(
     task: TaskItem,
@@ -55,12 +56,12 @@ export class TaskFiles {
     const referenced: (FileReference & FileContent)[] = [];
     for (const reference of listReferences(task)) {
       referenced.push({ ...reference, ...dataOf(reference, task, node, assignments) });
-      await setImmediate(); // Decoding a hundred large configs at once would delay heartbeats.
+      await setImmediate(); // Yield to the event loop, because decoding a hundred large configs at once would delay heartbeats.
     }
     const files: MountedFile[] = [];
     for (const [index, reference] of referenced.entries()) {
       const directory = await this.#ensureDirectory(reference.isSecret ? "secret" : "config", task.id);
-      const source = join(directory, `${index}-${reference.id}`); // A task can mount the same secret twice with different modes.
+      const source = join(directory, `${index}-${reference.id}`); // The file name includes the index, because a task can mount the same secret twice with different modes.
       await writeFile(source, reference.bytes, { mode: 0o600 });
       await chown(source, root.uid + Number(reference.file.UID), root.gid + Number(reference.file.GID));
       await chmod(source, reference.file.Mode);

@@ -30,7 +30,10 @@ export class TaskRecord {
   failingSince: MonotonicTime | undefined;
   retryAt: MonotonicTime = 0;
   readonly #inspections: CoalescedJob;
-  /** The event that this node's last action will cause. Cleared when it arrives. */
+  /**
+   * The engine event that the worker's last action on this container is expected to cause. Cleared when the event
+   * arrives.
+   */
   #expected: ContainerEvent["action"] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -61,10 +64,13 @@ export class TaskRecord {
     }
   }
 
-  /** Whether the event was caused by this node's own action, and so needs no inspection. */
+  /**
+   * Returns whether the event was caused by the worker's own action, in which case the container does not need to be
+   * inspected.
+   */
   isExpected(event: ContainerEvent["action"]): boolean {
     const isExpected = this.#expected === event;
-    // After a container exits, a user may start it again.
+    // Stop expecting an event once the container has exited, because a later start event would come from a user.
     if (isExpected || event === "die") this.#expected = undefined;
     return isExpected;
   }
@@ -114,24 +120,25 @@ export class TaskRecord {
   async #refreshContainer(engine: Engine, log: Log): Promise<void> {
     const id = this.containerId;
     const status = id === undefined ? undefined : await this.#inspect(id, engine, log);
-    if (this.containerId !== id) return; // The container has been replaced, and the new container is inspected separately.
+    if (this.containerId !== id) return; // The container was replaced during the inspection, so discard the result. The new container is inspected separately.
     if (status === undefined) this.containerId = undefined;
     const { container: _, ...rest } = this.context;
     this.context = status === undefined ? rest : { ...rest, container: status };
   }
 
   /**
-   * Handles containers that the engine lists but cannot inspect. After a power loss, such a container is treated as
-   * exited unless it is running. A container that is blocked, for example on a dead volume server, makes the request
-   * time out.
+   * Inspects the container, and handles containers that the engine lists but cannot inspect. A container that was
+   * damaged by a power loss is treated as exited unless it is running. For a container that is blocked, for example on
+   * an unreachable volume server, the request times out.
    */
   async #inspect(id: string, engine: Engine, log: Log): Promise<ContainerStatus | undefined> {
     try {
       return await engine.inspect(id);
     } catch (error) {
-      // Also throws if the engine itself is unavailable.
+      // This call throws if the engine itself is unavailable.
       const listed = (await engine.list(label.managed)).find((one) => one.id === id);
-      // A container attached with `docker network connect` is not in that list, and must keep its addresses.
+      // A container that was attached with `docker network connect` has no Skein label and is therefore not listed.
+      // Treat it as still existing, so that it keeps its addresses.
       if (this.context.item !== undefined && getConnectedContainerId(this.context.item.spec) === id)
         return this.context.container ?? statusFromListing({ id, labels: {}, state: "created", health: "none" });
       if (listed === undefined) return undefined;
@@ -141,7 +148,8 @@ export class TaskRecord {
         return { ...statusFromListing(listed), state: "exited", error: reason };
       log("warn", "failed to inspect container", { task: this.id, state: listed.state, reason });
       const { container } = this.context;
-      // If the container has exited, the exit code is reported once it can be inspected.
+      // Keep the last known running state. If the container has exited, its exit code is reported once it can be
+      // inspected.
       return container?.state === "running" ? container : { ...statusFromListing(listed), error: reason };
     }
   }
@@ -161,5 +169,8 @@ export function statusFromListing(listed: ContainerListing): ContainerStatus {
   };
 }
 
-/** The maximum delay of setTimeout. Longer waits set no timer, because another event will come first. */
+/**
+ * The maximum delay of setTimeout. No timer is set for a longer wait, because another event will wake the task before
+ * then.
+ */
 const timerMaxMs = 2 ** 31;

@@ -11,7 +11,7 @@ let engine: MemoryEngine;
 let stop: AbortController;
 let ended: Promise<void>;
 let notifications: string[];
-/** How long the host was suspended. The clock advanced during that time, but no timers ran. */
+/** How long the host was suspended. During a suspend, the clock advances but no timers run. */
 let sleptMs: number;
 
 beforeEach(async () => {
@@ -26,7 +26,7 @@ beforeEach(async () => {
     ensureRecord: (id: TaskId) => new TaskRecord(id, engine, () => undefined),
     inspect: ({ id }: TaskRecord) => {
       notifications.push(`looks at ${id}`);
-      return new Promise<void>(() => undefined); // Busy containers do not respond.
+      return new Promise<void>(() => undefined); // Inspecting a busy container never completes.
     },
     onSynced: () => notifications.push("synced"),
     onLost: (reason: string) => notifications.push(`lost: ${reason}`),
@@ -56,14 +56,14 @@ async function pass(seconds: number): Promise<readonly string[]> {
   return [...new Set(notifications)];
 }
 
-test("resyncs after an engine restart without reporting the engine as lost", async () => {
+test("checks all containers after an engine restart, without reporting the engine as unavailable", async () => {
   engine.setUnavailable(true);
   expect(await pass(14)).toEqual([]);
   engine.setUnavailable(false);
   expect(await pass(2)).toEqual(["synced"]);
 });
 
-test("reports a hanging engine as lost, even though its event stream stays open", async () => {
+test("reports a hanging engine as unavailable, even though its event stream stays open", async () => {
   engine.hangs = true;
   expect(await pass(19)).toEqual([]);
   expect(await pass(3)).toEqual(["lost: the engine is unavailable"]);
@@ -71,7 +71,7 @@ test("reports a hanging engine as lost, even though its event stream stays open"
   expect(await pass(2)).toEqual(["synced"]);
 });
 
-test("does not report the engine as lost after the host was suspended", async () => {
+test("does not report the engine as unavailable after the host was suspended", async () => {
   engine.hangs = true;
   sleptMs = 60_000;
   expect(await pass(5.5)).toEqual([]);

@@ -16,20 +16,20 @@ import type { Log } from "../log.ts";
 import { Semaphore } from "./semaphore.ts";
 import { statusFromListing, type TaskRecord } from "./task-record.ts";
 
-/** The worker's task records, and the callbacks for the watcher's findings. */
+/** The worker's task records, and the callbacks that the watcher calls when it detects changes. */
 interface WatchTarget {
   records(): Iterable<TaskRecord>;
   /** Returns the task's record, or undefined for an unknown task. */
   findRecord(id: TaskId): TaskRecord | undefined;
   /**
-   * Returns the task's record. Once a leader has sent the complete assignments, creates a record for an unknown task,
-   * so that its container is removed.
+   * Returns the task's record. If the task is unknown and a leader has already sent the complete assignments, creates a
+   * record so that the task's container gets removed.
    */
   ensureRecord(id: TaskId): TaskRecord | undefined;
   inspect(record: TaskRecord): Promise<void>;
   /** Called when all containers have been checked. */
   onSynced(): void;
-  /** Called repeatedly while the engine has been unavailable for a long time, until `onSynced`. */
+  /** Called repeatedly once the engine has been unavailable for a long time, until the next call of `onSynced`. */
   onLost(reason: string): void;
 }
 
@@ -46,8 +46,8 @@ export interface WatcherOptions {
 /** How often all containers are checked, because engine events can be dropped silently. */
 const relistMs = 15_000;
 /**
- * Engines drop events during bursts, so an idle node checks less often. After `after` checks without an event, only one
- * in `every` checks runs.
+ * An idle node checks its containers less often, because engines drop events only during bursts. After `after` checks
+ * without an event, only one in `every` checks runs.
  */
 const idleChecks = { after: 2, every: 4 } as const;
 const retryMs = { first: 100, max: 2_000 } as const;
@@ -55,7 +55,7 @@ const retryMs = { first: 100, max: 2_000 } as const;
 const pingIntervalMs = 5_000;
 /**
  * The node is reported as down after its engine has been unavailable for this long, because its containers may be dead
- * and new tasks could not start. An engine restart takes only a few seconds, and must not trigger this.
+ * and new tasks cannot start. The timeout is much longer than an engine restart, which takes only a few seconds.
  */
 const engineDownMs = 20_000;
 
@@ -65,10 +65,10 @@ export class ContainerWatcher {
   readonly #sync = new CoalescedJob(() => this.#checkAll());
   /** Limits concurrent container inspections. A hanging inspection does not block the others for long. */
   readonly #inspections = new Semaphore(limits.workerParallelMax);
-  /** Consecutive failures. */
+  /** The number of consecutive failures. */
   #failures = 0;
   #lastResponseAt: number;
-  /** The number of checks that have been due since the last event. */
+  /** The number of periodic checks, including skipped checks, since the last engine event. */
   #quietChecks = 0;
 
   constructor(options: WatcherOptions) {
@@ -126,7 +126,8 @@ export class ContainerWatcher {
       log("warn", isUnavailable ? "Docker Engine is unavailable" : "unexpected response from Docker Engine", {
         reason,
       });
-    // The first failure is not enough, because the host may only have been suspended.
+    // Do not report the engine as unavailable on the first failure, because the long silence may only mean that the
+    // host was suspended.
     else if (clock.monotonic() - this.#lastResponseAt >= engineDownMs) target.onLost(reason);
   }
 
@@ -174,7 +175,8 @@ export class ContainerWatcher {
       seen.add(record);
       const { container } = record.context;
       record.containerId ??= listed.id;
-      // The list entry fully describes a container that has not been started, and `inspect` blocks while a start hangs.
+      // Do not inspect a container that has not been started. Its list entry has all the needed details, and `inspect`
+      // would block while a start hangs.
       if (container === undefined && listed.state === "created")
         record.update({ container: statusFromListing(listed) });
       else if (!isUnchanged(container, listed)) changed.add(record);
@@ -197,8 +199,8 @@ export class ContainerWatcher {
 }
 
 /**
- * Whether nothing has changed since the last inspection. A running container with pid 0 was too busy to be inspected,
- * so it is inspected again.
+ * Returns whether the container is unchanged since its last inspection. A running container with PID 0 counts as
+ * changed, because its last inspection timed out.
  */
 function isUnchanged(known: ContainerStatus | undefined, { id, state, health }: ContainerListing): boolean {
   if (known?.id !== id || known.state !== state) return false;

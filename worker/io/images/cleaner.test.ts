@@ -3,7 +3,7 @@ import { EngineError } from "../../../base/docker/error.ts";
 import { MemoryEngine } from "../../engine/test/memory.ts";
 import { ImageCleaner } from "./cleaner.ts";
 
-/* Each of the five images takes 10% of the disk. This is the fraction that other files take. */
+/* The fraction of the disk that files other than images use. Each of the five images uses another 10%. */
 
 const otherUsage = 0.4;
 let engine: MemoryEngine;
@@ -58,7 +58,7 @@ test("keeps images that tasks need, and images that were not pulled for tasks", 
   expect([...pulled.keys()].sort()).toEqual(["sha256:app:1", "sha256:app:2"]);
 });
 
-test("keeps an image that a task starts to need during the cleanup", async () => {
+test("keeps an image when a task starts to need it during the cleanup", async () => {
   const remove = engine.removeImage.bind(engine);
   vi.spyOn(engine, "removeImage").mockImplementation(async (image) => {
     pulled.set("sha256:app:2", 50);
@@ -68,7 +68,7 @@ test("keeps an image that a task starts to need during the cleanup", async () =>
   expect([...engine.images]).toEqual(["app:2", "by-hand"]);
 });
 
-test("continues after a failed removal, and reports it if the disk is still too full", async () => {
+test("continues after a failed image removal, and reports the error if the disk is still too full", async () => {
   const remove = engine.removeImage.bind(engine);
   const damaged = new EngineError("refused", "unrecognized image ID");
   vi.spyOn(engine, "removeImage").mockImplementation((image) =>

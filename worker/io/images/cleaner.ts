@@ -27,8 +27,8 @@ const periodMs = 60_000;
 const margin = 0.05;
 
 /**
- * Keeps old images from filling the engine's disk. Removes unused images that were pulled for tasks, least recently
- * needed first. Images that users pulled are kept.
+ * Keeps old images from filling the engine's disk. Removes unused images that were pulled for tasks, starting with the
+ * image that was needed longest ago. Images that users pulled are kept.
  */
 export class ImageCleaner {
   readonly #options: ImageCleanerOptions;

@@ -15,7 +15,7 @@ beforeEach(() => {
   images = new ImageManager(engine, { now: () => 0 });
 });
 
-/** Ensures each task's image in order, and returns the number of pulls. */
+/** Ensures that each task's image is present, in order, and returns the number of pulls. */
 async function pullsFor(...tasks: readonly TaskItem[]): Promise<number> {
   for (const task of tasks) await images.ensure(task, new AbortController().signal);
   return engine.calls.length;
@@ -30,7 +30,7 @@ test.each([
   ["skein.pull=always", 2, [app(), app()].map((task) => labelled(task, "always"))],
   ["skein.pull=missing", 0, [app(), app()].map((task) => labelled(task, "missing"))],
   ["an image pinned by digest", 0, [taskWith("t1", { Image: "app@sha256:1" })]],
-])("pulls a cached tag only as often as needed with %s", async (_, pulls, tasks) => {
+])("pulls an already cached tag only as often as required with %s", async (_, pulls, tasks) => {
   expect(await pullsFor(...tasks)).toBe(pulls);
 });
 
@@ -38,7 +38,7 @@ function labelled(task: TaskItem, rule: string): TaskItem {
   return { ...task, serviceLabels: { "skein.pull": rule } };
 }
 
-test("tracks an image pulled for a task after its tag has moved, but not an image pulled by a user", async () => {
+test("keeps tracking an image that was pulled for a task after its tag has moved, but does not track an image that a user pulled", async () => {
   engine.registry.add("remote:1");
   await pullsFor(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
   for (const image of ["remote:1", "app:1"]) engine.moveTag(image, `sha256:${image} moved`);

@@ -15,7 +15,7 @@ import { Puller } from "./puller.ts";
 import { isRateLimit } from "./rate-limits.ts";
 import { PullTimeout } from "./shared-pull.ts";
 
-/** The state of a task's pull. It replaces the previous state, so an absent field is cleared. */
+/** The status of a task's image pull. Each status replaces the previous status, so an absent field is cleared. */
 export interface PullStatus {
   readonly progress?: string;
   readonly warning?: string;
@@ -27,20 +27,28 @@ interface PullContext {
   onStatus(status: PullStatus): void;
 }
 
-/** How long a task whose image is on the node waits for the registry's first response. */
+/** How long a task waits for the registry's first response if its image is already cached on the node. */
 const responseTimeoutMs = {
   newVersion: 60_000,
-  /** Applies after a failed attempt and to local builds, so that an unreachable registry does not delay every start. */
+  /**
+   * The timeout after a failed pull and for locally built images, so that an unreachable registry does not delay every
+   * start.
+   */
   short: 3_000,
 } as const;
-/** Doubles with each retry, because some engines report no progress while they extract a large layer. */
+/**
+ * How long a pull may go without progress before it is restarted. The limit doubles with each retry, because some
+ * engines report no progress while they extract a large layer.
+ */
 const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
-/** The size limit of `#checks`. An evicted service costs one more request to the registry. */
+/**
+ * The maximum number of entries in `#checks`. Evicting a service's entry only causes one extra request to the registry.
+ */
 const checksMax = 1_000;
 
 /**
- * Ensures that task images are present on this node. A tag is pulled once for each version of a service. If that fails,
- * the task uses the cached image and gets a warning, so that a restart needs no registry.
+ * Ensures that task images are present on this node. A tag is pulled once for each version of a service. If that pull
+ * fails, the task uses the cached image and gets a warning, so that tasks can restart without a registry.
  */
 export class ImageManager {
   readonly #engine: Engine;
@@ -49,7 +57,7 @@ export class ImageManager {
   readonly #inspections = new Map<string, Promise<string | undefined>>();
   /** IDs of the images that were pulled for tasks, and when a task last needed each. Excludes images that users pulled. */
   readonly pulled = new Map<string, Instant>();
-  /** The spec for which each service's tag was last pulled. */
+  /** For each service, the task spec for which its image tag was last pulled, and whether that pull failed. */
   readonly #checks = new Map<ServiceId, { readonly spec: TaskSpec; readonly hasFailed: boolean }>();
 
   constructor(engine: Engine, clock: Pick<Clock, "now">) {
@@ -76,14 +84,20 @@ export class ImageManager {
     return inspection;
   }
 
-  /** A digest always names the same content, but a tag may have moved since the last version of the service. */
+  /**
+   * Returns whether a cached image must be pulled again. An image that is pinned by digest never changes, but a tag may
+   * have moved since the last version of the service.
+   */
   #needsRefresh(task: TaskItem): boolean {
     if (task.spec.ContainerSpec.Image.includes("@")) return false;
     const policy = task.serviceLabels[pullLabel];
     return policy === undefined ? this.#lastCheck(task) !== "succeeded" : policy === "always";
   }
 
-  /** Retries after rate limits and stalls for as long as the task is desired. */
+  /**
+   * Pulls an image that is not on the node. Retries after rate limits and stalled pulls for as long as the task is
+   * desired.
+   */
   async #pullMissing(context: PullContext): Promise<void> {
     const { task, signal, onStatus } = context;
     const image = task.spec.ContainerSpec.Image;
@@ -121,7 +135,8 @@ export class ImageManager {
   async #refresh({ task, signal, onStatus }: PullContext, id: string): Promise<void> {
     const image = task.spec.ContainerSpec.Image;
     const digest = await this.#engine.registryDigest(image);
-    // Any plain name is a Docker Hub name, so a failed pull is normal for an image that was built or loaded on the node.
+    // An image name without a registry refers to Docker Hub, so a failed pull is normal for an image that was built or
+    // loaded on the node.
     const isLocalBuild = digest === undefined && getRegistry(image) === "docker.io";
     const isShort = isLocalBuild || this.#lastCheck(task) === "failed";
     try {
@@ -135,7 +150,7 @@ export class ImageManager {
       });
     } catch (error) {
       if (signal.aborted) throw error;
-      // Throws if it is the engine that is unavailable, rather than the registry.
+      // Ping the engine, which throws if the engine itself is unavailable instead of the registry.
       if (isEngineError(error, "away")) await this.#engine.ping();
       if (!isLocalBuild) {
         this.#recordCheck(task, true);
@@ -147,7 +162,7 @@ export class ImageManager {
     onStatus({});
   }
 
-  /** Returns the outcome of the last pull for the task's version of its service. */
+  /** Returns the outcome of the last pull for the same service and task spec. */
   #lastCheck({ serviceId, spec }: TaskItem): "succeeded" | "failed" | undefined {
     const check = this.#checks.get(serviceId);
     if (check === undefined || !isSame(check.spec, spec)) return undefined;
@@ -167,7 +182,7 @@ function describeMissing(task: TaskItem, error: unknown): string {
   return `No such image: ${task.spec.ContainerSpec.Image} (pull: ${getErrorMessage(error)})${hintFor(task, error)}`;
 }
 
-/** The outcome comes first, because the docker CLI truncates a task's error. */
+/** The message starts with the outcome, because the docker CLI truncates a task's error. */
 function describeFallback(task: TaskItem, cached: string, error: unknown): string {
   return `pull failed, using cached image ${cached}: ${getErrorMessage(error)}${hintFor(task, error)}`;
 }

@@ -16,7 +16,10 @@ const layerStatuses = [...pendingStatuses, ...downloadedStatuses, ...completeSta
 export class PullProgress {
   readonly #layers = new Map<string, Layer>();
 
-  /** Returns whether the pull has advanced. containerd's store repeats a layer's last event while its download is stalled. */
+  /**
+   * Records an event and returns whether the pull has made progress. An event alone is not progress, because the
+   * containerd image store repeats a layer's last event while its download is stalled.
+   */
   add(event: PullEvent): boolean {
     const { id, status, current, total } = event;
     if (!layerStatuses.includes(status)) return true;

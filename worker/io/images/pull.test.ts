@@ -62,8 +62,8 @@ async function startTask(Image = image, ForceUpdate = 0) {
   return task;
 }
 
-describe("an image that is not on the node", () => {
-  test("is pulled without a timeout while the pull makes progress", async () => {
+describe("when the image is not on the node", () => {
+  test("pulls without a timeout while the pull makes progress", async () => {
     const task = await startTask();
     for (let step = 1; step <= 100; step += 1) {
       engine.pulls[0]?.download(step * 1e6);
@@ -79,7 +79,7 @@ describe("an image that is not on the node", () => {
   test.each([
     [1, 60],
     [100, 600],
-  ])("causes a bounded number of status updates for %d waiting tasks", async (count, updates) => {
+  ])("sends a bounded number of status updates for %d waiting tasks", async (count, updates) => {
     const tasks = await Promise.all(Array.from({ length: count }, () => startTask()));
     for (let second = 1; second <= 600; second += 1) {
       engine.pulls[0]?.download(second * 1e6);
@@ -88,7 +88,7 @@ describe("an image that is not on the node", () => {
     expect(tasks.flatMap(({ statuses }) => statuses)).toHaveLength(updates);
   });
 
-  test("is pulled again, with a warning, when the engine only repeats the same progress", async () => {
+  test("restarts the pull with a warning when the engine keeps reporting the same progress", async () => {
     const task = await startTask();
     for (let step = 0; step < 6; step += 1) {
       engine.pulls[0]?.download(1e6);
@@ -98,7 +98,7 @@ describe("an image that is not on the node", () => {
     expect(task.statuses.at(-1)?.warning).toBe(`restarted the pull of ${image}: no progress for 5m`);
   });
 
-  test("is not requested during the backoff after a 429, which covers the whole registry", async () => {
+  test("sends no pull request for any image of a registry during the backoff after an HTTP 429", async () => {
     const task = await startTask();
     engine.pulls[0]?.fail(rateLimit);
     await pass();
@@ -116,14 +116,14 @@ describe("an image that is not on the node", () => {
     expect([task.outcome, task.statuses.at(-1)]).toEqual(["ready", {}]);
   });
 
-  test("causes the task to be rejected on any other pull error", async () => {
+  test("rejects the task on a pull error that is neither a rate limit nor a stall", async () => {
     const task = await startTask();
     engine.pulls[0]?.fail("manifest for app:429 not found");
     await pass();
     expect(task.outcome).toContain(`No such image: ${image} (pull: manifest for app:429 not found)`);
   });
 
-  test("continues to be pulled for a replacement task, but not when no task needs it", async () => {
+  test("continues the pull for a replacement task, but cancels it when no task needs the image", async () => {
     const first = await startTask();
     engine.pulls[0]?.download(1);
     first.stop();
@@ -136,7 +136,7 @@ describe("an image that is not on the node", () => {
     expect(engine.pulls.map(({ signal }) => signal.aborted)).toEqual([true]);
   });
 
-  test("is pulled again for a new version if the running pull resolved the tag earlier", async () => {
+  test("pulls again for a new service version if the pull in progress has already resolved the tag", async () => {
     await startTask();
     engine.pulls[0]?.download(1);
     const forced = await startTask(image, 1);
@@ -146,10 +146,10 @@ describe("an image that is not on the node", () => {
   });
 });
 
-describe("a tag that is cached on the node", () => {
+describe("when the image tag is cached on the node", () => {
   beforeEach(() => void engine.images.add(image));
 
-  test("is refreshed even if the registry is slow", async () => {
+  test("refreshes the image even if the registry is slow", async () => {
     const task = await startTask();
     await pass(45_000);
     engine.pulls[0]?.download(1);
@@ -160,7 +160,7 @@ describe("a tag that is cached on the node", () => {
     expect([task.outcome, task.statuses.at(-1)]).toEqual(["ready", {}]);
   });
 
-  test("is used with a warning when the registry does not respond, and is pulled again at the next start", async () => {
+  test("uses the cached image with a warning when the registry does not respond, and pulls again at the next start", async () => {
     const first = await startTask();
     await pass(minute);
     const warning = `pull failed, using cached image ${image}@sha256:${image}: no response from the registry in 1m`;
@@ -174,7 +174,7 @@ describe("a tag that is cached on the node", () => {
     expect([third.outcome, third.statuses]).toEqual(["ready", [{}]]);
   });
 
-  test("is used without a request during the backoff after a 429", async () => {
+  test("uses the cached image without contacting the registry during the backoff after an HTTP 429", async () => {
     await startTask();
     engine.pulls[0]?.fail(rateLimit);
     await pass();
@@ -183,7 +183,7 @@ describe("a tag that is cached on the node", () => {
     expect(task.statuses.at(-1)?.warning).toContain(rateLimit);
   });
 
-  test("is used without a warning if it was built on the node", async () => {
+  test("uses the cached image without a warning if it was built on the node", async () => {
     engine.images.add("built:1");
     const task = await startTask("built:1");
     engine.pulls[0]?.fail("pull access denied");

@@ -22,18 +22,22 @@ export class Puller {
     this.#onNewImage = onNewImage;
   }
 
-  /** Returns the backoff while the task's registry must not be contacted. */
+  /** Returns the active rate limit backoff for the task's registry, or undefined if the registry may be contacted. */
   backoffFor(task: TaskItem): Backoff | undefined {
     return this.#rateLimits.active(accountOf(task));
   }
 
-  /** Resolves when the node has the image that the registry had for this version of the service. */
+  /**
+   * Pulls the task's image, or joins a pull that is in progress. Resolves when the node has the image that the tag
+   * referred to for this version of the service.
+   */
   async pull(task: TaskItem, localId: string | undefined, options: PullOptions): Promise<void> {
     const image = task.spec.ContainerSpec.Image;
     const key = `${image} ${task.registryAuth ?? ""}`;
     const found = this.#running.get(key);
     const running = found === undefined || found.pull.isOver ? this.#start(key, task, localId, options) : found;
-    // The tag may have moved since a pull for another spec resolved it.
+    // If the pull in progress resolved the tag for a different spec, the tag may have moved since then, so pull again
+    // afterwards.
     const isOutdated = running.pull.hasResponse && !image.includes("@") && !isSame(running.spec, task.spec);
     await running.pull.join(options);
     if (isOutdated) await this.pull(task, await this.#engine.imageId(image), options);

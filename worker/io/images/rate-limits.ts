@@ -12,7 +12,8 @@ export interface Backoff {
 }
 
 /**
- * Exponential backoff after HTTP 429. A key identifies a registry and an account, because rate limits cover all images.
+ * Exponential backoff after HTTP 429. The backoff is tracked per registry and account, because a rate limit applies to
+ * all images of the registry.
  */
 export class RateLimits {
   readonly #backoffs = new Map<string, Backoff>();

@@ -2,11 +2,12 @@ import type { TaskReport } from "../../../model/task/assignment.ts";
 import type { NewReport } from "../../step.ts";
 import type { PullStatus } from "./manager.ts";
 
-/** Returns the task's last report with the state of its pull, or undefined if that changes nothing. */
+/** Returns the task's last report updated with the pull status, or undefined if the report would not change. */
 export function pullReport(last: TaskReport | undefined, { progress, warning }: PullStatus): NewReport | undefined {
   if (last === undefined) return undefined;
   const { imageWarning, ...unchanged } = last;
-  // Tasks pull in the states "preparing" and "starting", whose usual message is the state's name.
+  // Without pull progress, restore the usual message. In the "preparing" and "starting" states, where pulls happen,
+  // that message is the name of the state.
   const message = progress ?? last.state;
   if (message === last.message && warning === imageWarning) return undefined;
   return { ...unchanged, message, ...(warning !== undefined && { imageWarning: warning }) };

@@ -16,14 +16,20 @@ export interface SharedPullOptions {
 
 export interface Waiter {
   readonly signal: AbortSignal;
-  /** How long this waiter waits for the registry's first response. No limit if undefined. */
+  /** How long this caller waits for the registry's first response. Undefined means no limit. */
   readonly responseTimeoutMs: number | undefined;
   onProgress(message: string): void;
 }
 
-/** Each report is a Raft write for each waiting task. Short pulls cause none, and long pulls at most one per second. */
+/**
+ * The intervals for progress reports. Each report causes a Raft write for every waiting task, so short pulls send no
+ * reports and long pulls cause at most one write per second.
+ */
 const reportMs = { first: 3_000, min: 10_000, perWaiter: 1_000 } as const;
-/** A canceled pull loses its layers, so it continues for this long in case a replacement task needs the same image. */
+/**
+ * How long a pull continues after no task needs it, in case a replacement task needs the same image. Canceling a pull
+ * discards its downloaded layers.
+ */
 const abandonMs = 60_000;
 
 /** A pull that any number of tasks wait for. */
@@ -58,7 +64,10 @@ export class SharedPull {
     return this.#isOver;
   }
 
-  /** Settles with the pull. Throws PullTimeout after the waiter's timeout, or the reason of the waiter's signal. */
+  /**
+   * Waits for the pull to finish. Throws PullTimeout if the registry does not respond within the caller's timeout, or
+   * the abort reason of the caller's signal.
+   */
   async join(waiter: Waiter): Promise<void> {
     const { signal, responseTimeoutMs: timeoutMs } = waiter;
     const timeout = Promise.withResolvers<never>();

@@ -4,7 +4,7 @@ import { sampleTask } from "../../test/sample.ts";
 import { until, WorkerHarness } from "../test/harness.ts";
 import { RecordingDataPlane } from "../test/recording-data-plane.ts";
 
-/* Log requests while the engine or a single container is unresponsive. */
+/* Tests log requests while the engine or a single container is unresponsive. */
 
 let engine: MemoryEngine;
 let harness: WorkerHarness;

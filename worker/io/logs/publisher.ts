@@ -14,7 +14,10 @@ import { splitLogLines } from "./split-lines.ts";
 export type ContainerOf = (task: TaskId) => string | undefined;
 
 const chunkBytesMax = 256 * 1024;
-/** The size of a line's timestamp and field headers, which dominate a log of empty lines. */
+/**
+ * The size of a log line's timestamp and protobuf field headers. It is counted because it dominates the message size
+ * when lines are empty.
+ */
 const lineOverheadBytes = 48;
 
 /**
@@ -49,9 +52,9 @@ export async function publishLog(
 }
 
 /**
- * Reads the log, retrying while the engine is slow. If the engine is down, the session closes and the leader reports
- * that. Throws if the engine responds to pings but not to this request, for example when the server of the container's
- * volume is down.
+ * Reads the container's log, retrying while the engine is slow. If the engine is down, the node's session closes and
+ * the leader reports the error to the client. Throws if the engine responds to pings but not to this request, for
+ * example when the file server of the container's volume is down.
  */
 async function* readLines(
   engine: Engine,
@@ -133,10 +136,10 @@ class ChunkWriter {
     this.#bytes = 0;
     if (this.#call.write(chunk)) return;
     const drained = once(this.#call, "drain", { signal: this.#signal });
-    drained.catch(() => undefined); // `write` throws the error if it is waiting. Otherwise the error is irrelevant.
+    drained.catch(() => undefined); // If `write` is waiting for this promise, it throws the error. Otherwise the error can be ignored.
     this.#drained = drained.then(() => {
       this.#drained = undefined;
     });
-    this.#drained.catch(() => undefined); // Avoids an unhandled rejection, as above.
+    this.#drained.catch(() => undefined); // Avoids an unhandled rejection if `write` is not waiting for this promise.
   }
 }

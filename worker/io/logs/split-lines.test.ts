@@ -11,7 +11,7 @@ const bytesOf = (lines: readonly LogLine[], stream: string): Buffer =>
   Buffer.concat(lines.filter((one) => one.stream === stream).map(({ text }) => text));
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
-  "keeps characters intact and streams separate when a line is split after %i bytes",
+  "keeps UTF-8 characters intact and stdout separate from stderr when a line is split after %i bytes",
   async (at) => {
     const bytes = Buffer.from("aé€😀\n");
     const lines = await split(line(bytes.subarray(0, at)), line(bytes, "stderr"), line(bytes.subarray(at)));

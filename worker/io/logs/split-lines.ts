@@ -2,9 +2,9 @@ import { limits } from "../../../base/limit.ts";
 import type { LogLine } from "../../engine/engine.ts";
 
 /**
- * Splits the engine's log lines for the leader, because gRPC messages have a size limit. No part ends inside a UTF-8
- * character, because clients decode each part separately, while the engine splits long lines at every 16 KiB. The bytes
- * of each stream are unchanged.
+ * Splits the engine's log lines into parts for the leader, because gRPC messages have a size limit. No part ends inside
+ * a UTF-8 character, because clients decode each part separately. This also repairs characters that the engine cut when
+ * it split a long line at 16 KiB. The bytes of each stream are unchanged.
  */
 export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
   /** For each stream, the leading bytes of a character that continues in the next line. */

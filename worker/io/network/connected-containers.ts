@@ -23,7 +23,9 @@ export class ConnectedContainerWatcher {
     this.#signal = signal;
   }
 
-  /** Does nothing unless the task represents such a container. */
+  /**
+   * Starts watching the task's container. Does nothing unless the container was attached with `docker network connect`.
+   */
   watch(record: TaskRecord): void {
     const id = getConnectedContainerId(record.item().spec);
     if (id === undefined || this.#watches.has(record)) return;
@@ -44,7 +46,7 @@ export class ConnectedContainerWatcher {
         if (events === undefined) return;
         for await (const _ of events) await this.#inspect(record);
       } catch {
-        // The engine is restarting. The watcher logs that.
+        // The engine is restarting. The main container watcher logs the outage.
       } finally {
         attempt.abort();
       }
@@ -68,7 +70,7 @@ export function isTaskOf({ id, spec, desiredState }: TaskItem, container: Standa
 export interface AwaitedChange {
   /** All of the task's networks, each as a name or an ID prefix. */
   readonly targets: readonly string[];
-  /** The task has at least this many published ports. */
+  /** The minimum number of published ports that the task has after the change. */
   readonly portCount: number;
 }
 

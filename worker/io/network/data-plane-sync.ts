@@ -16,7 +16,8 @@ export interface DataPlaneSyncOptions {
   readonly log: Log;
   readonly signal: AbortSignal;
   /**
-   * Called when the data plane may have become ready, or may have failed, for tasks whose assignments are newer than `version`.
+   * Called after the data plane has applied assignments or failed to apply them. Only tasks whose assignments are newer
+   * than `version` are affected.
    */
   readonly onChange: (version: number) => void;
 }
@@ -32,12 +33,12 @@ export class DataPlaneSync {
   #since: MonotonicTime;
   #error: string | undefined;
   #loop: Promise<void> | undefined;
-  /** Resolves when assignments are set or applied, and is then replaced. */
+  /** Resolves when new assignments are set or applied, and is then replaced by a new promise. */
   #progress = Promise.withResolvers<void>();
   /** Handlers for the leader's drain requests. */
   readonly topics: Topics = {
     [drainTopic]: (body) => {
-      const tasks = new Set((body as DrainRequest).taskIds); // The leader serialized the same type.
+      const tasks = new Set((body as DrainRequest).taskIds); // The cast is safe because the leader serialized the same type.
       return withTimeout(drainTimeoutMs, this.#options.signal, (signal) => this.#untilUnused(tasks, signal));
     },
   };
@@ -67,7 +68,10 @@ export class DataPlaneSync {
     await this.#loop;
   }
 
-  /** Resolves when no load balancer on this node uses the tasks. The request may arrive before the assignments that remove them. */
+  /**
+   * Resolves when no load balancer on this node sends traffic to the tasks. The drain request may arrive before the
+   * assignments that remove the tasks from the load balancers.
+   */
   async #untilUnused(tasks: ReadonlySet<TaskId>, signal: AbortSignal): Promise<void> {
     while (this.#desired === undefined || hasBackend(this.#desired.assignments, tasks))
       await abortable(this.#progress.promise, signal);
@@ -85,7 +89,7 @@ export class DataPlaneSync {
     while (!signal.aborted) {
       const desired = this.#desired;
       if (desired === undefined || desired.version <= this.#applied) {
-        this.#loop = undefined; // There is no await after the check, so no `set` call is missed.
+        this.#loop = undefined; // No `set` call can be missed, because there is no `await` between the check and this line.
         return;
       }
       const progress = this.#progress.promise;
@@ -101,7 +105,8 @@ export class DataPlaneSync {
         this.#error = getErrorMessage(error);
         log("warn", "failed to apply assignments to the data plane", { error: this.#error });
         onChange(this.#applied);
-        // Continues when new assignments arrive or a retry has succeeded. Rejects only when the worker stops.
+        // Wait until new assignments arrive or the data plane's own retry has succeeded. The wait rejects only when the
+        // worker stops.
         await abortable(progress, signal).catch(() => undefined);
       }
     }

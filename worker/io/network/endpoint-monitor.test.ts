@@ -105,7 +105,7 @@ async function startMonitor(
   return { engine, kernel, record, check, change, disconnect };
 }
 
-test("sends no request to the engine while a container's routes are unchanged", async () => {
+test("sends no request to the engine while a container's routing table is unchanged", async () => {
   const { engine, kernel, check } = await startMonitor({ attachments: [blue] });
   engine.inspections = 0;
   kernel.now += 60_000;
@@ -113,7 +113,7 @@ test("sends no request to the engine while a container's routes are unchanged", 
   expect(engine.inspections).toBe(0);
 });
 
-test("reconnects a disconnected container with its address, and recreates the removed network", async () => {
+test("reconnects a disconnected container with its previous address, and recreates the network if it was removed", async () => {
   const { engine, check, disconnect } = await startMonitor({ attachments: [blue] });
   disconnect();
   expect(await check(5)).toBeUndefined();
@@ -159,7 +159,7 @@ test.each([
   expect(await check(1)).toMatch(/^network endpoint lost: the container was disconnected from network/);
 });
 
-test("ignores a task on the default bridge after its service has published a port", async () => {
+test("does not fail a task on the default bridge when its service publishes a port later", async () => {
   const networking = { attachments: [bridge] };
   const { engine, check, change } = await startMonitor(networking, sampleTask("t1"));
   networking.attachments = [gateway];
@@ -190,7 +190,7 @@ test.each([
   ["veth", "network endpoint lost: interface eth0 of network blue has no carrier"],
   ["macvlan", undefined],
 ])(
-  "detects a lost carrier at the next full check, and treats it as a fault only for a veth: %s",
+  "detects a lost carrier at the next full check, and treats it as a fault only on a veth interface: %s",
   async (kind, error) => {
     const { kernel, check } = await startMonitor({ attachments: [blue] });
     kernel.state = { ...kernel.state, interfaces: [{ ...eth0, kind, hasCarrier: false }] };

@@ -29,11 +29,14 @@ export interface EndpointMonitorOptions {
 }
 
 const periodMs = 5_000;
-/** How often a container is checked even if its routes are unchanged, because a lost carrier changes no route. */
+/**
+ * How often a container is checked even if its routing table is unchanged, because losing the carrier does not change
+ * any route.
+ */
 const fullCheckMs = 30_000;
 /**
- * How many consecutive checks must fail before the task is replaced. A single failure may coincide with a change in
- * progress.
+ * How many consecutive checks must fail before the task is replaced, for each kind of fault. A single failure is not
+ * enough, because the check may coincide with a change in progress.
  */
 const failuresMax = { inside: 2, outside: 4, reconnect: 3 } as const;
 
@@ -52,9 +55,9 @@ interface RunningTask {
 }
 
 /**
- * Finds running tasks that have lost a network endpoint. Reconnects a container that the engine has disconnected, and
- * otherwise fails the task so that the managers replace it. Most checks only read the container's routing table, which
- * almost every such fault changes.
+ * Finds running tasks that have lost a network endpoint. If the engine has disconnected the container, the monitor
+ * reconnects it. Otherwise it fails the task so that the managers replace it. Most checks only read the container's
+ * routing table, because almost every such fault changes that table.
  */
 export class EndpointMonitor {
   readonly #options: EndpointMonitorOptions;
@@ -148,8 +151,8 @@ export class EndpointMonitor {
       this.#recordFailure(record, `${reason}, and reconnecting it failed: ${getErrorMessage(error)}`, "reconnect");
       return;
     }
-    // The attempt is treated as failed until the next check finds the endpoints, because the engine may have kept a
-    // stale endpoint.
+    // Count the attempt as failed until the next check confirms the endpoints, because the engine may report success
+    // for a stale endpoint.
     this.#failures.set(record, (this.#failures.get(record) ?? 0) + 1);
   }
 
@@ -166,7 +169,7 @@ export class EndpointMonitor {
     const { executor, actions, clock, log } = this.#options;
     if (runningTaskOf(record) === undefined) return;
     log("warn", "stopping a task that has lost a network endpoint", { task: record.id, reason });
-    actions.networks.invalidate(); // The network itself may have been removed.
+    actions.networks.invalidate(); // The network itself may have been removed, so the replacement task must check it again.
     record.update({
       stop: { because: "unhealthy", since: clock.monotonic(), cause: `network endpoint lost: ${reason}` },
     });

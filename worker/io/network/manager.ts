@@ -16,7 +16,7 @@ export class NetworkManager {
   }
 
   ensure(network: EngineNetwork): Promise<void> {
-    // Compares all fields, because a network that was recreated with the same name differs only in its options.
+    // Compare all fields, because a network that was recreated with the same name may differ only in its options.
     const fingerprint = JSON.stringify(network);
     return this.#serialize(network.name, async () => {
       if (this.#known.get(network.name) === fingerprint) return;
@@ -41,8 +41,8 @@ export class NetworkManager {
   }
 
   /**
-   * Removes the networks that no task needs. A network that a container still uses is left for a later call. Tries
-   * every network, then throws the first other error.
+   * Removes the networks that no task needs. A network that a container still uses is left for a later call. If a
+   * removal fails for another reason, the remaining networks are still tried and the first such error is then thrown.
    */
   async removeUnused(isNeeded: (name: string) => boolean): Promise<void> {
     const failures: unknown[] = [];
@@ -62,7 +62,7 @@ export class NetworkManager {
 
   #serialize(name: string, job: () => Promise<void>): Promise<void> {
     const before = this.#tails.get(name) ?? Promise.resolve();
-    const result = before.catch(() => undefined).then(job); // The previous job's error belongs to its own caller.
+    const result = before.catch(() => undefined).then(job); // The previous job's error is ignored here, because it is reported to that job's caller.
     this.#tails.set(name, result);
     const cleanUp = (): void => {
       if (this.#tails.get(name) === result) this.#tails.delete(name);

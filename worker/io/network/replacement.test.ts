@@ -32,7 +32,10 @@ beforeEach(async () => {
 
 afterEach(() => harness.close());
 
-/** Assigns t2, and lets the normal timeout expire between its attempts to create the network. */
+/**
+ * Assigns task t2, and advances the clock past the normal retry timeout while the worker is trying to create the
+ * network.
+ */
 async function exceedTimeout(): Promise<void> {
   const ensure = vi.spyOn(engine, "ensureNetwork");
   const untilAttempts = (count: number) =>
@@ -53,7 +56,7 @@ test("waits for the full stop grace period of a container on the old network", a
   await harness.untilState("t2", "running");
 });
 
-test("rejects a task for an unrelated conflict even while a container is stopping", async () => {
+test("rejects a task when creation fails with an unrelated conflict, even while another container is stopping", async () => {
   const conflict = new EngineError(
     "conflict",
     "network blue already exists on this engine and is not managed by Skein",

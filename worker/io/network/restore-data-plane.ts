@@ -27,7 +27,8 @@ export async function restoreDataPlane(
   const active = [...assignments].filter(([, item]) => item.kind !== "task" || !terminated.has(item.id));
   const abort = new AbortController();
   const sync = new DataPlaneSync({ ...options, signal: abort.signal, onChange: () => undefined });
-  // There is no saved state after a reboot. Applying an empty set would break containers that the engine has restarted.
+  // Skip an empty state, which is normal after a reboot. Applying empty assignments would break containers that the
+  // engine has restarted.
   if (assignments.size > 0) sync.set(new Map(active), 1);
   return {
     managers,

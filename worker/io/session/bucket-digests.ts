@@ -3,8 +3,8 @@ import type { Assignments } from "../../../model/task/assignment.ts";
 import { type AssignmentBucket, getSharedBucket, hasDedicatedBucket } from "../../../model/task/assignment-bucket.ts";
 
 /**
- * Returns the shared buckets of these assignments, with their digests. The digests are computed from the items instead
- * of being stored, so that the leader detects an item that disk corruption or an older release has altered.
+ * Returns the shared assignment buckets with their digests. The digests are computed from the items instead of being
+ * stored, so that the leader detects an item that was altered by disk corruption or by an older Skein version.
  */
 export function digestSharedBuckets(assignments: Assignments): readonly AssignmentBucket[] {
   const known = digestCache.get(assignments) ?? computeDigests(assignments);
@@ -13,8 +13,8 @@ export function digestSharedBuckets(assignments: Assignments): readonly Assignme
 }
 
 /**
- * Returns the digests of shared buckets, tasks, secrets and configs. The leader resends anything beyond
- * `inventoryLengthMax`.
+ * Returns the digests of the shared buckets, tasks, secrets and configs that this node has. The list is truncated to
+ * `inventoryLengthMax` entries, and the leader resends the omitted items.
  */
 export function buildInventory(assignments: Assignments): readonly AssignmentBucket[] {
   const own = [...assignments].filter(([, item]) => hasDedicatedBucket(item));
@@ -22,10 +22,13 @@ export function buildInventory(assignments: Assignments): readonly AssignmentBuc
   return [...buckets, ...digestSharedBuckets(assignments)].slice(0, inventoryLengthMax);
 }
 
-/** Keeps an inventory below the size limit of a worker's message. */
+/** The maximum number of digests to report, which keeps the list below the size limit of a worker's message. */
 const inventoryLengthMax = 100_000;
 
-/** Cached, because a search for the leader sends the same digests to several managers. */
+/**
+ * The digests are cached, because the worker sends the same digests to several managers while it searches for the
+ * leader.
+ */
 const digestCache = new WeakMap<Assignments, readonly AssignmentBucket[]>();
 
 function computeDigests(assignments: Assignments): readonly AssignmentBucket[] {

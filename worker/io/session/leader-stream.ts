@@ -28,7 +28,10 @@ export interface LeaderListener {
 }
 
 export interface StreamEnd {
-  /** "refused" means that the manager is not the leader. "silent" means that it sent no welcome in time. */
+  /**
+   * "refused" means that the manager is not the leader. "silent" means that the manager did not send its welcome
+   * message in time.
+   */
   readonly kind: "refused" | "silent" | "failed";
   /** Whether the manager rejected this node's certificate. */
   readonly isCertificateRejected?: boolean;
@@ -41,12 +44,15 @@ export interface StreamOptions {
   readonly address: string;
   /** The caller closes or reuses the client after the stream has ended. */
   readonly client: grpc.Client;
-  /** How long to wait for the manager's welcome. */
+  /** How long to wait for the manager's welcome message. */
   readonly timeoutMs: number;
   readonly listener: LeaderListener;
 }
 
-/** The number of missed heartbeats after which the leader is suspect, and after which the session is closed. */
+/**
+ * The number of missed heartbeats after which the worker starts searching for a new leader (`doubt`), and after which
+ * it closes the session (`lost`).
+ */
 const missed = { doubt: 2, lost: 3 } as const;
 type WorkerMessage = skein.v1.WorkerMessage.$Properties;
 type ManagerMessage = skein.v1.ManagerMessage.$Properties;
@@ -64,9 +70,12 @@ export class LeaderStream {
   readonly #call: grpc.ClientDuplexStream<WorkerMessage, ManagerMessage>;
   readonly #listener: LeaderListener;
   readonly #fragments = new FragmentReceiver(limits.grpcMessageBytesMax);
-  /** Undefined before the welcome, and with a leader of an older version. */
+  /**
+   * Sends large messages in fragments. Undefined until the welcome message arrives, and if the leader runs an older
+   * version without fragment support.
+   */
   #sender: FragmentSender | undefined;
-  /** The bucket digests that did not fit into the hello. */
+  /** The bucket digests that did not fit into the hello message. They are sent after the welcome message. */
   #inventory: readonly AssignmentBucket[] | undefined;
   #welcomed = false;
   #periodMs: number | undefined;
@@ -98,14 +107,17 @@ export class LeaderStream {
   }
 
   /**
-   * The period over which the workers that lost this leader spread their reconnects. Read it after the stream has
+   * The time window over which workers spread their reconnects after losing this leader. Read it after the stream has
    * ended. It is 0 if this worker closed the session.
    */
   get spreadMs(): number {
     return this.#spreadMs;
   }
 
-  /** `buckets` describes the assignments that this node already has, so that the leader can omit them. */
+  /**
+   * Sends the hello message. `buckets` describes the assignments that this node already has, so that the leader can
+   * omit them.
+   */
   hello(description: NodeDescription, dataPathAddress: string, buckets: readonly AssignmentBucket[]): void {
     const topics = Object.keys(this.#listener.topics);
     const bytes = buckets.reduce((sum, { name, digest }) => sum + name.length + digest.length, 0);
@@ -117,7 +129,10 @@ export class LeaderStream {
     });
   }
 
-  /** Sent instead of the normal hello while this node cannot run tasks. The leader confirms it with its welcome. */
+  /**
+   * Sends a hello message that reports that this node cannot run tasks. The leader acknowledges the report with a
+   * welcome message.
+   */
   helloNotReady(reason: string): void {
     this.#send({ hello: { unable: reason } });
   }
@@ -139,7 +154,7 @@ export class LeaderStream {
     if (this.#closed !== undefined) return;
     this.#sender?.flush();
     this.#send(finalMessage);
-    this.#call.end(); // Canceling the call could drop the message, so the leader is left to close it.
+    this.#call.end(); // Let the leader close the call, because canceling it here could drop the final message.
     this.#markClosed({ kind: "failed", reason });
     this.#timer = setTimeout(() => this.#call.cancel(), closeTimeoutMs);
   }
@@ -201,7 +216,8 @@ export class LeaderStream {
       this.#listener.onWelcome();
     } else if (heartbeat != null) {
       this.#spreadMs = heartbeat.spreadMs ?? 0;
-      // The timer keeps running, so that a late response does not delay the next heartbeat.
+      // Restart the timer only if the heartbeat period has changed, so that a late response does not delay the next
+      // heartbeat.
       if (heartbeat.heartbeatMs !== this.#periodMs) this.#scheduleHeartbeat(heartbeat.heartbeatMs ?? 0);
     } else if (assignments != null) this.#listener.onAssignments(parseAssignmentPart(assignments));
     else if (reportsTaken != null) this.#listener.onReportsCommitted(reportsTaken.sequence ?? 0);
@@ -247,16 +263,16 @@ const periodMsMin = 50;
 const closeTimeoutMs = 2_000;
 
 /**
- * Every node certificate is also valid for the name `skein`. That name is verified, because addresses change and do not
- * identify a node.
+ * TLS verifies the name `skein`, which every node certificate includes, instead of the address. Addresses change and do
+ * not identify a node.
  */
 const channelOptions: grpc.ChannelOptions = {
   "grpc.ssl_target_name_override": "skein",
   "grpc.max_receive_message_length": limits.grpcMessageBytesMax,
   "grpc.max_send_message_length": limits.grpcMessageBytesMax,
   "grpc.enable_retries": 0,
-  // Even without retries, grpc-js acknowledges up to 1 MB of writes before sending them. Heartbeats would queue behind
-  // that data.
+  // Keeps the retry buffer small. Even with retries disabled, grpc-js accepts up to 1 MB of writes before sending them,
+  // and heartbeats would queue behind that data.
   "grpc.per_rpc_retry_buffer_size": fragmentBytes / 2,
   // An HTTP proxy in the environment is meant for internet traffic, and cannot reach the managers.
   "grpc.enable_http_proxy": 0,

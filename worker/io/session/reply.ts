@@ -8,7 +8,10 @@ import type { DataPlane } from "../../data-plane.ts";
 /** Handlers for the leader's requests, by topic. Each takes the request's JSON and returns the reply's JSON. */
 export type Topics = Readonly<Record<string, (body: unknown) => Promise<unknown>>>;
 
-/** A larger message would close the session, and the leader would repeat the request in the next session. */
+/**
+ * The maximum reply size. A larger message would close the session, and the leader would then repeat the request in the
+ * next session.
+ */
 const replyBytesMax = limits.workerMessageBytesMax - 1_024;
 
 /** Never rejects. Errors are returned in the reply. */

@@ -43,7 +43,7 @@ test("leaves containers untouched and resends all reports after a worker restart
   expect(engine.calls.filter((call) => !call.startsWith("apply"))).toEqual([]);
 });
 
-test("does not report a saved task as running before checking the engine", async () => {
+test("does not report a task from its saved state as running before checking the engine", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -68,7 +68,7 @@ test("does not report a saved task as running before checking the engine", async
   expect(harness.leader.statesOf("t2")).toEqual(["failed"]);
 });
 
-test("keeps tasks running and detects exits without a manager, but restarts nothing", async () => {
+test("keeps tasks running and detects exits while no manager is reachable, but does not restart tasks", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -128,7 +128,7 @@ test("reports every task to a new leader without touching any container", async 
   expect(engine.calls).toEqual([]);
 });
 
-test("reconnects after a broken session within the spread period set by the leader", async () => {
+test("reconnects after a broken session within the time window set by the leader", async () => {
   const next = await harness.startLeader();
   harness.leader.spreadMs = 600;
   const worker = await harness.start([harness.leader.address], { ...realRandom, fraction: () => 0.5 });
@@ -138,7 +138,7 @@ test("reconnects after a broken session within the spread period set by the lead
   const before = performance.now();
   harness.leader.stop();
   await until("the next session", () => worker.leader() === next.address);
-  expect(performance.now() - before).toBeGreaterThanOrEqual(300); // Even a fast host must wait this long.
+  expect(performance.now() - before).toBeGreaterThanOrEqual(300); // The reconnect must take at least this long, even on a fast host.
 });
 
 test("closes the session when the leader stops responding", async () => {
@@ -150,7 +150,7 @@ test("closes the session when the leader stops responding", async () => {
   await until("another session", () => harness.leader.sessions > 1);
 });
 
-test("runs periodic work together with heartbeats", async () => {
+test("runs periodic work at the same wakeups as heartbeats", async () => {
   vi.mocked(finishDueWaits).mockClear();
   harness.leader.heartbeatMs = 50;
   await harness.start();
@@ -196,7 +196,7 @@ describe("when a manager's host disappears", () => {
     await until("a session", () => worker.leader() === harness.leader.address);
   });
 
-  test("switches to the next leader without touching any container", async () => {
+  test("switches to the new leader without touching any container", async () => {
     const proxy = await openProxy(harness.leader.address);
     const next = await harness.startLeader();
     next.redirect = { to: proxy.address };
@@ -216,7 +216,7 @@ describe("when a manager's host disappears", () => {
     expect(engine.calls).toEqual([]);
   });
 
-  test("switches to an announced leader immediately, without waiting for missed heartbeats", async () => {
+  test("switches immediately to a leader that the local Raft node announces, without waiting for missed heartbeats", async () => {
     const proxy = await openProxy(harness.leader.address);
     harness.leader.heartbeatMs = 3_600_000;
     const worker = await harness.start([proxy.address]);
@@ -231,7 +231,7 @@ describe("when a manager's host disappears", () => {
     expect(next.sessions).toBe(1);
   });
 
-  test("adds an announced leader to the managers that it dials", async () => {
+  test("adds a leader that the local Raft node announces to its list of managers", async () => {
     const worker = await harness.start();
     await until("a session", () => worker.leader() === harness.leader.address);
     const next = await harness.startLeader();
@@ -280,7 +280,7 @@ test.each([
   expect(harness.leader.leaveReasons).toEqual([farewell]);
 });
 
-test("does not announce a restart when the engine stopped first, because the host may be shutting down", async () => {
+test("does not announce a restart to the leader when the engine stopped first, because the host may be shutting down", async () => {
   const worker = await harness.start();
   await until("a session", () => worker.leader() !== undefined);
   engine.setUnavailable(true);
@@ -306,7 +306,7 @@ test("reports a missing engine at startup, and opens a session once the engine i
   expect(harness.leader.sessions).toBe(2);
 });
 
-test("keeps the session with a slow leader while dialing other managers", async () => {
+test("keeps its session with a slow leader while it tries to connect to other managers", async () => {
   const follower = await harness.startLeader();
   follower.redirect = { to: harness.leader.address };
   harness.leader.heartbeatMs = 1_000;
@@ -327,7 +327,7 @@ test("keeps the session with a slow leader while dialing other managers", async 
   expect(harness.leader.sessions).toBe(1);
 });
 
-test("reuses one connection for repeated dials while there is no leader", async () => {
+test("reuses one connection for repeated session attempts while there is no leader", async () => {
   const proxy = await BlackholeProxy.open(harness.leader.address);
   harness.leader.redirect = {};
   const worker = await harness.start([proxy.address]);
@@ -340,7 +340,7 @@ test("reuses one connection for repeated dials while there is no leader", async 
   await proxy.close();
 });
 
-test("removes containers of unknown tasks after the first complete set, and keeps foreign containers", async () => {
+test("removes the containers of unknown tasks after it receives the complete assignments, and keeps containers that it does not manage", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -365,7 +365,7 @@ test("removes containers of unknown tasks after the first complete set, and keep
   expect(engine.calls.filter((call) => call === "create web.1.t1").length).toBe(1);
 });
 
-test("removes task containers and secrets on leave, but keeps standalone containers", async () => {
+test("removes task containers and secrets when the node leaves the swarm, but keeps standalone containers", async () => {
   const key = { File: { Name: "key", UID: "0", GID: "0", Mode: 0o400 }, SecretID: "s1", SecretName: "key" };
   harness.leader.assign(taskWith("t1", { Secrets: [key] }), { kind: "secret", id: "s1", name: "key", data: "" });
   const worker = await harness.start();
@@ -386,7 +386,7 @@ test("removes task containers and secrets on leave, but keeps standalone contain
   expect(await readdir(secrets)).toEqual([]);
 });
 
-test("fails to leave when the engine is unavailable", async () => {
+test("fails to leave the swarm when the engine is unavailable", async () => {
   harness.leader.assign(sampleTask("t1"));
   const worker = await harness.start();
   await harness.untilState("t1", "running");
@@ -446,7 +446,7 @@ test("streams logs on request, and stops when the request is canceled", async ()
   expect(harness.leader.chunks.at(-1)).toEqual({ id: "l2", lines: [] });
 });
 
-test("leaves the data plane untouched until the leader sends assignments when there is no saved state", async () => {
+test("does not change the data plane before the leader sends assignments if there is no saved state", async () => {
   const worker = await harness.start([]);
   await worker.stop();
   expect(engine.calls).toEqual([]);

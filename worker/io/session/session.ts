@@ -34,7 +34,10 @@ export interface SessionOptions {
   bucketDigests(assignments: Assignments): readonly AssignmentBucket[];
   /** The newest report of every task. */
   currentReports(): readonly TaskReport[];
-  /** `payloadsFollow` is true if the leader has yet to send secrets or configs for these tasks. */
+  /**
+   * Called with the new assignments. `payloadsFollow` is true if the leader has not sent all secrets and configs for
+   * these tasks yet.
+   */
   onAssignments(assignments: Assignments, complete: boolean, payloadsFollow: boolean): void;
   onManagers(addresses: readonly string[]): void;
   /** Called when a manager rejects this node's certificate. */
@@ -44,7 +47,10 @@ export interface SessionOptions {
   readonly topics?: LeaderListener["topics"];
 }
 
-/** A stream to one manager. It becomes the session when the manager sends its welcome. */
+/**
+ * An attempt to open a session with one manager. It becomes the current session when the manager sends its welcome
+ * message.
+ */
 interface Attempt {
   readonly address: string;
   readonly client: grpc.Client;
@@ -58,17 +64,24 @@ const describeMs = 20_000;
 const describeRetryMs = 500;
 const sleepMsMax = 60_000;
 /**
- * How long reports are batched before they are sent. `awaited` applies to reports that managers wait for. Intermediate
- * states use `all`, so they are only sent if the task stays in them, because each report costs every manager a write.
- * Running tasks also use `all` while several others are starting, and `together` while one other is, because each
- * message costs a Raft entry. A container that opens its ports within `started` needs one report instead of two.
+ * How long task reports are batched before they are sent. Each message costs a Raft entry on every manager.
+ *
+ * `awaited`: reports that managers are waiting for.
+ *
+ * `started`: a container has started. If it opens its ports within this time, one report is enough instead of two.
+ *
+ * `together`: a task is running while one other task is starting.
+ *
+ * `all`: a task is running while several other tasks are starting, or a task is in an intermediate state. Intermediate
+ * states are therefore reported only if they last.
  */
 const flushMs = { awaited: 10, started: 50, together: 500, all: 2_000 } as const;
 type Flush = keyof typeof flushMs;
 
 /**
- * Maintains this node's session with the leader, and searches for a new leader when the session is lost. While the
- * leader is suspect, the session stays open and other managers are dialed. The first welcome wins.
+ * Maintains this node's session with the leader, and searches for a new leader when the session is lost. If the leader
+ * misses heartbeats, the session stays open while other managers are tried. The first manager that sends a welcome
+ * message gets the session.
  */
 export class Session {
   readonly #options: SessionOptions;
@@ -79,14 +92,14 @@ export class Session {
   /** Open connections to followers that rejected a session. They can be reused without another handshake. */
   readonly #idleClients = new Map<string, grpc.Client>();
   #current: Attempt | undefined;
-  /** The reader of the current or last session. It holds the items of an unfinished transfer. */
+  /** The assignment reader of the current or last session. It holds the items from an incomplete transfer. */
   #reader: AssignmentReader | undefined;
   #lastDescription: { readonly description: NodeDescription; readonly at: number } | undefined;
   /** The description last sent to the leader, as JSON. */
   #sentDescription = "";
-  /** The flushes that are scheduled. */
+  /** The kinds of report flush that currently have a timer. */
   readonly #flushes = new Set<Flush>();
-  /** The `spreadMs` of the session that was lost. */
+  /** The reconnect time window that the leader of the lost session had set. */
   #spreadMs = 0;
   /**
    * Set while this node cannot run tasks. It then has no session, and contacts the leader only to report the reason.
@@ -112,8 +125,8 @@ export class Session {
   /** Moves the session to `leader` immediately. Called when this node's own Raft reports a new leader. */
   switchLeader(leader: string): void {
     if (this.#current?.address === leader) return;
-    // Adds the address to the list, because a hint is dialed only once, and after `swarm reconnect` no other manager
-    // can redirect to it.
+    // Add the address to the list of managers as well. A leader hint is tried only once, and after `swarm reconnect` no
+    // other manager can redirect to this address.
     this.#search.setManagers([...new Set([...this.#search.known, leader])]);
     this.#search.hint(leader);
     this.#current?.stream.close(`${leader} is the leader`);
@@ -151,7 +164,7 @@ export class Session {
     this.#wake();
   }
 
-  /** Updates part of the node's description immediately, without waiting for the next refresh. */
+  /** Updates some fields of the node's description immediately, without waiting for the next periodic refresh. */
   updateDescription(part: Partial<NodeDescription>): void {
     if (this.#lastDescription === undefined) return;
     this.#lastDescription = {
@@ -166,7 +179,7 @@ export class Session {
    * report.
    */
   report(report: TaskReport, { starting = 0 }: { readonly starting?: number } = {}): void {
-    if (this.#current === undefined) return; // Every session begins by sending the current report of every task.
+    if (this.#current === undefined) return; // Without a session the report is not queued, because every new session begins by sending the current report of every task.
     this.#outbox.add(report);
     const isStarted = report.isStarted === true;
     if (starting > 0 && (isStarted || report.state === "running")) this.#flushSoon(starting === 1 ? "together" : "all");
@@ -203,7 +216,7 @@ export class Session {
     return this.#lastDescription !== undefined && (this.#current === undefined || this.#current.stream.isLeaderSuspect);
   }
 
-  /** Dials every manager that is due, and returns the time of the next check. */
+  /** Connects to every manager that is due for an attempt, and returns the time at which to check again. */
   #dial(): number {
     for (;;) {
       const { dial, wakeAt } = this.#search.next(performance.now());
@@ -392,8 +405,8 @@ export class Session {
 }
 
 /**
- * Whether managers wait for this report: the task is running, has terminated, or is ready and waiting for the task that
- * it replaces. DNS records wait for the report that a container has started.
+ * Returns whether managers are waiting for this report. They wait for a task that is running, has terminated, or is
+ * ready to replace another task. They also wait for a container to start, so that they can publish its DNS records.
  */
 function isAwaited({ state, isStarted }: TaskReport): boolean {
   return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;

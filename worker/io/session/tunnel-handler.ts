@@ -27,7 +27,7 @@ export class TunnelRequestHandler implements Pick<LeaderListener, "onTunnelReque
     };
     const engine = addAbortSignal(this.#signal, connect({ path: this.#engineSocket, allowHalfOpen: true }));
     const reportError = ({ message }: Error): void => {
-      openTunnel({ id, error: message })?.on("error", () => undefined); // Either the leader has received the error, or it is unreachable.
+      openTunnel({ id, error: message })?.on("error", () => undefined); // Tunnel errors are ignored, because the leader has either received the error message or is unreachable.
     };
     engine.once("error", reportError);
     engine.once("connect", () => {

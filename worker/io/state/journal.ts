@@ -10,16 +10,16 @@ interface StoredEntry {
   readonly bytes: number;
 }
 
-/** Terminates the lines of one save. Lines that no commit line follows are ignored. */
+/** The line that marks the end of a save. Lines that are not followed by a commit line are ignored. */
 const commitLine = '"commit"';
-/** The space that obsolete lines may take in addition to the size of the current entries. */
+/** Extra space that obsolete lines may use before the file is rewritten, on top of the size of the current entries. */
 const slackBytes = 1024 * 1024;
 
 /**
- * A map of JSON values in an append-only file. A line is `[key, value]` for a new value, or `[key]` for a removed
- * entry. After a power loss, the file contains a complete save that is at least as new as the last one that resolved.
- * The file is rewritten when more than half of it is obsolete, so the bytes written stay proportional to the changes.
- * Calls must not overlap.
+ * A map of JSON values that is stored in an append-only file. Each line is `[key, value]` for a new value, or `[key]`
+ * for a removed entry. After a power loss, the file contains a complete save that is at least as new as the last save
+ * that finished. The file is rewritten when more than half of it is obsolete, so the bytes written stay proportional to
+ * the changes. Calls must not overlap.
  */
 export class Journal {
   readonly #path: string;
@@ -47,7 +47,8 @@ export class Journal {
         changes.push([line[0], line.length > 1 ? { value: line[1], bytes: end - start } : undefined]);
         continue;
       }
-      // A power loss can corrupt only the last save. Earlier corruption would leave entries of unknown age.
+      // A power loss can corrupt only the last save. If an earlier save is corrupt, discard everything, because the
+      // remaining entries could be arbitrarily old.
       const commit = content.indexOf(`\n${commitLine}\n`, start);
       if (commit >= 0 && commit + commitLine.length + 2 < content.length) this.#reset();
       break;
@@ -91,7 +92,7 @@ export class Journal {
   async #rewrite(entries: Entries): Promise<void> {
     const { lines, changes } = difference(new Map(), entries);
     const content = contentOf(lines);
-    // After a failure, the path may refer to either the old or the new file.
+    // Forget the file's content first, because after a failure the path may refer to either the old or the new file.
     this.#reset();
     await replaceFile(this.#path, content);
     this.#apply(changes);

@@ -66,7 +66,7 @@ test("recovers the previous save when the last save is truncated at any byte", a
     writeFileSync(journal, whole.subarray(0, length));
     expect(await load()).toEqual(first);
   }
-  writeFileSync(journal, Buffer.from(whole).fill(0, size, size + 10)); // A later page has reached the disk, but an earlier page has not.
+  writeFileSync(journal, Buffer.from(whole).fill(0, size, size + 10)); // Simulates a power loss in which a later disk page was written but an earlier page was not.
   expect(await load()).toEqual(first);
   await (await openDisk()).save(third);
   expect(await load()).toEqual(third);
@@ -104,7 +104,7 @@ test("never writes a secret", async () => {
   expect(readFileSync(file, "utf8")).not.toContain("opensesame");
 });
 
-test("leaves the full state for an older version after a stop, and only the managers after a crash", async () => {
+test("writes the full state to worker.json for older versions on a clean stop, but only the manager addresses while running", async () => {
   const { disk, save } = await openDisk();
   const items = [sampleTask("t1"), config("c1", 5)];
   await save(stateOf(items));
@@ -115,7 +115,7 @@ test("leaves the full state for an older version after a stop, and only the mana
   expect(existsSync(journal)).toBe(false);
 });
 
-test("ignores the journal when an older version has written worker.json since", async () => {
+test("ignores the journal when an older version has rewritten worker.json in the meantime", async () => {
   await (await openDisk()).save(stateOf([sampleTask("t1")]));
   writeFileSync(file, JSON.stringify({ version: 1, nodeId, assignments: [sampleTask("t2")], reports: [], managers }));
   expect(await load()).toEqual({ ...stateOf([sampleTask("t2")]), reports: [], images: [] });

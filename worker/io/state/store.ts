@@ -25,13 +25,16 @@ interface StateFile {
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
   readonly images?: SavedState["images"];
-  /** The state is in the journal. Older versions ignore this field, and omit it when they write the file. */
+  /**
+   * Set if the state is stored in the journal instead of this file. Older versions ignore this field, and omit it when
+   * they write the file.
+   */
   readonly hasJournal?: true;
 }
 
 /**
- * A larger state stays in the journal on stop, because worker.json is read as one string and strings are limited to 512
- * MiB.
+ * The largest state that is moved to worker.json on stop. A larger state stays in the journal, because worker.json is
+ * read as one string and strings are limited to 512 MiB.
  */
 const fileBytesMax = 256 * 1024 * 1024;
 
@@ -48,7 +51,10 @@ export class StateStore {
   readonly #journal: Journal;
   readonly #writer = new CoalescedJob(() => this.#write());
   #collect: () => SavedState = () => emptyState;
-  /** The content of worker.json, once this process has pointed that file at the journal. */
+  /**
+   * The content that this process last wrote to worker.json to refer to the journal. Undefined until the first such
+   * write.
+   */
   #reference: string | undefined;
   #isClosing = false;
 
@@ -81,13 +87,13 @@ export class StateStore {
     return this.#writer.request();
   }
 
-  /** Saves for the last time, in the format that every version reads. */
+  /** Saves the state for the last time, in the format that all Skein versions can read. */
   async close(): Promise<void> {
     this.#isClosing = true;
     try {
       await this.save();
     } catch (error) {
-      // A nearly full disk may still have space for the last changes.
+      // Fall back to the journal, because a nearly full disk may still have enough space to append the last changes.
       this.#isClosing = false;
       if (this.#reference !== undefined) await this.save();
       throw error;
@@ -103,7 +109,8 @@ export class StateStore {
       await this.#journal.remove();
       return;
     }
-    // The journal is written first, because the state in worker.json is valid until that file points at the journal.
+    // Write the journal first. The state in worker.json remains valid until that file is changed to refer to the
+    // journal.
     await this.#journal.save(entriesOf(state));
     const reference = JSON.stringify({ ...header, assignments: [], reports: [], hasJournal: true } satisfies StateFile);
     if (reference !== this.#reference) await replaceFile(this.#path, reference);

@@ -20,7 +20,7 @@ export class FakeLeader {
   readonly chunks: skein.v1.LogChunk.$Properties[] = [];
   sessions = 0;
   heartbeats = 0;
-  /** The reasons that workers gave for leaving. */
+  /** The reasons that workers sent when they closed their sessions. */
   readonly leaveReasons: (string | null | undefined)[] = [];
   /** The buckets that a connecting worker already had, and that were therefore not sent. */
   readonly kept: string[] = [];
@@ -28,7 +28,7 @@ export class FakeLeader {
   rejections = 0;
   /** The heartbeat period for every worker. It is short, so that tests with an unresponsive leader are fast. */
   heartbeatMs = 1_000;
-  /** The period over which workers spread their reconnects after losing this leader. */
+  /** The time window over which workers spread their reconnects after losing this leader. */
   spreadMs = 0;
   /** Undefined while this manager is the leader. Otherwise it rejects sessions, and redirects to `to` if set. */
   redirect: { readonly to?: string } | undefined;
@@ -109,7 +109,7 @@ export class FakeLeader {
       this.rejections += 1;
       const metadata = new grpc.Metadata();
       if (this.redirect.to !== undefined) metadata.set("leader-address", this.redirect.to);
-      // This is the only way to make grpc-js send a status. After destroy() it sends none.
+      // Emitting an error is the only way to make grpc-js send a status. After destroy(), it sends no status.
       call.emit(
         "error",
         Object.assign(new Error("this manager is not the leader"), { code: grpc.status.FAILED_PRECONDITION, metadata }),
@@ -144,7 +144,7 @@ export class FakeLeader {
     const kept = buckets.flatMap(({ name, digest }) => (held.some((one) => one.digest === digest) ? [name] : []));
     this.kept.push(...kept);
     const left = this.#items.filter((item) => !kept.includes(getSharedBucket(item) ?? ""));
-    // Sends the set in two parts, like a large set.
+    // Sends the assignments in two messages, as a real leader does for a large set.
     const half = Math.ceil(left.length / 2);
     const parts = [left.slice(0, half), left.slice(half)];
     for (const [at, items] of parts.entries()) {

@@ -64,7 +64,7 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
         charged === ""
           ? residentBytes(proc, directoryOf("cpuacct"))
           : Number(charged) - matchNumber(text("memory", "memory.stat"), cache);
-      // Read last, because if the cgroup still exists now, it also existed for the earlier reads.
+      // Read the CPU time last. If the cgroup still exists at this point, the earlier reads were also valid.
       const time = text("cpuacct", cpu.file);
       if (time === "") return undefined;
       const seconds = matchNumber(time, cpu.pattern) / cpu.perSecond;
@@ -75,8 +75,8 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
 }
 
 /**
- * Returns a function that sums the disk I/O of these processes and their exited children. The counters do not decrease
- * when a `docker exec` process exits, even though it has no parent in the container.
+ * Returns a function that sums the disk I/O of the given processes and their exited children. The totals never
+ * decrease, even when a `docker exec` process exits without a parent in the container to inherit its counters.
  */
 function createProcessIoCounter(proc: string): (pids: string) => { readonly read: number; readonly written: number } {
   const counted = { read: 0, written: 0 };
@@ -112,8 +112,8 @@ function subgroupsOf(group: string): readonly string[] {
 }
 
 /**
- * Returns the container's cgroup for each controller. The empty key is cgroup v2. A process such as systemd may move to
- * a child cgroup.
+ * Returns the container's cgroup path for each controller. The empty key is for cgroup v2. Each path is cut off at the
+ * container's own cgroup, because a process such as systemd may move to a child cgroup.
  */
 function parseCgroups(text: string, id: string): ReadonlyMap<string, string> {
   const groups = new Map<string, string>();

@@ -18,11 +18,11 @@ test.each([
   ["half of few inodes", disk(gibibyte, gibibyte, { inodes: 0.5, freeInodes: 500 }), false],
   ["no free inodes", disk(gibibyte, gibibyte, { inodes: 1, freeInodes: 0 }), true],
   ["a file system that reports no size", disk(0, 0), false],
-])("evaluates whether %s is exhausted", (_, space, expected) => {
+])("determines whether %s counts as out of space", (_, space, expected) => {
   expect(isExhausted(space, false)).toBe(expected);
 });
 
-test("reports each change once, and recovers only with twice the reserve", async () => {
+test("reports each change once, and reports recovery only when twice the minimum free space is available", async () => {
   const reports: (readonly string[])[] = [];
   let free = 0;
   const monitor = new DiskMonitor({
@@ -36,7 +36,7 @@ test("reports each change once, and recovers only with twice the reserve", async
   expect(reports).toEqual([["/engine"], []]);
 });
 
-test("reports skeind's disk when the engine is down", async () => {
+test("still checks the disk of skeind's state directory when the engine is down", async () => {
   const monitor = new DiskMonitor({
     stateDir: "/state",
     engineDirectory: () => Promise.reject(new Error("the engine is down")),

@@ -16,7 +16,10 @@ export interface DiskMonitorOptions {
 }
 
 const periodMs = 3_000;
-/** The engine's directory rarely changes, and querying it costs far more than a statfs. */
+/**
+ * The engine's directory is queried only once in this many checks. It rarely changes, and querying it costs far more
+ * than a statfs call.
+ */
 const checksPerEngineRequest = 20;
 
 /** Detects disks on which no task could start, because they have no space or no inodes left. */
@@ -46,7 +49,7 @@ export class DiskMonitor {
   async check(): Promise<void> {
     const { stateDir, engineDirectory, onChange, log } = this.#options;
     if (this.#engineDirectory === undefined || this.#checks % checksPerEngineRequest === 0) {
-      // While the engine is down, its last directory stays valid.
+      // While the engine is down, keep using its last known directory.
       this.#engineDirectory = await engineDirectory().catch(() => this.#engineDirectory);
     }
     this.#checks += 1;
@@ -67,7 +70,8 @@ export class DiskMonitor {
     try {
       return isExhausted(await spaceOf(directory), this.#exhausted.includes(directory));
     } catch (error) {
-      // For example, skeind may run in a container without access to the engine's directory. The node must stay usable.
+      // Treat a disk that cannot be measured as usable. For example, skeind may run in a container without access to
+      // the engine's directory.
       const isFirst = this.#checks === 1;
       if (isFirst) log("debug", "failed to measure free disk space", { directory, reason: getErrorMessage(error) });
       return false;

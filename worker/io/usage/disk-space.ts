@@ -21,20 +21,24 @@ export async function diskSpaceOf(directory: string): Promise<DiskSpace> {
   };
 }
 
-/** Uses hysteresis, because each change is written to Raft and may send an alert. */
+/**
+ * Returns whether the disk is nearly full. The threshold has hysteresis, because each change is written to Raft and may
+ * send an alert.
+ */
 export function isFull({ used, size, inodes }: DiskSpace, wasFull: boolean): boolean {
   return Math.max(used / size, inodes) >= (wasFull ? 0.88 : 0.9);
 }
 
 /**
- * A container and the next Raft log files need about this much space. A disk below 2.5 GiB only needs the fraction
- * `share` free.
+ * The minimum free space, which is about what a container and the next Raft log files need. On a disk smaller than 2.5
+ * GiB, the minimum is the fraction `share` of the disk instead.
  */
 const reserve = { bytes: 128 * 1024 * 1024, inodes: 1_000, share: 0.05 } as const;
 
 /**
- * Whether there is too little space to start a task. The limits are absolute, because 1% of a large disk is plenty. An
- * exhausted disk needs twice the reserve to recover, so that the node does not flap.
+ * Returns whether there is too little space to start a task. The limits are absolute, because 1% of a large disk is
+ * still a lot of space. A disk that has run out of space recovers only with twice the minimum, so that the node's
+ * status does not flap.
  */
 export function isExhausted({ used, size, inodes, freeInodes }: DiskSpace, wasExhausted: boolean): boolean {
   const factor = wasExhausted ? 2 : 1;

@@ -78,7 +78,7 @@ function newRecorder(signal = new AbortController().signal): UsageRecorder {
   });
 }
 
-/** Samples each of these kernel states, one minute apart. */
+/** Takes a sample for each of the given sets of kernel files, one minute apart. */
 async function recordSamples(
   states: readonly Record<string, string>[],
   recorder = newRecorder(),
@@ -123,7 +123,7 @@ test.each([1, 2] as const)("records one minute of task and host usage with cgrou
   });
 });
 
-test("does not charge a host-network task with the host's traffic", async () => {
+test("does not attribute the host's traffic to a task on the host network", async () => {
   inNetwork("7", "self");
   expect(await lastMinute(await recordSamples(twoMinutes(2)), "t1")).toMatchObject({ cpu: 0.5, received: 0 });
 });
@@ -138,7 +138,7 @@ test("falls back to per-process counters when the cgroup has no disk statistics"
   expect(await lastMinute(await recordSamples(states), "t1")).toMatchObject({ read: 0, written: 10 });
 });
 
-test("measures a new task from its start", async () => {
+test("measures a new task's usage from the time its container started", async () => {
   const recorder = await recordSamples([hostFiles(0), { ...hostFiles(60), ...groups[2](30) }]);
   expect(await lastMinute(recorder, "t1")).toMatchObject({ cpu: 0.5 });
 });

@@ -25,11 +25,14 @@ export interface RecorderOptions {
   readonly signal: AbortSignal;
 }
 
-/** A crash loses at most this many minutes of local history. The leader's copy still has them. */
+/**
+ * How often the history is saved, in minutes. A crash loses at most this much local history, which the leader's copy
+ * still has.
+ */
 const saveMinutes = 30;
 /**
- * Current usage is the average since the previous request, if its age is in this range. Otherwise it is measured over
- * the next second.
+ * Current usage is the average since the previous request if that request's age is within this range. If the previous
+ * request is older, usage is measured over the next second.
  */
 const currentMs = { least: 1_000, most: 20_000 } as const;
 
@@ -66,8 +69,8 @@ export class UsageRecorder {
     while (!signal.aborted) {
       await this.sample();
       if (this.#unsaved >= saveMinutes) await this.#save();
-      // Wakes slightly late, because timers drift against the clock. Rejects when the signal aborts, which ends the
-      // loop.
+      // Wake slightly after the minute ends, because timers drift relative to the wall clock. The wait rejects when the
+      // signal aborts, which ends the loop.
       await wait(minuteMs - (clock.now() % minuteMs) + 250, signal).catch(() => undefined);
     }
     if (this.#unsaved > 0) await this.#save();

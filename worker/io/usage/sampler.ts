@@ -35,7 +35,7 @@ export interface Snapshot {
 /** Yields to the event loop after this many tasks, so that other work such as DNS queries is not delayed. */
 const tasksAtOnce = 32;
 
-/** Reuses the cgroup paths from the `before` snapshot. */
+/** Reads the current counters of the host and its tasks. Reuses the cgroup paths from the `before` snapshot. */
 export async function takeSnapshot(
   directories: KernelMounts,
   running: readonly RunningTask[],
@@ -72,7 +72,8 @@ export function usageBetween(before: Snapshot, after: Snapshot): IntervalUsage {
   const tasks = [...after.tasks.values()].flatMap((task) => {
     const known = before.tasks.get(task.task);
     if (known?.pid === task.pid) return { ...task, usage: usageOf(known.counters, task, seconds) };
-    // A container runs briefly before the worker detects it.
+    // A new container may have started before the previous snapshot, because it runs briefly before the worker detects
+    // it.
     const age = after.uptime - task.meter.startedAt;
     return age <= 2 * seconds ? { ...task, usage: usageOf(zero, task, Math.max(age, 1)) } : [];
   });
@@ -80,7 +81,7 @@ export function usageBetween(before: Snapshot, after: Snapshot): IntervalUsage {
 }
 
 function usageOf(before: Counters, { counters, memory }: Reading, seconds: number): Usage {
-  // A counter decreases when an interface or a disk is removed.
+  // Negative differences are treated as 0. A counter decreases when an interface or a disk is removed.
   const rate = (name: keyof Counters): number =>
     seconds > 0 ? Math.max(0, counters[name] - before[name]) / seconds : 0;
   return {

@@ -34,7 +34,7 @@ function mounting(id: string, Options?: Record<string, string>, more: Partial<Ta
 
 const optionsNow = async () => (await engine.volume("data"))?.options;
 
-test("applies a new server address after the old task has released the volume", async () => {
+test("applies a new NFS server address after the old task has released the volume", async () => {
   harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await harness.untilState("t1", "running");
   harness.leader.change([mounting("t2", nfs("192.0.2.8"), { desiredState: "ready" })]);
@@ -63,7 +63,7 @@ test("continues recreating the volume after a worker restart", async () => {
   expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
 });
 
-test("recreates an unused volume, and reuses it for a mount without options", async () => {
+test("recreates an unused volume with the requested options, and reuses it for a mount without options", async () => {
   harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await harness.untilState("t1", "running");
   harness.leader.assign();
@@ -78,7 +78,7 @@ test("recreates an unused volume, and reuses it for a mount without options", as
   expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
 });
 
-test("keeps a volume that other containers use, and reports the fix in the task's error", async () => {
+test("does not recreate a volume that other containers use, and suggests a fix in the task's error", async () => {
   harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await harness.untilState("t1", "running");
   harness.leader.change([mounting("t2", nfs("192.0.2.8"), { slot: 2, desiredState: "ready" })]);
@@ -88,7 +88,7 @@ test("keeps a volume that other containers use, and reports the fix in the task'
       "device=:/data, o=addr=192.0.2.8, type=nfs. The volume cannot be recreated while containers use it (web.1.t1): remove them " +
       "first, or use a different volume name in the service",
   );
-  // With the start-first update order, the old task in the same slot also keeps running.
+  // With the start-first update order, the old task of the same replica also keeps running.
   harness.leader.change([mounting("t3", nfs("192.0.2.8"))]);
   await harness.untilState("t3", "rejected");
   expect(harness.leader.lastOf("t1")?.state).toBe("running");
@@ -123,7 +123,7 @@ test("does not remove a volume while its directory is still a mount point", asyn
   expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
 });
 
-test("rejects a task, and creates no volume, when the task was placed for another volume store", async () => {
+test("rejects a task without creating its volume when the task was scheduled for a different Docker data directory", async () => {
   harness.leader.assign(mounting("t1", undefined, { volumeStoreId: "the store of the original host" }));
   await harness.untilState("t1", "rejected");
   expect(await engine.volume("data")).toBeUndefined();
@@ -131,7 +131,7 @@ test("rejects a task, and creates no volume, when the task was placed for anothe
   await harness.untilState("t2", "running");
 });
 
-test("rejects a task while a container from the host's previous node ID is using its volume", async () => {
+test("rejects a task while its volume is used by a container from before the host rejoined the swarm", async () => {
   const volumeStoreId = await engine.volumeStore.id();
   harness.leader.assign(mounting("t1", undefined, { volumeStoreId }));
   await harness.untilState("t1", "running");

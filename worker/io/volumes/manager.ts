@@ -17,7 +17,9 @@ interface VolumeCheck {
   readonly assignments: Assignments;
 }
 
-/** The volume cannot get its new options until the previous task, which still uses it, has stopped. */
+/**
+ * Thrown when a volume cannot be recreated with new options until the previous task, which still uses it, has stopped.
+ */
 export class VolumeInUseError extends Error {
   override readonly name = "VolumeAwaited";
 }
@@ -63,8 +65,8 @@ export class VolumeManager {
   }
 
   /**
-   * Checks a task that is pinned to its volume data. Throws PRECONDITION if the task would start without the data, or
-   * corrupt it.
+   * Checks a task that must run where its volume data is. Throws PRECONDITION if the task would start without that
+   * data, or could corrupt it.
    */
   async #checkStore({ plan, task, hostname }: Omit<VolumeCheck, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
@@ -89,8 +91,8 @@ export class VolumeManager {
   async #remove(name: string, { users, directory }: EngineVolume): Promise<void> {
     // These containers will not run again, and were kept only for their logs.
     for (const { id } of users) await this.#engine.remove(id);
-    // The engine deletes everything in the directory. After a restart it may have lost track of a remote mount there,
-    // and would delete the server's files.
+    // Never remove a volume that is still mounted, because the engine deletes everything in its directory. After a
+    // restart the engine may have lost track of a remote mount, and would delete the files on the server.
     if (await isMounted(directory)) {
       throw new EngineError("conflict", `failed to recreate volume ${name}: ${directory} is still a mount point`);
     }

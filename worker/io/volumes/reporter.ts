@@ -32,7 +32,10 @@ export class VolumeReporter {
     "volume-usage": (request) => this.#measure(request as UsageRequest), // The cast is safe because the leader serialized the same type.
   };
   readonly #options: VolumeReporterOptions;
-  /** Undefined while the engine is unavailable, because it may come back with different volumes. */
+  /**
+   * The current list of volumes. Undefined while the engine is unavailable, because the engine may come back with
+   * different volumes.
+   */
   #inventory: VolumeInventory | undefined;
   #version = 0;
   #changed = Promise.withResolvers<void>();
@@ -46,7 +49,7 @@ export class VolumeReporter {
   async #poll(known: unknown): Promise<{ version: number; inventory: VolumeInventory }> {
     this.#watching ??= this.#watch();
     const poll = ++this.#polls;
-    this.#notify(); // Ends any poll from an earlier session.
+    this.#notify(); // Wakes up any long poll from an earlier session, which then fails as superseded.
     while (this.#inventory === undefined || known === this.#version) {
       await this.#changed.promise;
       if (poll !== this.#polls) throw new Error("superseded by a newer request");
