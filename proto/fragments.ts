@@ -96,13 +96,13 @@ export class FragmentReceiver {
   /** Returns the message that this fragment completes. Throws SkeinError BAD_REQUEST on an invalid fragment or a message that is too large. */
   add({ lane, bytes, last }: Fragment): Buffer | undefined {
     const partial = this.#partial[lane ?? 0];
-    if (partial === undefined) throw invalidFragment(`unknown lane ${lane}`);
+    if (partial === undefined) throw createFragmentError(`unknown lane ${lane}`);
     const part = bytes ?? new Uint8Array();
-    if (last !== true && part.length < partBytesMin)
-      throw invalidFragment(`fragment is too short (${part.length} bytes)`);
+    if (last !== true && part.length < fragmentBytesMin)
+      throw createFragmentError(`fragment is too short (${part.length} bytes)`);
     partial.bytes += part.length;
     if (partial.bytes > this.#messageBytesMax) {
-      throw invalidFragment(`the message is larger than ${this.#messageBytesMax} bytes`);
+      throw createFragmentError(`the message is larger than ${this.#messageBytesMax} bytes`);
     }
     partial.parts.push(part);
     if (last !== true) return undefined;
@@ -112,8 +112,8 @@ export class FragmentReceiver {
 }
 
 /** The minimum size of every fragment except the last. This bounds the number of fragments in a message. */
-const partBytesMin = 1024;
+const fragmentBytesMin = 1024;
 
-function invalidFragment(cause: string): SkeinError {
+function createFragmentError(cause: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason: `invalid session message fragment: ${cause}` });
 }

@@ -12,7 +12,7 @@ const outcomeUnknownWireText =
  * Converts an error to a gRPC status. The metadata carries the error code, so that the client can throw the same error.
  */
 export function toStatus(error: unknown): grpc.StatusObject {
-  if (error instanceof NotLeaderError) return notLeaderStatus(error.leaderAddress);
+  if (error instanceof NotLeaderError) return createNotLeaderStatus(error.leaderAddress);
   const metadata = new grpc.Metadata();
   if (!(error instanceof SkeinError))
     return { code: grpc.status.INTERNAL, details: truncateMessage(getErrorMessage(error)), metadata };
@@ -40,7 +40,7 @@ export function toServiceError(error: unknown): grpc.ServerErrorResponse {
 }
 
 /** Returns the status for a not-leader error, with the leader's address if it is known. */
-function notLeaderStatus(leaderAddress: string | undefined): grpc.StatusObject {
+function createNotLeaderStatus(leaderAddress: string | undefined): grpc.StatusObject {
   const metadata = new grpc.Metadata();
   metadata.set(codeKey, "NO_LEADER");
   if (leaderAddress !== undefined) metadata.set(leaderKey, leaderAddress);

@@ -18,7 +18,7 @@ const pairs = [
   },
   { source: "raft/proto/raft.proto", target: "raft/proto/gen/raft", options: [] },
 ];
-const common = ["-t", "static-module", "-w", "esm", "--dts", "--force-number"];
+const commonOptions = ["-t", "static-module", "-w", "esm", "--dts", "--force-number"];
 
 const write = process.argv.includes("--write");
 const directory = mkdtempSync(join(tmpdir(), "skein-generated-"));
@@ -34,7 +34,7 @@ try {
 /** Returns true if the committed files match the generated files, which is always the case after writing. */
 function generate({ source, target, options }: (typeof pairs)[number]): boolean {
   const out = write ? join(root, target) : join(directory, basename(target));
-  execFileSync("pbjs", [...common, ...options, "-o", `${out}.js`, source], { cwd: root, stdio: "inherit" });
+  execFileSync("pbjs", [...commonOptions, ...options, "-o", `${out}.js`, source], { cwd: root, stdio: "inherit" });
   return [".js", ".d.ts"].every((ending) => read(`${out}${ending}`) === read(join(root, `${target}${ending}`)));
 }
 

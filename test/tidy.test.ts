@@ -28,7 +28,7 @@ const mayImport: Record<string, readonly string[]> = Object.fromEntries(
  * Code in these directories may use the clock, random numbers, the disk, the network and child processes. All other
  * code must be pure and synchronous.
  */
-const shell =
+const impurePaths =
   /(^|\/)io\/|^(cli|daemon|node(?!\/role\/)|dashboard|deploy|test|manager\/api|worker\/engine|raft\/test|raft\/bench)\//;
 const isTest = (file: string): boolean =>
   /\.(test|e2e|long)\.ts$|(^|\/)scenario\/|contract\.ts$|(^|\/)test\//.test(file);
@@ -44,27 +44,27 @@ const files = execFileSync("git", ["ls-files", "--cached", "--others", "--exclud
 
 test("scans every source directory of the project", () => {
   expect(files.length).toBeGreaterThan(100);
-  const seen = new Set(files.map(({ file }) => areaOf(file)));
+  const seen = new Set(files.map(({ file }) => getDirectory(file)));
   expect([...seen].sort()).toEqual(Object.keys(mayImport).sort());
 });
 
 describe("imports only from the directories that the table allows", () => {
   test.each(Object.keys(mayImport))("%s", (area) => {
     const wrong = files
-      .filter(({ file }) => areaOf(file) === area && !isTest(file))
-      .flatMap(({ file, text }) => importsOf(file, text).map((target) => ({ file, target })))
-      .filter(({ target }) => !allowed(area, areaOf(target)))
+      .filter(({ file }) => getDirectory(file) === area && !isTest(file))
+      .flatMap(({ file, text }) => listImports(file, text).map((target) => ({ file, target })))
+      .filter(({ target }) => !isImportAllowed(area, getDirectory(target)))
       .map(({ file, target }) => `${file} imports ${target}`);
     expect(wrong).toEqual([]);
   });
 });
 
 test("the CLI imports only types from model/, so that it loads no model code at run time", () => {
-  const command = files.filter(({ file }) => areaOf(file) === "cli" && !isTest(file));
-  expect(command.some(({ file, text }) => importsOf(file, text).some(isOfModel))).toBe(true);
+  const command = files.filter(({ file }) => getDirectory(file) === "cli" && !isTest(file));
+  expect(command.some(({ file, text }) => listImports(file, text).some(isInModel))).toBe(true);
   const wrong = command.flatMap(({ file, text }) =>
-    importsOf(file, withoutTypeImports(text))
-      .filter(isOfModel)
+    listImports(file, withoutTypeImports(text))
+      .filter(isInModel)
       .map((target) => `${file} imports values of ${target}`),
   );
   expect(wrong).toEqual([]);
@@ -82,7 +82,9 @@ test("pure code is synchronous and does not use the clock, random numbers or I/O
     /\basync\b(?! iter)/,
     /\bawait\b/,
   ];
-  const pure = files.filter(({ file }) => !shell.test(file) && !isTest(file) && !/^proto\/|\.config\.ts$/.test(file));
+  const pure = files.filter(
+    ({ file }) => !impurePaths.test(file) && !isTest(file) && !/^proto\/|\.config\.ts$/.test(file),
+  );
   expect(pure.length).toBeGreaterThan(40);
   const wrong = pure.flatMap(({ file, text }) =>
     banned
@@ -96,7 +98,9 @@ test("pure code is synchronous and does not use the clock, random numbers or I/O
 test("raft-ts has no dependency on Skein", () => {
   const members = files.filter(({ file }) => file.startsWith("raft/"));
   expect(members.length).toBeGreaterThan(10);
-  const wrong = members.filter(({ file, text }) => importsOf(file, text).some((target) => !target.startsWith("raft/")));
+  const wrong = members.filter(({ file, text }) =>
+    listImports(file, text).some((target) => !target.startsWith("raft/")),
+  );
   expect(wrong.map(({ file }) => file)).toEqual([]);
 });
 
@@ -121,25 +125,25 @@ function isPureCrypto(file: string, pattern: RegExp): boolean {
   return used.every((name) => name === "node:crypto");
 }
 
-function allowed(area: string, target: string): boolean {
+function isImportAllowed(area: string, target: string): boolean {
   const list = mayImport[area] ?? [];
   const covers = (one: string): boolean => one === target || (one.endsWith("*") && target.startsWith(one.slice(0, -1)));
   return area === target || list.some(covers);
 }
 
-function areaOf(file: string): string {
+function getDirectory(file: string): string {
   const areas = Object.keys(mayImport).filter((area) => file.startsWith(`${area}/`));
   return areas.sort((left, right) => right.length - left.length)[0] ?? dirname(file);
 }
 
-function importsOf(file: string, text: string): string[] {
+function listImports(file: string, text: string): string[] {
   const found = [...text.matchAll(/(?:from|import\()\s*"(\.[^"]+)"/g)];
   const targets = found.map((match) => relative(root, join(root, dirname(file), match[1] ?? "")));
   return targets.filter((target) => target !== "package.json"); // Only the version is read from it.
 }
 
-function isOfModel(target: string): boolean {
-  return areaOf(target).startsWith("model");
+function isInModel(target: string): boolean {
+  return getDirectory(target).startsWith("model");
 }
 
 function withoutTypeImports(text: string): string {

@@ -37,7 +37,7 @@ interface WindowSample {
  * Returns the next receive window size. A window never shrinks, and at most doubles, because a single sample may be a
  * burst.
  */
-function nextWindow(current: number, { bytes, rttMs }: WindowSample): number {
+function computeNextWindow(current: number, { bytes, rttMs }: WindowSample): number {
   if (rttMs < lowLatency.rttMs) return current;
   const targetSize = Math.floor((bytes / rttMs) * windowMs);
   return targetSize < current * 1.25 ? current : Math.min(targetSize, current * 2, windowBytes.most);
@@ -93,7 +93,7 @@ class ReceiveWindow {
   #resize(sample: WindowSample): void {
     this.#bytes = 0;
     this.#nextPingAt = sample.rttMs < lowLatency.rttMs ? performance.now() + lowLatency.pauseMs : 0;
-    const size = nextWindow(this.#size, sample);
+    const size = computeNextWindow(this.#size, sample);
     if (size === this.#size) return;
     this.#size = size;
     this.#session.setLocalWindowSize(size);

@@ -34,7 +34,7 @@ export async function postOutbound(url: string, post: OutboundPost): Promise<htt
   const agent = proxy === undefined ? {} : { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } };
   const request =
     target.protocol === "https:"
-      ? https.request(target, { ...options, agent: new https.Agent(agent), ca: trustedCas(extraCa), cert, key })
+      ? https.request(target, { ...options, agent: new https.Agent(agent), ca: listTrustedCas(extraCa), cert, key })
       : http.request(target, { ...options, agent: new http.Agent(agent) });
   const response = new Promise<http.IncomingMessage>((resolve, reject) => {
     request.once("response", resolve).on("error", reject).end(body);
@@ -54,7 +54,7 @@ export async function postOutbound(url: string, post: OutboundPost): Promise<htt
  * Returns Node's bundled root CAs, `NODE_EXTRA_CA_CERTS`, the host's CA store and `extraCa`. Node reads the first three
  * only once per process.
  */
-function trustedCas(extraCa: string | undefined): string[] {
+function listTrustedCas(extraCa: string | undefined): string[] {
   const trusted = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
   return extraCa === undefined ? [...trusted] : [...trusted, extraCa];
 }

@@ -142,7 +142,7 @@ export class DamagedError extends RaftError {
   readonly offset: number;
 
   constructor(place: { readonly file: string; readonly offset: number; readonly why: string }) {
-    super("DAMAGED", `${place.file} is damaged at byte ${place.offset}: ${place.why}. ${replaceMember}`);
+    super("DAMAGED", `${place.file} is damaged at byte ${place.offset}: ${place.why}. ${recoveryAdvice}`);
     this.file = place.file;
     this.offset = place.offset;
   }
@@ -152,7 +152,7 @@ export class DamagedError extends RaftError {
  * The recovery advice in a DamagedError. It warns against restoring an older copy of the data directory, because that
  * copy lacks votes and entries that this member has already acknowledged. Starting from it could elect a second leader.
  */
-const replaceMember =
+const recoveryAdvice =
   "Do not repair the file or replace it with an older copy. Remove this member from the cluster, empty its " +
   "directory and rejoin it with a new ID; the other members have all acknowledged entries. If they are permanently " +
   "lost, use the state machine content of a backup to bootstrap a new cluster, in a new directory and with new IDs.";

@@ -41,7 +41,7 @@ export interface FileLayer {
 /**
  * These functions use plain file descriptors, because a call on Node's promise-based FileHandle costs twice as much.
  */
-const system = {
+const fileSystemCalls = {
   open: promisify(open),
   read: promisify(read),
   write: promisify(write),
@@ -55,33 +55,33 @@ const system = {
  * Writes up to this size are synchronous, because copying so little into the page cache is faster than waking a worker
  * thread. Syncing is slow and always runs on a worker thread.
  */
-const writeNowBytes = 16 * 1024;
+const synchronousWriteBytesMax = 16 * 1024;
 
 /** The real file system. Files are created with mode 0600. */
 export const realFiles: FileLayer = {
-  open: (path, flags) => system.open(path, flags, 0o600),
-  read: async (file, into, position) => (await system.read(file, into, 0, into.length, position)).bytesRead,
+  open: (path, flags) => fileSystemCalls.open(path, flags, 0o600),
+  read: async (file, into, position) => (await fileSystemCalls.read(file, into, 0, into.length, position)).bytesRead,
   write: async (file, bytes, position) =>
-    bytes.length <= writeNowBytes
+    bytes.length <= synchronousWriteBytesMax
       ? writeSync(file, bytes, 0, bytes.length, position)
-      : (await system.write(file, bytes, 0, bytes.length, position)).bytesWritten,
-  size: async (file) => (await system.stat(file)).size,
+      : (await fileSystemCalls.write(file, bytes, 0, bytes.length, position)).bytesWritten,
+  size: async (file) => (await fileSystemCalls.stat(file)).size,
   truncate: promisify(ftruncate),
   fdatasync: promisify(fdatasync),
-  fsync: system.fsync,
-  close: system.close,
+  fsync: fileSystemCalls.fsync,
+  close: fileSystemCalls.close,
   rename: promisify(rename),
   unlink: promisify(unlink),
   list: promisify(readdir),
   makeDirectory: async (directory) => {
-    await system.mkdir(directory, { recursive: true });
+    await fileSystemCalls.mkdir(directory, { recursive: true });
   },
   syncDirectory: async (directory) => {
-    const handle = await system.open(directory, "r");
+    const handle = await fileSystemCalls.open(directory, "r");
     try {
-      await system.fsync(handle);
+      await fileSystemCalls.fsync(handle);
     } finally {
-      await system.close(handle);
+      await fileSystemCalls.close(handle);
     }
   },
 };

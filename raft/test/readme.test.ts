@@ -19,22 +19,22 @@ function table(heading: string): readonly (readonly string[])[] {
 }
 
 /** Extracts the name from a cell such as `addMember({ id, address })`. */
-function nameIn(cell: string | undefined): string {
+function extractName(cell: string | undefined): string {
   return /^`(\w+)/.exec(cell ?? "")?.[1] ?? `no name in ${cell}`;
 }
 
 /** Returns the body of an interface in io/types.ts. */
-function bodyOf(name: string): string {
+function getInterfaceBody(name: string): string {
   return new RegExp(`^export interface ${name} .*\\{\\n([\\s\\S]*?)^\\}`, "m").exec(source("io/types.ts"))?.[1] ?? "";
 }
 
 test("documents exactly the existing options in the README", () => {
-  const options = [...bodyOf("RaftOptions").matchAll(/^ {2}readonly (\w+)(\??):/gm)];
+  const options = [...getInterfaceBody("RaftOptions").matchAll(/^ {2}readonly (\w+)(\??):/gm)];
   expect(options.length).toBeGreaterThan(15);
   const required = options.filter(([, , optional]) => optional === "").map(([, name]) => name);
   const rows = table("Options");
-  expect(rows.map(([cell]) => nameIn(cell)).sort()).toEqual(options.map(([, name]) => name).sort());
-  const documentedAsRequired = rows.filter(([, value]) => value === "required").map(([cell]) => nameIn(cell));
+  expect(rows.map(([cell]) => extractName(cell)).sort()).toEqual(options.map(([, name]) => name).sort());
+  const documentedAsRequired = rows.filter(([, value]) => value === "required").map(([cell]) => extractName(cell));
   expect(documentedAsRequired.sort()).toEqual(required.sort());
 });
 
@@ -56,32 +56,32 @@ test("documents the actual default values in the README", () => {
     return digits === undefined ? cell === "true" : Number(digits.replaceAll(",", "")) * (units[unit ?? ""] ?? 1);
   };
   const simple = table("Options").filter(([, value]) => /^([\d,]+( [KM]iB)?|true|false)$/.test(value ?? ""));
-  const documented = Object.fromEntries(simple.map(([cell, value]) => [nameIn(cell), defaultIn(value ?? "")]));
+  const documented = Object.fromEntries(simple.map(([cell, value]) => [extractName(cell), defaultIn(value ?? "")]));
   const isSimple = (value: unknown): boolean => typeof value === "number" || typeof value === "boolean";
   const actual = Object.entries(settings).filter(([name, value]) => isSimple(value) && name !== "id");
   expect(documented).toEqual(Object.fromEntries(actual));
   const none = table("Options").filter(([, value]) => value === "none");
-  expect(none.filter(([cell]) => nameIn(cell) in settings)).toEqual([]);
+  expect(none.filter(([cell]) => extractName(cell) in settings)).toEqual([]);
 });
 
 test("documents exactly the existing error codes and classes in the README", () => {
   const text = source("io/errors.ts");
   const errors = [...text.matchAll(/^export class (\w+) extends RaftError \{[\s\S]*?super\(\s*"([A-Z_]+)"/gm)];
   expect(errors.length).toBe([...text.matchAll(/ extends RaftError /g)].length);
-  const rows = table("Errors").map(([code, name]) => `${nameIn(code)} ${nameIn(name)}`);
+  const rows = table("Errors").map(([code, name]) => `${extractName(code)} ${extractName(name)}`);
   expect(rows.sort()).toEqual(errors.map(([, name, code]) => `${code} ${name}`).sort());
 });
 
 test("documents exactly the existing methods and events in the README", () => {
-  const body = bodyOf("RaftNode");
+  const body = getInterfaceBody("RaftNode");
   const methods = new Set([...body.matchAll(/^ {2}(\w+)\(/gm)].map(([, name]) => name));
   expect(
     table("Methods")
-      .map(([cell]) => nameIn(cell))
+      .map(([cell]) => extractName(cell))
       .sort(),
   ).toEqual([...methods].sort());
   const events = [...body.matchAll(/on\(event: "(\w+)"/g)].map(([, name]) => name);
-  expect(table("Events").map(([cell]) => nameIn(cell))).toEqual(events);
+  expect(table("Events").map(([cell]) => extractName(cell))).toEqual(events);
 });
 
 /** These files need a comment on every export and every member. Other files need comments only on exports. */

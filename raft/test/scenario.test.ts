@@ -5,8 +5,8 @@ import { etcdScenarios } from "./scenario/etcd-scenarios.ts";
 import { rewriteScenario } from "./scenario/parse.ts";
 import { runScenario } from "./scenario/runner.ts";
 
-const own = join(import.meta.dirname, "../scenario");
-const ofEtcd = etcdScenarios === undefined ? [] : scenariosIn(etcdScenarios);
+const ownScenarios = join(import.meta.dirname, "../scenario");
+const ofEtcd = etcdScenarios === undefined ? [] : listScenarios(etcdScenarios);
 
 describe.runIf(etcdScenarios !== undefined)("etcd/raft scenarios", () => {
   test("finds scenario files in the ETCD_RAFT_SCENARIOS directory", () => {
@@ -20,10 +20,10 @@ describe.runIf(etcdScenarios !== undefined)("etcd/raft scenarios", () => {
 
 describe("raft-ts scenarios", () => {
   test("finds at least one scenario file", () => {
-    expect(scenariosIn(own).length).toBeGreaterThanOrEqual(20);
+    expect(listScenarios(ownScenarios).length).toBeGreaterThanOrEqual(20);
   });
 
-  test.each(scenariosIn(own))("%s", (_, file) => {
+  test.each(listScenarios(ownScenarios))("%s", (_, file) => {
     const text = readFileSync(file, "utf8");
     const { commands, outputs, differences, error } = runScenario(text);
     const rewrite = process.env["REWRITE"] === "1" && error === undefined;
@@ -31,7 +31,7 @@ describe("raft-ts scenarios", () => {
     expect({ differences, error }).toEqual({ differences: [], error: undefined });
   });
 
-  test.each(scenariosIn(own))("%s starts with a description and has complete expected output", (_, file) => {
+  test.each(listScenarios(ownScenarios))("%s starts with a description and has complete expected output", (_, file) => {
     const text = readFileSync(file, "utf8");
     const { commands, outputs } = runScenario(text);
     expect(text).toMatch(/^# \S/);
@@ -207,7 +207,7 @@ describe("command errors as output", () => {
   });
 });
 
-function scenariosIn(directory: string): [name: string, file: string][] {
+function listScenarios(directory: string): [name: string, file: string][] {
   return readdirSync(directory)
     .filter((name) => name.endsWith(".txt"))
     .map((name) => [name, join(directory, name)]);

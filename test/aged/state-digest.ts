@@ -7,15 +7,15 @@ import type { View } from "../../model/cluster/view.ts";
  */
 export function digestState(view: View): readonly string[] {
   const { id, spec, rootCa, joinTokens, meshPool } = view.cluster() ?? {};
-  const lines = [line("cluster", { id, spec, rootCa, joinTokens, meshPool })];
-  for (const row of view.networks()) lines.push(line(`network ${row.spec.Name}`, row));
-  for (const row of view.secrets()) lines.push(line(`secret ${row.spec.Name}`, row));
-  for (const row of view.configs()) lines.push(line(`config ${row.spec.Name}`, row));
+  const lines = [formatDigestLine("cluster", { id, spec, rootCa, joinTokens, meshPool })];
+  for (const row of view.networks()) lines.push(formatDigestLine(`network ${row.spec.Name}`, row));
+  for (const row of view.secrets()) lines.push(formatDigestLine(`secret ${row.spec.Name}`, row));
+  for (const row of view.configs()) lines.push(formatDigestLine(`config ${row.spec.Name}`, row));
   for (const service of view.services()) {
-    lines.push(line(`service ${service.spec.Name}`, service));
+    lines.push(formatDigestLine(`service ${service.spec.Name}`, service));
     const tasks = [...view.tasksOfService(service.id)].toSorted((left, right) => (left.id < right.id ? -1 : 1));
     lines.push(
-      line(
+      formatDigestLine(
         `tasks of ${service.spec.Name}`,
         tasks.map(({ meta: _, status: __, ...task }) => task),
       ),
@@ -24,7 +24,7 @@ export function digestState(view: View): readonly string[] {
   return lines.sort();
 }
 
-function line(name: string, content: unknown): string {
+function formatDigestLine(name: string, content: unknown): string {
   return `${name} ${createHash("sha256").update(JSON.stringify(content, sortKeys)).digest("hex").slice(0, 16)}`;
 }
 

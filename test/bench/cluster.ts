@@ -45,15 +45,15 @@ async function formSwarm(hosts: readonly HostPlan[]): Promise<void> {
   const [first, ...others] = hosts;
   if (first === undefined) return;
   const listening = (host: HostPlan) => ({ ListenAddr: `0.0.0.0:${swarmPort}`, AdvertiseAddr: host.address });
-  await once(first, (rest) => rest.requestOk("POST", "/swarm/init", listening(first)));
-  const { JoinTokens } = (await once(first, (rest) => rest.requestOk("GET", "/swarm"))) as {
+  await withEngineClient(first, (rest) => rest.requestOk("POST", "/swarm/init", listening(first)));
+  const { JoinTokens } = (await withEngineClient(first, (rest) => rest.requestOk("GET", "/swarm"))) as {
     JoinTokens: { Manager: string; Worker: string };
   };
   // Join one at a time, because each new manager changes the quorum.
   for (const host of others) {
     const JoinToken = host.role === "manager" ? JoinTokens.Manager : JoinTokens.Worker;
     const body = { ...listening(host), RemoteAddrs: [`${first.address}:${swarmPort}`], JoinToken };
-    await once(host, (rest) => rest.requestOk("POST", "/swarm/join", body));
+    await withEngineClient(host, (rest) => rest.requestOk("POST", "/swarm/join", body));
   }
   await until({ what: `${hosts.length} nodes of the swarm to be ready`, timeoutMs: 60_000 }, async () => {
     const nodes = await getNodes(first.engineSocket);
@@ -77,7 +77,7 @@ async function getNodes(socket: string): Promise<readonly NodeResponse[]> {
   }
 }
 
-async function once<Result>(host: HostPlan, call: (rest: RestClient) => Promise<Result>): Promise<Result> {
+async function withEngineClient<Result>(host: HostPlan, call: (rest: RestClient) => Promise<Result>): Promise<Result> {
   const rest = new RestClient(host.engineSocket, 1);
   try {
     return await call(rest);

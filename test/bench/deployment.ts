@@ -31,7 +31,7 @@ export class Deployment {
 
   static async on(cluster: Cluster, name: string): Promise<Deployment> {
     const rest = await connectToLeader(cluster);
-    const deployment = new Deployment(cluster, { name, rest, image: await imageIdOn(cluster) });
+    const deployment = new Deployment(cluster, { name, rest, image: await getImageId(cluster) });
     await deployment.#starts.watch(cluster.lab);
     return deployment;
   }
@@ -105,13 +105,13 @@ export class Deployment {
     await this.#rest.close();
     const engines = this.#cluster.lab.nodes.map((host) => new RestClient(host.engineSocket, 1));
     await until({ ...about, what: "the engines to be empty" }, async () => {
-      const left = await Promise.all(engines.map((engine) => this.#leftOn(engine)));
+      const left = await Promise.all(engines.map((engine) => this.#countLeftovers(engine)));
       return left.every((count) => count === 0);
     });
     await Promise.all(engines.map((engine) => engine.close()));
   }
 
-  async #leftOn(engine: RestClient): Promise<number> {
+  async #countLeftovers(engine: RestClient): Promise<number> {
     const tasks = encodeURIComponent(JSON.stringify({ label: ["com.docker.swarm.service.name"] }));
     const networks = encodeURIComponent(JSON.stringify({ name: [this.#name] }));
     const lists = await Promise.all([
@@ -150,7 +150,7 @@ export class Deployment {
   }
 }
 
-async function imageIdOn({ lab }: Cluster): Promise<string> {
+async function getImageId({ lab }: Cluster): Promise<string> {
   const engine = new RestClient(lab.host("m1").engineSocket, 1);
   const { Id } = (await engine.requestOk("GET", `/images/${benchImage}/json`)) as { Id: string };
   await engine.close();

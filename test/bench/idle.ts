@@ -9,16 +9,16 @@ import type { Row } from "./run.ts";
 const settleSeconds = 60;
 /** The measurement duration, which is long enough to include all work that runs once a minute. */
 const seconds = 120;
-const tasksOn: Readonly<Record<string, number>> = { w1: 20, w2: 2 };
+const tasksByHost: Readonly<Record<string, number>> = { w1: 20, w2: 2 };
 
 /** Measures the CPU and memory usage of each idle skeind while tasks with published ports run on an overlay network. */
 export async function idleCost(): Promise<readonly Row[]> {
   const deployment = await Deployment.on(skeinCluster, "idle");
   await deployment.createNetwork();
-  for (const [index, [host, replicas]] of Object.entries(tasksOn).entries()) {
+  for (const [index, [host, replicas]] of Object.entries(tasksByHost).entries()) {
     await deployment.createService({ name: host, replicas, host, port: 8080 + index });
   }
-  await deployment.running(Object.values(tasksOn).reduce((sum, tasks) => sum + tasks));
+  await deployment.running(Object.values(tasksByHost).reduce((sum, tasks) => sum + tasks));
   const leading = await leader();
   const daemons = (await lab.status()).flatMap(({ name, skein }) =>
     skein?.pid == null ? [] : [{ name, pid: skein.pid }],
@@ -28,7 +28,8 @@ export async function idleCost(): Promise<readonly Row[]> {
   const started = daemons.map((daemon) => ({ ...daemon, before: cpuSecondsWithChildren(daemon.pid) }));
   await wait(seconds * 1000, signal);
   const rows = started.map(({ name, pid, before }): Row => {
-    const role = name === leading ? "leader" : name in tasksOn ? `worker with ${tasksOn[name]} tasks` : "follower";
+    const role =
+      name === leading ? "leader" : name in tasksByHost ? `worker with ${tasksByHost[name]} tasks` : "follower";
     return {
       what: `idle skeind, ${role}`,
       result: `${residentMb(pid).toFixed(0)} MB`,

@@ -36,7 +36,7 @@ const steps = createStepPrinter(process.stdout);
 const words = process.argv.slice(2);
 const selected = words.filter((arg) => !arg.startsWith("rounds="));
 const rounds = Number(words.find((arg) => arg.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
-const own: Benchmarks = [
+const skeinBenchmarks: Benchmarks = [
   ["idle cost", idleCost],
   ["creates per second", createsPerSecond],
   ["reads per second", readsPerSecond],
@@ -48,7 +48,7 @@ const own: Benchmarks = [
 const comparisonBenchmarks: Benchmarks = [...swarmComparisons(rounds), ["swarm: throughput", throughput(rounds)]];
 if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a positive integer, for example rounds=3");
 for (const arg of selected) {
-  const names = [...own, ...comparisonBenchmarks].map(([name]) => name);
+  const names = [...skeinBenchmarks, ...comparisonBenchmarks].map(([name]) => name);
   if (!names.some((name) => name.includes(arg)))
     exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}`);
 }
@@ -61,7 +61,7 @@ const downAll = (): Promise<void> => swarmCluster.lab.down().finally(() => lab.d
 await downAll();
 try {
   await lab.up({ managers: 3, workers: 2, agents: true, images, steps });
-  const rows = [...(await runAll(own.filter(isWanted)))];
+  const rows = [...(await runAll(skeinBenchmarks.filter(isWanted)))];
   const comparisons = comparisonBenchmarks.filter(isWanted);
   // Start the Docker Swarm lab only now, so that it does not affect the benchmarks above.
   if (comparisons.length > 0) await startSwarm({ images, steps });

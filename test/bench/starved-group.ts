@@ -43,7 +43,7 @@ export class StarvedGroup {
    * cannot wait asynchronously.
    */
   remove(): void {
-    for (const end = performance.now() + emptyWithinMs; ; Atomics.wait(still, 0, 0, 20)) {
+    for (const end = performance.now() + emptyWithinMs; ; Atomics.wait(sleepBuffer, 0, 0, 20)) {
       try {
         rmdirSync(this.#directory);
         return;
@@ -59,4 +59,4 @@ export class StarvedGroup {
   }
 }
 
-const still = new Int32Array(new SharedArrayBuffer(4));
+const sleepBuffer = new Int32Array(new SharedArrayBuffer(4));

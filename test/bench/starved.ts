@@ -56,12 +56,12 @@ const { values } = parseArgs({
     payloads: { type: "boolean", default: false },
   },
 });
-const minutes = positive("minutes", values.minutes);
-const cores = positive("cores", values.cores);
+const minutes = parsePositiveNumber("minutes", values.minutes);
+const cores = parsePositiveNumber("cores", values.cores);
 const busy = Math.round(cores * Number(values.busy));
 
 exitOnSignals();
-const workshop = new RunScope("skein-starved-");
+const runScope = new RunScope("skein-starved-");
 const group = new StarvedGroup(`skein-starved-${process.pid}`, cores);
 // This handler is registered after the exit handler that kills the processes, because only an empty cgroup can be
 // removed.
@@ -70,20 +70,20 @@ process.on("exit", () => group.remove());
 const waits: number[] = [];
 const failures = new Map<string, number>();
 let payloads = 0;
-process.stdout.write(`${describeMachine(workshop)}\n`);
+process.stdout.write(`${describeMachine(runScope)}\n`);
 const managers = await startManagers();
 const from = new Date().toISOString();
 const before = managers.map(({ process: { pid } }) => cpuSeconds(pid));
 for (const { process: child } of managers) group.add(child.pid);
 for (let count = 0; count < busy; count += 1) keepBusy();
-const over = AbortSignal.timeout(minutes * 60_000);
+const timeLimit = AbortSignal.timeout(minutes * 60_000);
 const progress = setInterval(() => process.stderr.write(`  ${summarize()}\n`), 30_000);
 const clients = managers.map((manager) => repeat(writeEveryMs, () => write(manager, smallConfig())));
 await Promise.all(values.payloads ? [...clients, repeat(payloadEveryMs, writePayload)] : clients);
 clearInterval(progress);
-const used = managers.map(({ process: { pid } }, at) => cpuSeconds(pid) - (before[at] ?? 0));
+const cpuSecondsUsed = managers.map(({ process: { pid } }, at) => cpuSeconds(pid) - (before[at] ?? 0));
 process.stdout.write(`${minutes} minutes, ${busy} busy processes, ${cores} cores: ${summarize()}
-manager CPU time: ${used.map((seconds) => `${seconds.toFixed(0)} s`).join(", ")}
+manager CPU time: ${cpuSecondsUsed.map((seconds) => `${seconds.toFixed(0)} s`).join(", ")}
 `);
 for (const [reason, count] of failures) process.stdout.write(`  ${count} × ${reason}\n`);
 process.exit();
@@ -124,13 +124,13 @@ async function startManagers(): Promise<readonly Manager[]> {
 }
 
 async function startManager(name: string): Promise<Manager> {
-  const directory = join(workshop.directory, name);
+  const directory = join(runScope.directory, name);
   mkdirSync(directory);
   const address = `127.0.0.1:${await freePort()}`;
   const [socket, logFile] = [join(directory, "skein.sock"), join(directory, "skeind.log")];
   const file = fileURLToPath(new URL("./control/manager.ts", import.meta.url));
   const setup: ManagerSetup = { directory, address, socket, logFile };
-  const child = new Worker<ManagerCalls>(workshop, file, setup);
+  const child = new Worker<ManagerCalls>(runScope, file, setup);
   await child.call("ready", undefined);
   return { name, address, process: child, rest: new RestClient(socket, 8), logFile };
 }
@@ -139,15 +139,15 @@ async function startManager(name: string): Promise<Manager> {
 function keepBusy(): void {
   const loop = `while kill -0 ${process.pid}; do i=0; while [ $i -lt 1000000 ]; do i=$((i + 1)); done; done`;
   const child = spawn("sh", ["-c", loop], { stdio: "ignore" });
-  workshop.adopt(child);
+  runScope.adopt(child);
   if (child.pid !== undefined) group.add(child.pid);
 }
 
 /** Repeats `work` until the time is up, and waits for the last call. */
 async function repeat(everyMs: number, work: () => Promise<unknown>): Promise<void> {
-  while (!over.aborted) {
+  while (!timeLimit.aborted) {
     await work();
-    await wait(everyMs * (0.5 + Math.random()), over).catch(() => undefined);
+    await wait(everyMs * (0.5 + Math.random()), timeLimit).catch(() => undefined);
   }
 }
 
@@ -199,7 +199,7 @@ function getLines(file: string): readonly LogLine[] {
     .map((line) => JSON.parse(line) as LogLine);
 }
 
-function positive(name: string, text: string): number {
+function parsePositiveNumber(name: string, text: string): number {
   const number = Number(text);
   if (number > 0) return number;
   process.stderr.write(`--${name} must be a positive number, got ${text}\n`);

@@ -51,10 +51,10 @@ export function swarmComparisons(rounds: number): Benchmarks {
  */
 async function measureIdle(): Promise<Row> {
   const clusters = [skeinCluster, swarmCluster];
-  const before = clusters.map(({ lab }) => secondsOfAll(lab));
+  const before = clusters.map(({ lab }) => getLabCpuSeconds(lab));
   await wait(restSeconds * 1_000, new AbortController().signal);
   const [skein = "", swarm = ""] = clusters.map(({ lab }, index) => {
-    return `${(((secondsOfAll(lab) - (before[index] ?? 0)) / restSeconds) * 100).toFixed(1)} %`;
+    return `${(((getLabCpuSeconds(lab) - (before[index] ?? 0)) / restSeconds) * 100).toFixed(1)} %`;
   });
   return { what: "five idle hosts without tasks", result: skein, details: `of one core; Swarm ${swarm}` };
 }
@@ -63,7 +63,7 @@ async function measureIdle(): Promise<Row> {
  * Returns the total CPU seconds of all processes on the lab's hosts. Exited processes are included, because their CPU
  * time is added to their parents.
  */
-function secondsOfAll(lab: Lab): number {
+function getLabCpuSeconds(lab: Lab): number {
   const table = readProcesses();
   const pids = lab.nodes.flatMap((host) => findHostProcesses(table, host).all.map(({ pid }) => pid));
   return pids.reduce((sum, pid) => sum + cpuSecondsWithChildren(pid), 0);
@@ -79,8 +79,8 @@ async function compare(scenario: Scenario, { rounds, reportProgress }: CompareOp
   const { isOnOverlay, ...bare } = scenario.bare;
   const network = isOnOverlay ? "bench" : "bridge";
   const runs = [
-    async () => times.skein.push(await timeOn(skeinCluster, scenario)),
-    async () => times.swarm.push(await timeOn(swarmCluster, scenario)),
+    async () => times.skein.push(await timeScenario(skeinCluster, scenario)),
+    async () => times.swarm.push(await timeScenario(swarmCluster, scenario)),
     // Run the baseline on the Swarm lab's engines, because on the Skein lab's engines skeind would react to the new
     // containers.
     async () => times.bare.push(await runOnBareEngines(swarmCluster.lab, { ...bare, network })),
@@ -106,7 +106,7 @@ async function compare(scenario: Scenario, { rounds, reportProgress }: CompareOp
   };
 }
 
-async function timeOn(cluster: Cluster, { time }: Scenario): Promise<number> {
+async function timeScenario(cluster: Cluster, { time }: Scenario): Promise<number> {
   const deployment = await Deployment.on(cluster, "bench");
   try {
     return await time(deployment);

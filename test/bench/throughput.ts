@@ -12,7 +12,7 @@ const streamSeconds = 5;
 const stream = [process.execPath, `${import.meta.dirname}/stream.ts`];
 
 /** One end of a stream: its address, and the command prefix that runs a process there. */
-interface End {
+interface StreamEndpoint {
   readonly address: string;
   readonly enter: readonly string[];
 }
@@ -67,13 +67,13 @@ async function overOverlay(cluster: Cluster, options: Readonly<Record<string, st
     await deployment.createNetwork(options);
     for (const host of ["w1", "w2"]) await deployment.createService({ name: host, replicas: 1, host });
     await deployment.running(2);
-    return await measure(await taskOn(cluster, "w1"), await taskOn(cluster, "w2"));
+    return await measure(await findTaskEndpoint(cluster, "w1"), await findTaskEndpoint(cluster, "w2"));
   } finally {
     await deployment.remove();
   }
 }
 
-async function taskOn({ lab }: Cluster, host: string): Promise<End> {
+async function findTaskEndpoint({ lab }: Cluster, host: string): Promise<StreamEndpoint> {
   const engine = new RestClient(lab.host(host).engineSocket, 1);
   try {
     const filters = encodeURIComponent(JSON.stringify({ name: [`stream-${host}`] }));
@@ -95,7 +95,7 @@ async function taskOn({ lab }: Cluster, host: string): Promise<End> {
  */
 async function overBareVxlan(): Promise<StreamReport> {
   const { lab } = swarmCluster;
-  const end = async (host: string, other: string, address: string): Promise<End> => {
+  const end = async (host: string, other: string, address: string): Promise<StreamEndpoint> => {
     const link = `link add bare up type vxlan id 7 dstport 4777 dev eth0 remote ${lab.host(other).address}`;
     await run(lab.wrapCommand(host, ["ip", "-batch", "-"]), { input: `${link}\naddress add ${address}/24 dev bare\n` });
     return { address, enter: lab.wrapCommand(host, []) };
@@ -107,7 +107,7 @@ async function overBareVxlan(): Promise<StreamReport> {
   }
 }
 
-async function measure(from: End, to: End): Promise<StreamReport> {
+async function measure(from: StreamEndpoint, to: StreamEndpoint): Promise<StreamReport> {
   const [program = "", ...args] = [...from.enter, ...stream];
   const sender = spawn(program, args, { stdio: ["ignore", "pipe", "inherit"] });
   try {

@@ -11,14 +11,14 @@ import { buildUsage } from "../../model/usage/track.ts";
 
 let now = 1_800_000_004_000;
 const history = new UsageHistory();
-const used = Array.from({ length: 50 }, (_, at) => ({
+const taskUsages = Array.from({ length: 50 }, (_, at) => ({
   task: `${at}`.padStart(25, "t"),
   service: `${at}`.padStart(25, "s"),
   usage: buildUsage(() => at),
 }));
 const passMinute = (): void => {
   now += minuteMs;
-  history.record(now, used);
+  history.record(now, taskUsages);
 };
 for (let minute = 0; minute < 1_500; minute += 1) passMinute();
 
@@ -36,16 +36,16 @@ const collector = new UsageCollector({
   signal: new AbortController().signal,
 });
 
-const before = await heldBytes();
+const before = await measureMemoryBytes();
 await measure("a new leader's first minute", 1, () => collector.collect());
 await measure("each subsequent minute", 30, () => {
   passMinute();
   reply = JSON.stringify({ now, series: history.pack(now - minuteMs) });
   return collector.collect();
 });
-console.log(`memory: ${(((await heldBytes()) - before) / 1e6).toFixed(1)} MB`);
+console.log(`memory: ${(((await measureMemoryBytes()) - before) / 1e6).toFixed(1)} MB`);
 await measure("a one-day chart of a service with 100 tasks", 10, () =>
-  collector.chart({ service: asId(used[0]?.service ?? "") }, "day"),
+  collector.chart({ service: asId(taskUsages[0]?.service ?? "") }, "day"),
 );
 
 async function measure(what: string, rounds: number, work: () => Promise<unknown>): Promise<void> {
@@ -55,7 +55,7 @@ async function measure(what: string, rounds: number, work: () => Promise<unknown
   console.log(`${what}: ${((user + system) / 1_000 / rounds).toFixed(0)} ms of CPU time`);
 }
 
-async function heldBytes(): Promise<number> {
+async function measureMemoryBytes(): Promise<number> {
   if (globalThis.gc === undefined) throw new Error("start node with --expose-gc");
   globalThis.gc();
   // Collect twice, because unreachable buffers are freed only after the garbage collection that finds them.

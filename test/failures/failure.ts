@@ -17,9 +17,9 @@ export function formatFailures(failures: readonly Failure[], linesMax: number): 
     ...details.slice(0, Math.max(0, detailsEach)).map((line) => `    ${line}`),
   ]);
   const more = failures.length - shown.length;
-  return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].map(shortened);
+  return [...lines, ...(more > 0 ? [`and ${more} more`] : [])].map(truncateLine);
 }
 
-function shortened(line: string): string {
+function truncateLine(line: string): string {
   return line.length <= widthMax ? line : `${line.slice(0, widthMax)}…`;
 }

@@ -12,12 +12,12 @@ export class FailureReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {
     const file = process.env["FAILURES"];
     if (file === undefined) return;
-    const failures = [...modules.flatMap(failuresIn), ...unhandled.map(unhandledError)];
+    const failures = [...modules.flatMap(collectFailures), ...unhandled.map(unhandledError)];
     for (const failure of failures) appendFileSync(file, `${JSON.stringify(failure)}\n`);
   }
 }
 
-function failuresIn(module: TestModule): readonly Failure[] {
+function collectFailures(module: TestModule): readonly Failure[] {
   const { relativeModuleId: name } = module;
   const isOver = module.state() !== "pending" && module.state() !== "queued";
   const hooks = [...module.children.allSuites()].filter((suite) => suite.errors().length > 0);
@@ -44,14 +44,14 @@ function getDetails(error: SerializedError): readonly string[] {
   const { name = "Error", message, stacks = [], cause, diff } = error;
   const place = stacks.find(({ file }) => !file.includes("/node_modules/"));
   return [
-    ...linesIn(`${name}: ${message}`),
+    ...splitNonEmptyLines(`${name}: ${message}`),
     ...(place === undefined ? [] : [`at ${getName(place.file)}:${place.line}`]),
-    ...(typeof diff === "string" ? linesIn(diff) : []),
+    ...(typeof diff === "string" ? splitNonEmptyLines(diff) : []),
     ...(cause === undefined ? [] : getDetails(cause)),
   ];
 }
 
-function linesIn(text: string): readonly string[] {
+function splitNonEmptyLines(text: string): readonly string[] {
   return stripVTControlCharacters(text)
     .split("\n")
     .filter((line) => line.trim() !== "");

@@ -37,7 +37,7 @@ function checkDesiredState(state: State, task: Task): void {
   const { id, desiredState, status } = task;
   if (isLive(task)) {
     if (task.status.error !== undefined) return; // The task is pending and reports why.
-    if (isUnreachable(state, task) || waitsForWriter(state, task)) return;
+    if (isUnreachable(state, task) || isWaitingForFencedTask(state, task)) return;
     if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // Its predecessor must keep running.
     assertInvariant(
       task.nodeId !== undefined && status.state === "running",
@@ -87,7 +87,7 @@ function isAtMinimum(state: State, serviceId: ServiceId): boolean {
  * Whether a task of a fenced service (skein.on-lost=fence) must wait, because an earlier task in the same replica slot
  * may still be running on a node that is down.
  */
-function waitsForWriter(state: State, task: Task): boolean {
+function isWaitingForFencedTask(state: State, task: Task): boolean {
   const service = state.service(task.serviceId);
   if (service === undefined || !isFenced(service)) return false;
   const siblings = state
@@ -120,7 +120,7 @@ function checkSlotsFilled(state: State, service: Service, tasks: readonly Task[]
       `${name} has finished ${filled.length} of ${mode.completions} slots`,
     );
   } else {
-    const empty = suitable(state, service).filter((id) => !filled.includes(id));
+    const empty = listEligibleNodes(state, service).filter((id) => !filled.includes(id));
     assertInvariant(empty.length === 0, `${name} has no task on ${empty.join(" ")}`);
   }
 }
@@ -133,7 +133,7 @@ function isSettled(members: readonly Task[]): boolean {
   return newest !== undefined && !shouldRestart(newest, remaining);
 }
 
-function suitable(state: State, { spec: { TaskTemplate: spec } }: Service): readonly string[] {
+function listEligibleNodes(state: State, { spec: { TaskTemplate: spec } }: Service): readonly string[] {
   const constraints = parseConstraints(spec.Placement?.Constraints ?? []);
   return [...state.nodes()]
     .filter((node) => node.status.state !== "down" && node.spec.Availability === "active")
@@ -168,7 +168,7 @@ function checkUpdateFinished(state: State, service: Service, tasks: readonly Tas
 
 /** Whether a task is on a reachable node and is not waiting for another task. */
 function isActive(state: State, task: Task): boolean {
-  return task.status.error === undefined && !isUnreachable(state, task) && !waitsForWriter(state, task);
+  return task.status.error === undefined && !isUnreachable(state, task) && !isWaitingForFencedTask(state, task);
 }
 
 function checkHistoryLimit(state: State, service: Service, tasks: readonly Task[]): void {

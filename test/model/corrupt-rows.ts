@@ -19,32 +19,32 @@ export function corruptRows(
     const victim = random.pick(result.filter((change) => change.table === table && mayBeCorrupted(change)));
     if (victim?.row === undefined) continue;
     const path: string[] = [];
-    const row = changed(victim.row, random, path);
+    const row = corruptField(victim.row, random, path);
     // The cast is deliberately unsound, because the row is now corrupt.
     const next = result.map((change) => (change === victim ? ({ ...victim, row } as Change) : change));
     if (!canBeStored(next)) continue;
     result = next;
-    corruptions.push(`${victim.table} ${victim.id} ${path.join(".")}: ${JSON.stringify(valueAt(row, path))}`);
+    corruptions.push(`${victim.table} ${victim.id} ${path.join(".")}: ${JSON.stringify(getValueAtPath(row, path))}`);
   }
   return { rows: result, corruptions };
 }
 
 /** Changes one field, at any depth. */
-function changed(value: object, random: Random, path: string[]): unknown {
-  const keys = Object.keys(value).filter((key) => path.length > 0 || !kept.has(key));
+function corruptField(value: object, random: Random, path: string[]): unknown {
+  const keys = Object.keys(value).filter((key) => path.length > 0 || !protectedFields.has(key));
   const key = random.pick(keys);
   if (key === undefined) return random.pick(values);
   path.push(key);
   const old: unknown = Reflect.get(value, key);
   const isDeeper = typeof old === "object" && old !== null && random.chance(0.7);
-  const next = isDeeper ? changed(old, random, path) : random.chance(0.2) ? undefined : random.pick(values);
+  const next = isDeeper ? corruptField(old, random, path) : random.chance(0.2) ? undefined : random.pick(values);
   if (Array.isArray(value)) return value.map((item: unknown, at) => (String(at) === key ? next : item));
   const { [key]: _, ...rest } = value as Record<string, unknown>; // The cast is safe because the value is an object with this key.
   return next === undefined ? rest : { ...rest, [key]: next };
 }
 
 /** Only the store sets these fields, so they are never corrupt. */
-const kept = new Set(["id", "meta"]);
+const protectedFields = new Set(["id", "meta"]);
 
 const values: readonly unknown[] = [
   5,
@@ -76,7 +76,7 @@ function canBeStored(rows: readonly Change[]): boolean {
   }
 }
 
-function valueAt(value: unknown, path: readonly string[]): unknown {
+function getValueAtPath(value: unknown, path: readonly string[]): unknown {
   return path.reduce(
     (at: unknown, key) => (typeof at === "object" && at !== null ? Reflect.get(at, key) : undefined),
     value,

@@ -290,7 +290,8 @@ function checkNodeAllowed(state: State, task: Task): void {
   // A task that is waiting for its volume's node is not placed there yet.
   const isWaiting = task.homeId !== undefined && compareStates(task.status.state, "assigned") < 0;
   const isDrained = node?.spec.Availability === "drain";
-  const mayLinger = service !== undefined && node !== undefined && lingers(service, task) && !isImmediateDrain(node);
+  const mayLinger =
+    service !== undefined && node !== undefined && mayStayOnDrainedNode(service, task) && !isImmediateDrain(node);
   assertInvariant(
     isDown || isWaiting || !isDrained || mayLinger,
     `${task.id} is live on the drained node ${task.nodeId}`,
@@ -301,6 +302,6 @@ function checkNodeAllowed(state: State, task: Task): void {
  * Whether a task may keep running on a drained node until its replacement is running, or until enough other tasks are
  * running.
  */
-function lingers({ spec }: Service, task: Task): boolean {
+function mayStayOnDrainedNode({ spec }: Service, task: Task): boolean {
   return (startsReplacementFirst(spec) || getMinAvailable(spec) > 0) && task.status.state === "running";
 }

@@ -17,7 +17,7 @@ import { assertInvariant } from "./invariant.ts";
  */
 export class ExtensionInvariants {
   /** For each service and replica slot that a volume pins to a node, the node of the newest task that ran. */
-  readonly #homes = new Map<ServiceId, Map<number, Home>>();
+  readonly #volumeNodes = new Map<ServiceId, Map<number, VolumeNode>>();
   /** The due time and the job iteration of every scheduled run, by service. */
   readonly #runs = new Map<ServiceId, Map<number, number>>();
 
@@ -26,7 +26,8 @@ export class ExtensionInvariants {
     for (const { change, before } of changes) {
       if (change.table === "service") {
         const old = before as Service | undefined; // The cast is safe because this is a service change.
-        if (change.row === undefined || !keepsVolumes(change.row.spec)) this.#homes.delete(change.id as ServiceId);
+        if (change.row === undefined || !keepsVolumes(change.row.spec))
+          this.#volumeNodes.delete(change.id as ServiceId);
         if (change.row !== undefined) this.#checkRuns(old, change.row, now);
       }
       if (change.table === "task" && change.row !== undefined) {
@@ -34,7 +35,8 @@ export class ExtensionInvariants {
         if (isPlaced(change.row) && (old === undefined || !isPlaced(old))) this.#checkPlace(state, change.row);
       }
     }
-    for (const { change } of changes) if (change.table === "task" && change.row) this.#noteHome(state, change.row);
+    for (const { change } of changes)
+      if (change.table === "task" && change.row) this.#recordVolumeNode(state, change.row);
     for (const service of state.services()) if (service.runs !== undefined) checkNothingDue(service, now);
   }
 
@@ -42,24 +44,24 @@ export class ExtensionInvariants {
     const service = state.service(task.serviceId);
     if (service === undefined || service.removedAt !== undefined || task.nodeId === undefined) return;
     checkAffinity(state, service, task, task.nodeId);
-    const home = isNumbered(service) ? this.#homes.get(service.id)?.get(task.slot) : undefined;
+    const home = isNumbered(service) ? this.#volumeNodes.get(service.id)?.get(task.slot) : undefined;
     const exists = home === undefined || home.nodeId === task.nodeId;
     assertInvariant(exists, `${task.id} was placed on ${task.nodeId}, but its volume is on ${home?.nodeId}`);
   }
 
-  #noteHome(state: State, { id, meta, serviceId, slot, nodeId, status }: Task): void {
+  #recordVolumeNode(state: State, { id, meta, serviceId, slot, nodeId, status }: Task): void {
     const service = state.service(serviceId);
     if (service === undefined || nodeId === undefined || status.runningAt === undefined) return;
     if (!isNumbered(service) || !keepsVolumes(service.spec) || state.node(nodeId) === undefined) return;
-    const homes = this.#homes.get(serviceId) ?? new Map<number, Home>();
+    const homes = this.#volumeNodes.get(serviceId) ?? new Map<number, VolumeNode>();
     const known = homes.get(slot);
     const isNewer =
       known === undefined || known.at < meta.createdAt || (known.at === meta.createdAt && known.task <= id);
-    if (isNewer) this.#homes.set(serviceId, homes.set(slot, { nodeId, at: meta.createdAt, task: id }));
+    if (isNewer) this.#volumeNodes.set(serviceId, homes.set(slot, { nodeId, at: meta.createdAt, task: id }));
   }
 
   #leave(node: string): void {
-    for (const homes of this.#homes.values()) {
+    for (const homes of this.#volumeNodes.values()) {
       for (const [slot, home] of homes) if (home.nodeId === node) homes.delete(slot);
     }
   }
@@ -81,7 +83,7 @@ export class ExtensionInvariants {
   }
 }
 
-interface Home {
+interface VolumeNode {
   readonly nodeId: NodeId;
   readonly at: number;
   readonly task: TaskId;

@@ -20,14 +20,14 @@ export function getRows({ state }: Pick<TestLeader, "state">): Change[] {
 /** Overwrites fields of one row, ignoring their types. */
 export function withCorruptRow(rows: readonly Change[], table: TableName, id: string, part: object): readonly Change[] {
   return rows.map((change) =>
-    change.table === table && change.id === id ? ({ ...change, row: merged(change.row, part) } as Change) : change,
+    change.table === table && change.id === id ? ({ ...change, row: mergeDeep(change.row, part) } as Change) : change,
   );
 }
 
-function merged(value: unknown, part: unknown): unknown {
+function mergeDeep(value: unknown, part: unknown): unknown {
   if (typeof part !== "object" || part === null || Array.isArray(part)) return part;
   const old = typeof value === "object" && value !== null ? value : {};
-  const changed = Object.entries(part).map(([key, item]) => [key, merged(Reflect.get(old, key), item)]);
+  const changed = Object.entries(part).map(([key, item]) => [key, mergeDeep(Reflect.get(old, key), item)]);
   return { ...old, ...Object.fromEntries(changed) };
 }
 

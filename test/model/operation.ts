@@ -76,22 +76,29 @@ type Line = (random: Random, node: string) => string;
 const kinds: readonly (readonly [number, Line])[] = [
   [3, create],
   [2, createScheduled],
-  [1, (random) => `update ${any(random, services)} ${any(random, scheduleOptions)}`],
-  [1, (random) => `away ${any(random, leaderlessDurations)}`],
-  [8, (random) => `update ${any(random, services)} ${any(random, changes)} ${some(random, all(), 2)}`.trim()],
-  [3, (random) => `update ${any(random, services)} ${some(random, all(), 1)}`.trim()],
-  [3, (random) => `scale ${any(random, services)} ${random.below(8)}`],
-  [2, (random) => `rollback ${any(random, services)}`],
-  [1, (random) => `rm ${any(random, services)}`],
-  [3, (random) => `${any(random, ["stop", "start", "start", "restart", "rebalance"])} ${any(random, services)}`],
-  [1, (random) => `rollbackto ${any(random, services)} ${1 + random.below(3)}`],
-  [1, (random) => `${any(random, ["network", "netrm"])} ${any(random, ["front", "back"])}`],
-  [1, (random) => `history ${any(random, ["5", "2", "0"])}`],
+  [1, (random) => `update ${pickOne(random, services)} ${pickOne(random, scheduleOptions)}`],
+  [1, (random) => `away ${pickOne(random, leaderlessDurations)}`],
+  [
+    8,
+    (random) =>
+      `update ${pickOne(random, services)} ${pickOne(random, changes)} ${pickSeveral(random, listAllOptions(), 2)}`.trim(),
+  ],
+  [3, (random) => `update ${pickOne(random, services)} ${pickSeveral(random, listAllOptions(), 1)}`.trim()],
+  [3, (random) => `scale ${pickOne(random, services)} ${random.below(8)}`],
+  [2, (random) => `rollback ${pickOne(random, services)}`],
+  [1, (random) => `rm ${pickOne(random, services)}`],
+  [
+    3,
+    (random) => `${pickOne(random, ["stop", "start", "start", "restart", "rebalance"])} ${pickOne(random, services)}`,
+  ],
+  [1, (random) => `rollbackto ${pickOne(random, services)} ${1 + random.below(3)}`],
+  [1, (random) => `${pickOne(random, ["network", "netrm"])} ${pickOne(random, ["front", "back"])}`],
+  [1, (random) => `history ${pickOne(random, ["5", "2", "0"])}`],
   [3, (_, node) => `availability ${node} drain`],
   [1, (_, node) => `availability ${node} pause`],
   [3, (_, node) => `availability ${node} active`],
-  [2, (random, node) => `label ${node} ${any(random, labels)}`],
-  [2, (random, node) => `describe ${node} ${any(random, descriptions)}`],
+  [2, (random, node) => `label ${node} ${pickOne(random, labels)}`],
+  [2, (random, node) => `describe ${node} ${pickOne(random, descriptions)}`],
   [2, (_, node) => `kill ${node}`],
   [1, (_, node) => `crash ${node}`],
   [3, (_, node) => `revive ${node}`],
@@ -105,7 +112,7 @@ const kinds: readonly (readonly [number, Line])[] = [
   [4, (random, node) => `deliver ${node} ${random.below(1_000_000)}`],
   [5, (random) => `fault ${random.below(1_000_000)}`],
   [3, () => "work"],
-  [9, (random) => `wait ${any(random, waits)}`],
+  [9, (random) => `wait ${pickOne(random, waits)}`],
 ];
 const line = kinds.flatMap(([weight, make]) => Array.from({ length: weight }, () => make));
 
@@ -118,21 +125,21 @@ export function generateOperations(random: Random): readonly string[] {
   const creates = Array.from({ length: 1 + random.below(3) }, () => create(random));
   const length = 8 + random.below(32);
   const lines = Array.from({ length }, () =>
-    (line[random.below(line.length)] ?? (() => "work"))(random, any(random, known)),
+    (line[random.below(line.length)] ?? (() => "work"))(random, pickOne(random, known)),
   );
   return [...joins, ...networks, ...creates, ...lines, ...(random.chance(0.6) ? ["heal"] : [])];
 }
 
 function create(random: Random): string {
   const network = random.chance(0.3) ? "network=front " : "";
-  const lost = random.chance(0.3) ? `${any(random, losses)} ` : "";
-  return `create ${any(random, services)} ${any(random, modes)} ${network}${lost}${some(random, all(), 3)}`.trim();
+  const lost = random.chance(0.3) ? `${pickOne(random, losses)} ` : "";
+  return `create ${pickOne(random, services)} ${pickOne(random, modes)} ${network}${lost}${pickSeveral(random, listAllOptions(), 3)}`.trim();
 }
 
 /** Creates a scheduled job under one of two fixed names, so that such a job usually exists. */
 function createScheduled(random: Random): string {
-  const extra = some(random, [...scheduleOptions, ...extensionOptions], 2);
-  return `create ${any(random, ["a", "d"])} ${any(random, jobs)} ${scheduleOptions[random.below(2)]} ${extra}`.trim();
+  const extra = pickSeveral(random, [...scheduleOptions, ...extensionOptions], 2);
+  return `create ${pickOne(random, ["a", "d"])} ${pickOne(random, jobs)} ${scheduleOptions[random.below(2)]} ${extra}`.trim();
 }
 
 /** Picks the number of nodes. It is usually small, so that tasks compete for nodes, and occasionally large. */
@@ -141,16 +148,16 @@ function nodesCount(random: Random): number {
   return 1 + random.below(5);
 }
 
-function all(): readonly string[] {
+function listAllOptions(): readonly string[] {
   return [...extras, ...extensionOptions, ...updateOptions, ...updateOptions, ...rollbackOptions];
 }
 
-function any(random: Random, options: readonly string[]): string {
+function pickOne(random: Random, options: readonly string[]): string {
   return options[random.below(options.length)] ?? "";
 }
 
-function some(random: Random, from: readonly string[], most: number): string {
-  const chosen = Array.from({ length: random.below(most + 1) }, () => any(random, from));
+function pickSeveral(random: Random, from: readonly string[], most: number): string {
+  const chosen = Array.from({ length: random.below(most + 1) }, () => pickOne(random, from));
   const options = new Set(chosen);
   // `port=none` first removes the previous ports, because a spec with a duplicate port would be rejected before
   // planning.

@@ -39,7 +39,7 @@ export class ClusterSimulation {
     const [verb = "", name = "", option = ""] = line.split(" ");
     const random = new Random(Number(option || name) || 0);
     this.#world.now += 1;
-    const own = this.#own[verb];
+    const own = this.#operationHandlers[verb];
     if (own !== undefined) own(name, random);
     else if (this.#isApplicable(verb, name, line)) this.#script.run(line);
   }
@@ -65,7 +65,7 @@ export class ClusterSimulation {
     for (const worker of this.#workers.values()) this.#compare(worker);
   }
 
-  readonly #own: Readonly<Record<string, (name: string, random: Random) => void>> = {
+  readonly #operationHandlers: Readonly<Record<string, (name: string, random: Random) => void>> = {
     join: (name) => this.#join(name),
     kill: (name) => this.#kill(name),
     crash: (name) => {
@@ -74,9 +74,10 @@ export class ClusterSimulation {
     },
     revive: (name) => this.#revive(asId(name)),
     unknown: () => this.#loseSessions(),
-    sync: (name) => this.#on(name, (worker) => this.#sync(worker)),
+    sync: (name) => this.#withReachableWorker(name, (worker) => this.#sync(worker)),
     move: (name, random) => this.#workers.get(asId(name))?.move(random),
-    deliver: (name, random) => this.#on(name, (worker) => this.#observe([this.#reports(worker, random)])),
+    deliver: (name, random) =>
+      this.#withReachableWorker(name, (worker) => this.#observe([this.#reports(worker, random)])),
     busy: (_, random) => this.#busy(random),
     fault: (_, random) => {
       for (const worker of this.#workers.values()) if (random.chance(0.4)) worker.fault(random);
@@ -169,7 +170,7 @@ export class ClusterSimulation {
     }
   }
 
-  #on(name: string, act: (worker: Worker) => void): void {
+  #withReachableWorker(name: string, act: (worker: Worker) => void): void {
     const worker = this.#reachableWorkers().find(({ id }) => id === name);
     if (worker !== undefined) act(worker);
   }

@@ -93,7 +93,14 @@ class SyncSimulation {
       this.#undo();
       return;
     }
-    const items = random.pick([peersIn, portsIn, () => endpointsIn("n1"), () => endpointsIn("n2"), ownIn])?.() ?? [];
+    const items =
+      random.pick([
+        buildPeerItems,
+        buildPortItems,
+        () => buildEndpointItems("n1"),
+        () => buildEndpointItems("n2"),
+        buildOwnItems,
+      ])?.() ?? [];
     const item = random.pick(items);
     if (item === undefined) return;
     const [key, name] = [getItemKey(item), getPartName(item)];
@@ -184,20 +191,20 @@ function getPartName(item: AssignmentItem): string | undefined {
   return item.kind === "peer" ? "peer" : undefined;
 }
 
-function peersIn(): readonly AssignmentItem[] {
+function buildPeerItems(): readonly AssignmentItem[] {
   return ["1a", "2a", "1b"].flatMap((id) =>
     [1, 2].map((slice) => ({ kind: "peer", nodeId: asId(id), slice, dataPathAddress: "" }) as const),
   );
 }
 
-function endpointsIn(network: string): readonly AssignmentItem[] {
+function buildEndpointItems(network: string): readonly AssignmentItem[] {
   const place = { networkId: asId<"network">(network), nodeId: asId<"node">("1a"), dataPathAddress: "" };
   return ["t1", "u1", "t2"].flatMap((id) =>
     ["10.0.0.1", "10.0.0.2"].map((address) => ({ kind: "endpoint", taskId: asId(id), address, ...place }) as const),
   );
 }
 
-function portsIn(mode: "ingress" | "host" = "ingress"): readonly AssignmentItem[] {
+function buildPortItems(mode: "ingress" | "host" = "ingress"): readonly AssignmentItem[] {
   return [80, 90].flatMap((publishedPort) =>
     ["s1", "s2"].map((id) => {
       const service = { serviceId: asId<"service">(id), backends: [] };
@@ -206,7 +213,7 @@ function portsIn(mode: "ingress" | "host" = "ingress"): readonly AssignmentItem[
   );
 }
 
-function ownIn(): readonly AssignmentItem[] {
+function buildOwnItems(): readonly AssignmentItem[] {
   const secrets = ["x", "y"].map((data) => ({ kind: "secret", id: "1a", name: "s", data }) as const);
-  return [...secrets, ...portsIn("host")];
+  return [...secrets, ...buildPortItems("host")];
 }

@@ -40,9 +40,9 @@ import type { StressCase } from "./stress-case.ts";
 const argumentLength = 50_000;
 const setting = { directory: "/", variables: { A: "a", LONG: "long ".repeat(10_000) }, readText: () => undefined };
 
-type Rows = Readonly<Record<string, (text: string) => unknown>>;
+type ParserTable = Readonly<Record<string, (text: string) => unknown>>;
 
-const flags: Rows = Object.fromEntries(
+const flags: ParserTable = Object.fromEntries(
   Object.entries({
     bytes: bytesFlag,
     cpus: cpusFlag,
@@ -52,20 +52,20 @@ const flags: Rows = Object.fromEntries(
     whole: uintFlag,
   }).map(([name, flag]): [string, StressCase["parse"]] => [
     `a ${name} flag`,
-    (given) => flag("", "f").read(given, undefined),
+    (input) => flag("", "f").read(input, undefined),
   ]),
 );
 
-const argumentsOf: Rows = {
+const argumentParsers: ParserTable = {
   ...flags,
-  "a flag": (given) => parseFlags({ some: stringListFlag("") }, [`--${given}`, `-${given}`]),
-  "a command's name": (given) => findClosestWord(given, ["service", "stack"]),
-  "an endpoint": (given) => [chooseEndpoint(given, {}), chooseEndpoint(`tcp://${given}`, {})],
+  "a flag": (input) => parseFlags({ some: stringListFlag("") }, [`--${input}`, `-${input}`]),
+  "a command's name": (input) => findClosestWord(input, ["service", "stack"]),
+  "an endpoint": (input) => [chooseEndpoint(input, {}), chooseEndpoint(`tcp://${input}`, {})],
   "a command line": splitShellWords,
   "comma-separated fields": splitCsvFields,
-  "an image": (given) => [isImageReference(given), getRegistry(given), withTag(given), withoutDigest(given)],
+  "an image": (input) => [isImageReference(input), getRegistry(input), withTag(input), withoutDigest(input)],
   "--publish": parsePublish,
-  "--mount": (given) => parseMount(given, (path) => path),
+  "--mount": (input) => parseMount(input, (path) => path),
   "--network": parseNetwork,
   "--secret": parseFile,
   "--ulimit": parseUlimit,
@@ -73,40 +73,40 @@ const argumentsOf: Rows = {
   "--credential-spec": parseCredentialSpec,
   "--placement-pref": parsePreference,
   "--host": parseHost,
-  "--format": (given) => render(given, { Name: "web", List: [1, 2, 3] }),
+  "--format": (input) => render(input, { Name: "web", List: [1, 2, 3] }),
 };
 
-const files: Rows = {
-  ".env": (given) =>
-    parseDotenv([{ name: ".env", text: given }], { ...setting, warnings: [], budget: createParseBudget() }),
-  "a value in .env": (given) =>
-    parseDotenv([{ name: ".env", text: `A=${given}\nB="${given}\nC='${given}` }], {
+const files: ParserTable = {
+  ".env": (input) =>
+    parseDotenv([{ name: ".env", text: input }], { ...setting, warnings: [], budget: createParseBudget() }),
+  "a value in .env": (input) =>
+    parseDotenv([{ name: ".env", text: `A=${input}\nB="${input}\nC='${input}` }], {
       ...setting,
       warnings: [],
       budget: createParseBudget(),
     }),
-  "an env_file": (given) => dedupeEnvironment(parseEnvFile(given, { A: "a" }, "env")),
+  "an env_file": (input) => dedupeEnvironment(parseEnvFile(input, { A: "a" }, "env")),
 };
 
 /** Parsers for daemon responses. */
-const responseParsers: Rows = {
-  "log frames": (given) => createFrameReader()(Buffer.from(given)),
-  "a log message": (given) => [parseLogLine(given, false), parseLogLine(given, true)],
-  "terminal output": (given) => [
-    escapeControls(given),
-    escapeLine(given),
-    escapeLogText(given),
-    indentContinuationLines(given),
+const responseParsers: ParserTable = {
+  "log frames": (input) => createFrameReader()(Buffer.from(input)),
+  "a log message": (input) => [parseLogLine(input, false), parseLogLine(input, true)],
+  "terminal output": (input) => [
+    escapeControls(input),
+    escapeLine(input),
+    escapeLogText(input),
+    indentContinuationLines(input),
   ],
-  "a table": (given) => alignColumns(given.split("\n")),
+  "a table": (input) => alignColumns(input.split("\n")),
 };
 
-function getRows(parsers: Rows, length: number): readonly StressCase[] {
+function toStressCases(parsers: ParserTable, length: number): readonly StressCase[] {
   return Object.entries(parsers).map(([name, parse]) => ({ name, length, parse, refusal: CliError }));
 }
 
-function compose(given: string, readText: (path: string) => string | undefined = () => undefined): unknown {
-  return loadCompose({ ...setting, readText, files: [{ name: "compose.yml", text: given }], stack: "s" });
+function compose(input: string, readText: (path: string) => string | undefined = () => undefined): unknown {
+  return loadCompose({ ...setting, readText, files: [{ name: "compose.yml", text: input }], stack: "s" });
 }
 
 /**
@@ -134,8 +134,8 @@ const services: typeof lines = {
  * Creates a stress case that passes the input length to `make` as a line count. The case ignores the common input
  * patterns, which do not apply to it.
  */
-function built(name: string, make: (count: number) => unknown): StressCase {
-  const parse = (given: string): unknown => (given.startsWith("built") ? make(given.length) : undefined);
+function createGeneratedCase(name: string, make: (count: number) => unknown): StressCase {
+  const parse = (input: string): unknown => (input.startsWith("built") ? make(input.length) : undefined);
   return { name, length: 1_500, patterns: [["built", " ", ""]], parse, expectedError: CliError };
 }
 
@@ -143,36 +143,36 @@ function repeated(count: number, line: (at: number) => string, indent = ""): str
   return Array.from({ length: count }, (_, at) => `${indent}${line(at + 1)}\n`).join("");
 }
 
-const few: readonly StressCase[] = [
+const expansionCases: readonly StressCase[] = [
   ...Object.entries(lines).map(([name, line]) =>
-    built(name, (count) => compose(`x-0: &a0 { a: 1, b: 2 }\n${repeated(count, line)}`)),
+    createGeneratedCase(name, (count) => compose(`x-0: &a0 { a: 1, b: 2 }\n${repeated(count, line)}`)),
   ),
   ...Object.entries(services).map(([name, line]) =>
-    built(name, (count) =>
+    createGeneratedCase(name, (count) =>
       compose(`services:\n  s0: { image: a }\n${repeated(count, line, "  ")}`, () => "services: { s0: { image: a } }"),
     ),
   ),
-  built("files that each include two more", (count) =>
+  createGeneratedCase("files that each include two more", (count) =>
     compose("include: [/1]", (path) => {
       const next = Number(path.slice(1)) + 1;
       return path.endsWith(".env") ? undefined : next > count ? "services: {}" : `include: [/${next}, /./${next}]`;
     }),
   ),
-  built("nested variables", (count) =>
+  createGeneratedCase("nested variables", (count) =>
     parseDotenv([{ name: ".env", text: `V0=long\n${repeated(count, (at) => `V${at}=$V${at - 1}$V${at - 1}`)}` }], {
       ...setting,
       warnings: [],
       budget: createParseBudget(),
     }),
   ),
-  built("nested defaults", (count) => compose(`name: "${"${A:+".repeat(count)}${"}".repeat(count)}"`)),
-  built("templates that double a string", (count) =>
+  createGeneratedCase("nested defaults", (count) => compose(`name: "${"${A:+".repeat(count)}${"}".repeat(count)}"`)),
+  createGeneratedCase("templates that double a string", (count) =>
     render(`{{$a := "long"}}${'{{$a := printf "%s%s" $a $a}}'.repeat(count)}{{$a}}`, {}),
   ),
-  built("nested ranges", (count) =>
+  createGeneratedCase("nested ranges", (count) =>
     render(`${"{{range $.List}}".repeat(30)}x${"{{end}}".repeat(30)}`, { List: Array.from({ length: count }) }),
   ),
-  built("repeated flags", (count) =>
+  createGeneratedCase("repeated flags", (count) =>
     parseFlags(
       { some: stringListFlag("") },
       Array.from({ length: count * 50 }, () => "--some=1"),
@@ -182,11 +182,11 @@ const few: readonly StressCase[] = [
 
 /** The CLI's parsers for untrusted or oversized input. */
 export const stressCases: readonly StressCase[] = [
-  ...getRows(argumentsOf, argumentLength),
-  ...getRows(files, 100_000),
-  ...getRows(responseParsers, 100_000),
+  ...toStressCases(argumentParsers, argumentLength),
+  ...toStressCases(files, 100_000),
+  ...toStressCases(responseParsers, 100_000),
   // Inputs are tried at up to ten times this length, which is a tenth of the file size limit. The length is kept low
   // because the YAML parser needs seconds for a million repetitions of certain characters.
-  { name: "a compose file", length: 10_000, parse: (given) => compose(given), expectedError: CliError },
-  ...few,
+  { name: "a compose file", length: 10_000, parse: (input) => compose(input), expectedError: CliError },
+  ...expansionCases,
 ];

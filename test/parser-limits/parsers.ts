@@ -57,7 +57,7 @@ export const stressCases: readonly StressCase[] = [
   {
     name: "template",
     length: limits.templateLengthMax,
-    parse: (text) => expandText("Env A", text, known),
+    parse: (text) => expandText("Env A", text, templateData),
     patterns: [
       ["", " ", "a{{- 1}}"],
       ["{{", " ", "}}"],
@@ -75,7 +75,7 @@ export const stressCases: readonly StressCase[] = [
   {
     name: "template's work",
     length: 2_000,
-    parse: (text) => expandText("Env A", text, known),
+    parse: (text) => expandText("Env A", text, templateData),
     patterns: [
       ["", "{{range $.Labels}}", "{{end}}".repeat(20)],
       ["{{range $.Labels}}".repeat(20), "{{$x := 1}}", "{{end}}".repeat(20)],
@@ -92,12 +92,18 @@ export const stressCases: readonly StressCase[] = [
     length: limits.stringLengthMax,
     parse: (text) => service({ Labels: { [text]: text }, Hosts: [text], DNSConfig: { Nameservers: [text] } }),
   },
-  ...["Dir", "User", "StopSignal", "Hostname"].map((field) => ofField(field, (text) => text)),
-  ...["Groups", "CapabilityAdd", "Hosts"].map((field) => ofField(field, (text) => [text])),
-  ofField("Sysctls", (text) => ({ [text]: "1" })),
-  ofField("Privileges", (text) => ({ Seccomp: { Mode: "custom", Profile: Buffer.from(text).toString("base64") } })),
-  ofField("Mounts", (text) => [{ Type: "volume", Target: `/${text}`, Source: text, VolumeOptions: { Subpath: text } }]),
-  ofField("Mounts", (text) => [{ Type: "tmpfs", Target: "/a", TmpfsOptions: { Options: [["size", text], [text]] } }]),
+  ...["Dir", "User", "StopSignal", "Hostname"].map((field) => createFieldCase(field, (text) => text)),
+  ...["Groups", "CapabilityAdd", "Hosts"].map((field) => createFieldCase(field, (text) => [text])),
+  createFieldCase("Sysctls", (text) => ({ [text]: "1" })),
+  createFieldCase("Privileges", (text) => ({
+    Seccomp: { Mode: "custom", Profile: Buffer.from(text).toString("base64") },
+  })),
+  createFieldCase("Mounts", (text) => [
+    { Type: "volume", Target: `/${text}`, Source: text, VolumeOptions: { Subpath: text } },
+  ]),
+  createFieldCase("Mounts", (text) => [
+    { Type: "tmpfs", Target: "/a", TmpfsOptions: { Options: [["size", text], [text]] } },
+  ]),
   {
     name: "log driver",
     length: limits.stringLengthMax,
@@ -117,8 +123,10 @@ export const stressCases: readonly StressCase[] = [
   { name: "address", length: limits.stringLengthMax, parse: isIpAddress },
   { name: "name", length: limits.stringLengthMax, parse: validateName },
   { name: "base64", length: longLength, parse: isBase64 },
-  ...[...scheduleLabels, ...affinityLabels, ...autoscaleLabels, publishOnLabel, minAvailableLabel].map(ofService),
-  ...["skein.devices", "skein.shm-size"].map(ofContainer),
+  ...[...scheduleLabels, ...affinityLabels, ...autoscaleLabels, publishOnLabel, minAvailableLabel].map(
+    createServiceLabelCase,
+  ),
+  ...["skein.devices", "skein.shm-size"].map(createContainerLabelCase),
   {
     name: "network",
     length: limits.stringLengthMax,
@@ -208,7 +216,7 @@ export const stressCases: readonly StressCase[] = [
   },
 ];
 
-const known = { Labels: new Map(Array.from({ length: 20 }, (_, at) => [`label${at}`, "value"])) };
+const templateData = { Labels: new Map(Array.from({ length: 20 }, (_, at) => [`label${at}`, "value"])) };
 const match = createMatcher([
   { method: "GET", path: "/services/:id" },
   { method: "GET", path: "/images/*" },
@@ -222,12 +230,12 @@ function service(container: object): void {
   validateServiceSpec(serviceSpec(container));
 }
 
-function ofField(field: string, toValue: (text: string) => unknown): StressCase {
+function createFieldCase(field: string, toValue: (text: string) => unknown): StressCase {
   const parse = (text: string): void => service({ [field]: toValue(text) });
   return { name: `container's ${field}`, length: limits.stringLengthMax, parse };
 }
 
-function ofService(label: string): StressCase {
+function createServiceLabelCase(label: string): StressCase {
   return {
     name: `label ${label}`,
     length: limits.labelLengthMax,
@@ -241,7 +249,7 @@ function ofService(label: string): StressCase {
   };
 }
 
-function ofContainer(label: string): StressCase {
+function createContainerLabelCase(label: string): StressCase {
   const parse = (text: string): void => service({ Labels: { [label]: text } });
   return { name: `container label ${label}`, length: limits.labelLengthMax, parse };
 }

@@ -29,7 +29,7 @@ const sample = middles.filter((_, index) => index < 2 || index % 6 === 0);
  * The input patterns that every parser is tested with. The suffixes force a partially matched regular expression to
  * backtrack.
  */
-const common: readonly InputPattern[] = soakSize({ sample, full: middles }).flatMap(
+const commonPatterns: readonly InputPattern[] = soakSize({ sample, full: middles }).flatMap(
   (middle): readonly InputPattern[] => [
     ["", middle, ""],
     ["a", middle, "!\n"],
@@ -43,7 +43,7 @@ export async function runStressCase(
 ): Promise<readonly string[]> {
   const wrong: string[] = [];
   for (const length of [stressCase.length, stressCase.length * 10]) {
-    for (const pattern of [...common, ...(stressCase.patterns ?? [])]) {
+    for (const pattern of [...commonPatterns, ...(stressCase.patterns ?? [])]) {
       const attempt = `${stressCase.name}: ${JSON.stringify(pattern)} in ${length} characters`;
       onAttempt(attempt);
       const { expectedError = SkeinError } = stressCase;

@@ -24,7 +24,7 @@ const batchBytesMax = 4 * 1024 * 1024;
  */
 export class ProposalQueue {
   #queue: Waiter[] = [];
-  #queueBytes = 0;
+  #queuedBytes = 0;
   #appended = new Map<number, { readonly waiter: Waiter; readonly term: number }>();
 
   /** Queues a proposal. Rejects with the signal's reason if the signal aborts first. */
@@ -52,7 +52,7 @@ export class ProposalQueue {
   nextBatch(): readonly Proposal[] {
     if (this.#queue.some((waiter) => waiter.isAborted)) {
       this.#queue = this.#queue.filter((waiter) => !waiter.isAborted);
-      this.#queueBytes = sumPayloadBytes(this.#queue);
+      this.#queuedBytes = sumPayloadBytes(this.#queue);
     }
     const batch: Proposal[] = [];
     let bytes = 0;
@@ -105,13 +105,13 @@ export class ProposalQueue {
   #enqueue(proposal: Proposal, signal: AbortSignal | undefined): Promise<number> {
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     const bytes = payloadBytes(proposal);
-    if (this.#queue.length >= queueMax || (this.#queue.length > 0 && this.#queueBytes + bytes > queueBytesMax)) {
-      return rejectLater(new QueueFullError(`${this.#queue.length} proposals with ${this.#queueBytes} bytes`));
+    if (this.#queue.length >= queueMax || (this.#queue.length > 0 && this.#queuedBytes + bytes > queueBytesMax)) {
+      return rejectLater(new QueueFullError(`${this.#queue.length} proposals with ${this.#queuedBytes} bytes`));
     }
     const { promise, resolve, reject } = Promise.withResolvers<number>();
     const waiter: Waiter = { proposal, resolve, reject, isAborted: false };
     this.#queue.push(waiter);
-    this.#queueBytes += bytes;
+    this.#queuedBytes += bytes;
     if (signal === undefined) return promise;
     const abort = (): void => {
       waiter.isAborted = true;
@@ -123,7 +123,7 @@ export class ProposalQueue {
 
   #take(count: number): readonly Waiter[] {
     const taken = this.#queue.splice(0, count);
-    this.#queueBytes = this.#queue.length === 0 ? 0 : this.#queueBytes - sumPayloadBytes(taken);
+    this.#queuedBytes = this.#queue.length === 0 ? 0 : this.#queuedBytes - sumPayloadBytes(taken);
     return taken;
   }
 }

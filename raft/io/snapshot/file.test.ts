@@ -30,7 +30,7 @@ async function* inParts(bytes: Buffer, size: number): AsyncGenerator<Uint8Array>
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
-async function contentOf(store: SnapshotStore, path: string): Promise<Buffer> {
+async function readContent(store: SnapshotStore, path: string): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   for await (const part of readSnapshot(store, path)) parts.push(part);
   return Buffer.concat(parts);
@@ -49,7 +49,7 @@ test.each([
   const store = { directory, files: realFiles, keys: new KeyRing(encrypted ? randomBytes(32) : undefined) };
   const content = randomBytes(bytes);
   const path = await published(store, content, 7, size);
-  expect((await contentOf(store, path)).equals(content)).toBe(true);
+  expect((await readContent(store, path)).equals(content)).toBe(true);
   expect((await findNewestSnapshot(store))?.header).toEqual(header(7));
 });
 
@@ -80,9 +80,9 @@ test("detects corruption at any offset while reading", async () => {
     const bad = Buffer.from(good);
     bad.writeUInt8(bad.readUInt8(offset) ^ 1, offset);
     await writeFile(path, bad);
-    await expect(contentOf(store, path), `bit at ${offset}`).rejects.toBeInstanceOf(DamagedError);
+    await expect(readContent(store, path), `bit at ${offset}`).rejects.toBeInstanceOf(DamagedError);
   }
   await writeFile(path, good);
   await truncate(path, good.length - 64);
-  await expect(contentOf(store, path)).rejects.toBeInstanceOf(DamagedError);
+  await expect(readContent(store, path)).rejects.toBeInstanceOf(DamagedError);
 });

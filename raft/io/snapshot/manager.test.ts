@@ -183,7 +183,7 @@ test("stops immediately and closes the file while receiving a snapshot", async (
   await eventually(() => (proxies.get(newMember.id)?.forwardedBytes ?? 0) > 4 * mebibyte, "a part to arrive");
   proxies.get(newMember.id)?.freeze();
   await newMember.stop();
-  expect(await openFilesIn(newMember.directory)).toEqual([]);
+  expect(await listOpenFiles(newMember.directory)).toEqual([]);
   expect(newMember.fatal).toEqual([]);
   await leader.stop();
   await joining;
@@ -200,7 +200,7 @@ test("stops immediately while taking a snapshot, even if the state machine hangs
   await eventually(() => machine.attempts === 1, "the snapshot to begin");
   await member.stop();
   expect(await listFiles(member)).toEqual([]);
-  expect(await openFilesIn(member.directory)).toEqual([]);
+  expect(await listOpenFiles(member.directory)).toEqual([]);
   expect(member.fatal).toEqual([]);
 });
 
@@ -224,7 +224,7 @@ test("can stop while installing a snapshot, and installs the snapshot on the nex
   const joined = joining.catch((error: unknown) => error);
   await eventually(() => begun, "the installation to begin");
   await newMember.stop();
-  expect(await openFilesIn(newMember.directory)).toEqual([]);
+  expect(await listOpenFiles(newMember.directory)).toEqual([]);
   expect(newMember.fatal).toEqual([]);
   newMember.makeRecorder = () => new PaddedRecorder();
   await newMember.start(createOptions(2));
@@ -318,7 +318,7 @@ test("stops the member when the state machine fails to restore", async () => {
 });
 
 /** Returns this process's open files under a directory. */
-async function openFilesIn(directory: string): Promise<readonly string[]> {
+async function listOpenFiles(directory: string): Promise<readonly string[]> {
   const found: string[] = [];
   for (const descriptor of await readdir("/proc/self/fd")) {
     const target = await readlink(join("/proc/self/fd", descriptor)).catch(() => "");

@@ -64,7 +64,7 @@ export class SnapshotManager {
   readonly #port: SnapshotPort;
   readonly #sender: SnapshotSender;
   /** Readys that are held back until the current snapshot is installed. Undefined if no installation is in progress. */
-  #held: Ready[] | undefined;
+  #deferredReadys: Ready[] | undefined;
   #work: Promise<void> = Promise.resolve();
   readonly #sending = new Map<number, OutgoingTransfer>();
   /** After a disk-full error, no snapshot is taken before this time. */
@@ -98,7 +98,7 @@ export class SnapshotManager {
   /** Saves Readys in order. A Ready with a snapshot is saved only after the snapshot is published and restored. */
   save(ready: Ready): void {
     if (ready.snapshot !== undefined) this.#install(ready, ready.snapshot);
-    else if (this.#held !== undefined) this.#held.push(ready);
+    else if (this.#deferredReadys !== undefined) this.#deferredReadys.push(ready);
     else this.#port.save(ready);
   }
 
@@ -159,11 +159,11 @@ export class SnapshotManager {
   /** Takes a snapshot if it is due, and then compacts the entries that no member is likely to need. */
   takeIfDue(): void {
     const { core, snapshots } = this.#port;
-    if (snapshots.busy || this.#held !== undefined || performance.now() < this.#retryAt) return;
+    if (snapshots.busy || this.#deferredReadys !== undefined || performance.now() < this.#retryAt) return;
     const index = core.appliedIndex;
-    const stale = getRekeyAction(this.#port, index);
-    if (stale === "remove") this.#removeStale();
-    if (index >= this.#retryAtIndex && (stale === "replace" || this.#isDue(index))) this.#take(index);
+    const rekeyAction = getRekeyAction(this.#port, index);
+    if (rekeyAction === "remove") this.#removeSegmentsWithOldKeys();
+    if (index >= this.#retryAtIndex && (rekeyAction === "replace" || this.#isDue(index))) this.#take(index);
   }
 
   get #limits(): LogLimits {
@@ -225,7 +225,7 @@ export class SnapshotManager {
    * Removes log segments that use an older encryption key. This is safe even if a slow member still needs their
    * entries, because the entries remain in memory.
    */
-  #removeStale(): void {
+  #removeSegmentsWithOldKeys(): void {
     const { disk } = this.#port;
     if (this.#removing) return;
     this.#removing = true;
@@ -255,7 +255,7 @@ export class SnapshotManager {
 
   #install(ready: Ready, mark: { readonly index: number; readonly term: number }): void {
     const { snapshots, settings, members, peers, disk, stopping } = this.#port;
-    this.#held = [];
+    this.#deferredReadys = [];
     const claimed = this.#port.snapshots.receiver.claim(mark.index);
     assert(claimed !== undefined, "a snapshot that the core accepts must have been received");
     this.#queue(async () => {
@@ -264,11 +264,11 @@ export class SnapshotManager {
       if (stopping.aborted) return;
       members.replace(file.header.addresses);
       peers.setMembers(members.addresses);
-      const held = this.#held ?? [];
-      this.#held = undefined;
+      const deferredReadys = this.#deferredReadys ?? [];
+      this.#deferredReadys = undefined;
       snapshots.receiver.markInstalled();
       this.#port.save(ready, mark);
-      for (const later of held) this.#port.save(later);
+      for (const later of deferredReadys) this.#port.save(later);
       await disk.compact(mark.index);
       settings.log("info", "installed a snapshot", { index: mark.index });
       this.#port.onInstalled();

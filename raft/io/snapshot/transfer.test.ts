@@ -19,7 +19,7 @@ import { SnapshotSender } from "./sender.ts";
 import { sendSnapshot, type Transfer, windowBytes } from "./transfer.ts";
 
 const mebibyte = 1024 * 1024;
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 let root: string;
 let server: grpc.Server;
@@ -125,12 +125,12 @@ function deliver(snapshot: SnapshotReader): Promise<void> {
     open: () => SnapshotReader.open(createStore("sender"), snapshot.path),
     log: (_level, message) => logged.push(message),
   });
-  return sender.send(2, { term: 5, onStart: () => undefined, signal: never });
+  return sender.send(2, { term: 5, onStart: () => undefined, signal: neverAborted });
 }
 
 /** Sends the snapshot in a single attempt. */
 function attempt(snapshot: Transfer["snapshot"], onProgress: (bytes: number) => void = () => undefined): Promise<void> {
-  return sendSnapshot(peer, { term: 5, snapshot, onProgress, signal: never });
+  return sendSnapshot(peer, { term: 5, snapshot, onProgress, signal: neverAborted });
 }
 
 async function installedDigest(): Promise<string> {
@@ -141,7 +141,7 @@ async function installedDigest(): Promise<string> {
   return hash.digest("hex");
 }
 
-const digestOf = (content: Buffer): string => createHash("sha256").update(content).digest("hex");
+const computeDigest = (content: Buffer): string => createHash("sha256").update(content).digest("hex");
 
 async function partials(): Promise<readonly string[]> {
   const names = await readdir(join(root, "receiver"));
@@ -159,7 +159,7 @@ test.each([
 ])("transfers %d bytes intact", async (size) => {
   const content = randomBytes(size);
   await deliver(await createSnapshot(content));
-  expect(await installedDigest()).toBe(digestOf(content));
+  expect(await installedDigest()).toBe(computeDigest(content));
   expect(installed[0]?.header).toMatchObject({ index: 7, term: 4, addresses: new Map([[1, "host-1:7000"]]) });
   expect(await partials()).toEqual([]);
 });
@@ -172,7 +172,7 @@ test("resends only in-flight data when the connection breaks repeatedly", async 
   proxy.cutAfter(left);
   await deliver(snapshot);
   expect(left).toEqual([]);
-  expect(await installedDigest()).toBe(digestOf(content));
+  expect(await installedDigest()).toBe(computeDigest(content));
   const lost = cuts.reduce((sum, cut) => sum + Math.min(cut, windowBytes), 0);
   // Allow one percent for call setup and message framing.
   expect(proxy.forwardedBytes).toBeLessThan(content.length * 1.01 + lost);
@@ -183,7 +183,7 @@ test("resumes after an interruption instead of starting over", async () => {
   const content = randomBytes(12 * mebibyte);
   proxy.cutAfter([10 * mebibyte]);
   await deliver(await createSnapshot(content));
-  expect(await installedDigest()).toBe(digestOf(content));
+  expect(await installedDigest()).toBe(computeDigest(content));
   expect(proxy.forwardedBytes).toBeLessThan(content.length * 1.01 + windowBytes);
 });
 
@@ -210,7 +210,7 @@ test("resumes from the end of the partial file after the receiver restarts", asy
   const from: number[] = [];
   await attempt(snapshot, (bytes) => from.push(bytes));
   expect(from[0]).toBeGreaterThanOrEqual(6 * mebibyte);
-  expect(await installedDigest()).toBe(digestOf(content));
+  expect(await installedDigest()).toBe(computeDigest(content));
 });
 
 test("starts over and removes the partial file when a different file is offered", async () => {
@@ -224,7 +224,7 @@ test("starts over and removes the partial file when a different file is offered"
   const from: number[] = [];
   await attempt(second, (bytes) => from.push(bytes));
   expect(from[0]).toBe(0);
-  expect(await installedDigest()).toBe(digestOf(content));
+  expect(await installedDigest()).toBe(computeDigest(content));
   expect(await partials()).toEqual([]);
 });
 
@@ -256,7 +256,7 @@ test.each([
   const from: number[] = [];
   await attempt(snapshot, (bytes) => from.push(bytes));
   expect(from[0]).toBe(kept * snapshotChunkBytes);
-  expect(await installedDigest()).toBe(digestOf(content));
+  expect(await installedDigest()).toBe(computeDigest(content));
 });
 
 test.each([0, 30, 64, 90, 64 * 1024, 2 * mebibyte - 1])(
@@ -268,7 +268,7 @@ test.each([0, 30, 64, 90, 64 * 1024, 2 * mebibyte - 1])(
     const from: number[] = [];
     await attempt(snapshot, (bytes) => from.push(bytes));
     expect(from[0]).toBe(Math.max(0, Math.floor((size - 200) / snapshotChunkBytes)) * snapshotChunkBytes);
-    expect(await installedDigest()).toBe(digestOf(content));
+    expect(await installedDigest()).toBe(computeDigest(content));
   },
 );
 
@@ -303,7 +303,7 @@ test("limits unacknowledged data and times out when the receiver stalls", async 
   const onProgress = (bytes: number): void => {
     if (bytes >= 4 * mebibyte) proxy.freeze();
   };
-  const sending = sendSnapshot(peer, { term: 5, snapshot: counted, onProgress, signal: never, stallMs: 300 });
+  const sending = sendSnapshot(peer, { term: 5, snapshot: counted, onProgress, signal: neverAborted, stallMs: 300 });
   await expect(sending).rejects.toThrow("timed out after");
   expect(sent).toBeLessThan(4 * mebibyte + 2 * windowBytes + 2 * snapshotChunkBytes);
 });
@@ -323,7 +323,7 @@ test("aborts an active transfer when the same sender starts a new transfer", asy
   const from: number[] = [];
   await attempt(snapshot, (bytes) => from.push(bytes));
   expect(from[0]).toBeGreaterThanOrEqual(4 * mebibyte);
-  expect(await installedDigest()).toBe(digestOf(content));
+  expect(await installedDigest()).toBe(computeDigest(content));
   proxy.thaw();
   proxy.cut();
   await failed;
@@ -342,7 +342,7 @@ test("sends two snapshots concurrently and queues the rest", async () => {
     },
     log: () => undefined,
   });
-  const order = { term: 5, onStart: () => undefined, signal: never };
+  const order = { term: 5, onStart: () => undefined, signal: neverAborted };
   const sends = Promise.all([2, 3, 4].map((to) => sender.send(to, order)));
   await eventually(() => opened === 2, "two transfers to start");
   gate.resolve();

@@ -18,7 +18,7 @@ export interface CommitNoticeOptions {
  */
 export class CommitNoticeBuffer {
   readonly #options: CommitNoticeOptions;
-  readonly #held = new Map<number, Append>();
+  readonly #delayedNotices = new Map<number, Append>();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: CommitNoticeOptions) {
@@ -32,11 +32,11 @@ export class CommitNoticeBuffer {
   tryDelay(message: Message): boolean {
     if (message.kind !== "append") return false;
     if (message.entries.length > 0) {
-      this.#held.delete(message.to);
-      if (this.#held.size === 0) this.#stopTimer();
+      this.#delayedNotices.delete(message.to);
+      if (this.#delayedNotices.size === 0) this.#stopTimer();
       return false;
     }
-    this.#held.set(message.to, message);
+    this.#delayedNotices.set(message.to, message);
     this.#timer ??= setTimeout(() => {
       this.release();
       this.#options.onReleased();
@@ -47,8 +47,8 @@ export class CommitNoticeBuffer {
   /** Sends all delayed notices. */
   release(): void {
     this.#stopTimer();
-    for (const notice of this.#held.values()) this.#options.send(notice);
-    this.#held.clear();
+    for (const notice of this.#delayedNotices.values()) this.#options.send(notice);
+    this.#delayedNotices.clear();
   }
 
   /** Stops the timer, so that the next notice is delayed for the full period. */

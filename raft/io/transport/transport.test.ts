@@ -76,10 +76,10 @@ interface ReceivedMessage {
   readonly heartbeat: number | null | undefined;
 }
 
-function linkTo(id: number, address: string): { readonly link: PeerLink; readonly lost: () => number } {
+function createLink(id: number, address: string): { readonly link: PeerLink; readonly lost: () => number } {
   let lost = 0;
   const link = new PeerLink({
-    ...peerAt(id, address),
+    ...createPeer(id, address),
     log,
     onLost: () => {
       lost += 1;
@@ -91,7 +91,7 @@ function linkTo(id: number, address: string): { readonly link: PeerLink; readonl
   return { link, lost: () => lost };
 }
 
-function peerAt(id: number, address: string): Peer {
+function createPeer(id: number, address: string): Peer {
   const self = { id: 1, address: "127.0.0.1:1" };
   return {
     self,
@@ -114,7 +114,7 @@ function heartbeat(read: number): OutgoingMessage {
 
 test("does not queue heartbeats behind entries", async () => {
   const { proxy, address, heard: received } = await listener(2);
-  const { link } = linkTo(2, address);
+  const { link } = createLink(2, address);
   link.send(heartbeat(1));
   link.flush();
   await eventually(() => received.length === 1, "the connection");
@@ -135,7 +135,7 @@ test("does not queue heartbeats behind entries", async () => {
 
 test("limits the backlog for a stalled peer and reports the dropped messages, without delaying other peers", async () => {
   const [frozen, fast] = [await listener(2), await listener(3)];
-  const [slowLink, fastLink] = [linkTo(2, frozen.address), linkTo(3, fast.address)];
+  const [slowLink, fastLink] = [createLink(2, frozen.address), createLink(3, fast.address)];
   for (const { link } of [slowLink, fastLink]) {
     link.send(heartbeat(1));
     link.flush();
@@ -177,7 +177,7 @@ test("keeps committing while one of three members is stalled with a backlog", as
 
 test("warns once and keeps retrying when a different member responds at the address", async () => {
   const { address } = await listener(2);
-  linkTo(9, address);
+  createLink(9, address);
   await eventually(() => findLogs("lost the connection to a peer").length >= 2, "further attempts");
   expect(findLogs("failed to communicate with a peer").map(({ fields }) => fields["error"])).toEqual([
     "5 NOT_FOUND: wrong member: expected 9, but reached 2",
@@ -186,10 +186,10 @@ test("warns once and keeps retrying when a different member responds at the addr
 
 test("reports a removal only to members of the old cluster after a new cluster was forced", async () => {
   const { address } = await listener(2, [1, 9]);
-  linkTo(9, address);
+  createLink(9, address);
   await eventually(() => findLogs("failed to communicate with a peer").length === 1, "the response to an old member");
   const { address: other } = await listener(2, [8, 9]);
-  linkTo(9, other);
+  createLink(9, other);
   await eventually(() => findLogs("failed to communicate with a peer").length === 2, "the response to a new member");
   expect(findLogs("failed to communicate with a peer").map(({ fields }) => fields["error"])).toEqual([
     "9 FAILED_PRECONDITION: raft: this member was removed from the cluster",
@@ -210,7 +210,7 @@ test("reconnects to a peer that sends a malformed response", async () => {
       },
     },
   );
-  linkTo(2, await listen(server));
+  createLink(2, await listen(server));
   await eventually(() => calls >= 3, "further attempts");
   expect(findLogs("failed to communicate with a peer").length).toBeGreaterThan(0);
 });
@@ -229,7 +229,7 @@ test("keeps retrying a port that speaks another protocol", async () => {
       resolve(typeof bound === "object" && bound !== null ? bound.port : 0);
     });
   });
-  const { link } = linkTo(2, `127.0.0.1:${port}`);
+  const { link } = createLink(2, `127.0.0.1:${port}`);
   link.send(heartbeat(1));
   await eventually(() => connections >= 3, "further attempts");
 });
@@ -238,7 +238,7 @@ test("retries when credentials are temporarily unavailable", async () => {
   const { address, heard: received } = await listener(2);
   let asked = 0;
   const link = new PeerLink({
-    ...peerAt(2, address),
+    ...createPeer(2, address),
     credentials: () => {
       asked += 1;
       if (asked < 3) throw new Error("the file is being replaced");
@@ -261,7 +261,7 @@ function sendRaw(address: string, message: Buffer): Promise<grpc.ServiceError | 
   const client = new grpc.Client(address, grpc.credentials.createInsecure());
   cleanups.push(() => client.close());
   return new Promise((resolve) => {
-    const metadata = createCallMetadata({ ...peerAt(1, address), self: { id: 2, address: "127.0.0.1:1" } });
+    const metadata = createCallMetadata({ ...createPeer(1, address), self: { id: 2, address: "127.0.0.1:1" } });
     const { path, responseDeserialize } = raftService.deliver;
     const whole = (bytes: Buffer): Buffer => bytes;
     const call = client.makeClientStreamRequest(path, whole, responseDeserialize, metadata, resolve);
@@ -275,7 +275,7 @@ test("sends response headers immediately, so that the caller can release its ret
   const client = new grpc.Client(address, grpc.credentials.createInsecure());
   cleanups.push(() => client.close());
   const { path, requestSerialize, responseDeserialize } = raftService.deliver;
-  const metadata = createCallMetadata(peerAt(2, address));
+  const metadata = createCallMetadata(createPeer(2, address));
   const call = client.makeClientStreamRequest(path, requestSerialize, responseDeserialize, metadata, () => undefined);
   call.on("error", () => undefined);
   let answered = false;

@@ -13,21 +13,21 @@ function appends(outcomes: Readonly<Record<string, Outcome>>): History {
   return history;
 }
 
-function problemsOf(history: History, list: string): string {
+function findProblems(history: History, list: string): string {
   return verifyRun(history, { appliedIndex: 1, members: [1], values: [["list", list]] }).problems.join("\n");
 }
 
 test("accepts a history in which acknowledged appends appear once, whether or not appends with an unknown outcome appear", () => {
   const history = appends({ a: ok, b: { kind: "unknown" }, c: { kind: "failed" }, d: ok });
-  expect(problemsOf(history, "a,d")).toBe("");
-  expect(problemsOf(history, "a,b,d")).toBe("");
+  expect(findProblems(history, "a,d")).toBe("");
+  expect(findProblems(history, "a,b,d")).toBe("");
 });
 
 test("reports appends that were lost, duplicated, or applied despite a rejection", () => {
   const history = appends({ a: ok, b: ok, c: { kind: "failed" } });
-  expect(problemsOf(history, "a")).toContain("append b to list was acknowledged but lost");
-  expect(problemsOf(history, "a,b,a")).toContain("an append took effect twice in list");
-  expect(problemsOf(history, "a,b,c")).toContain("append c to list was rejected but took effect");
+  expect(findProblems(history, "a")).toContain("append b to list was acknowledged but lost");
+  expect(findProblems(history, "a,b,a")).toContain("an append took effect twice in list");
+  expect(findProblems(history, "a,b,c")).toContain("append c to list was rejected but took effect");
 });
 
 test("reports a read that misses an earlier acknowledged write", () => {
@@ -36,5 +36,5 @@ test("reports a read that misses an earlier acknowledged write", () => {
   let call = acknowledged;
   while (call === acknowledged) call = history.now();
   history.record(2, { kind: "read", key: "list", consistency: "lease" }, call, { kind: "ok", result: "" });
-  expect(problemsOf(history, "a")).toContain("not linearizable");
+  expect(findProblems(history, "a")).toContain("not linearizable");
 });

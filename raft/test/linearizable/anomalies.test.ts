@@ -59,7 +59,7 @@ function staleRead(history: readonly Operation[]): readonly Operation[] {
     const writes = history.filter((item) => item.key === read.key && item.kind === "write" && ended(item) < read.call);
     const pair = writes.flatMap((old) => writes.filter((young) => ended(old) < young.call).map(() => old));
     const old = pair[0];
-    if (read.return !== undefined && old !== undefined) return changed(history, read, { result: old.value });
+    if (read.return !== undefined && old !== undefined) return replaceOperation(history, read, { result: old.value });
   }
   throw new Error("no read came after two writes");
 }
@@ -80,7 +80,7 @@ function futureRead(history: readonly Operation[]): readonly Operation[] {
   const write = history.findLast((item) => item.kind === "write");
   const read = history.find((item) => item.kind === "read" && item.key === write?.key && item.return !== undefined);
   if (write === undefined || read === undefined) throw new Error("no write after a read");
-  return changed(history, read, { result: write.value });
+  return replaceOperation(history, read, { result: write.value });
 }
 
 /** Removes an acknowledged append from the results of all reads. */
@@ -105,7 +105,7 @@ function duplicatedAppend(history: readonly Operation[]): readonly Operation[] {
   const read = history.findLast((item) => item.kind === "read" && item.key === "l1" && item.return !== undefined);
   if (read === undefined) throw new Error("l1 was never read");
   const [first = "", ...rest] = (read.result ?? "").split(",");
-  return changed(history, read, { result: [first, ...rest, first].join(",") });
+  return replaceOperation(history, read, { result: [first, ...rest, first].join(",") });
 }
 
 function rewritten(
@@ -119,7 +119,7 @@ function rewritten(
   });
 }
 
-function changed(history: readonly Operation[], one: Operation, to: Partial<Operation>): readonly Operation[] {
+function replaceOperation(history: readonly Operation[], one: Operation, to: Partial<Operation>): readonly Operation[] {
   return history.map((item) => (item === one ? { ...item, ...to } : item));
 }
 

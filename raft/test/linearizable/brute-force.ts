@@ -8,11 +8,11 @@ export function isLinearizable(operations: readonly Operation[], state = ""): bo
     if (rest.some((item) => getEndTime(item) < next.call)) return false;
     if (next.return === undefined && isLinearizable(rest, state)) return true;
     if (next.kind === "read" && next.return !== undefined && next.result !== state) return false;
-    return isLinearizable(rest, after(state, next));
+    return isLinearizable(rest, applyOperation(state, next));
   });
 }
 
-function after(state: string, { kind, value }: Operation): string {
+function applyOperation(state: string, { kind, value }: Operation): string {
   if (kind === "read") return state;
   return kind === "write" || state === "" ? value : `${state},${value}`;
 }

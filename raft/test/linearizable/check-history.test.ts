@@ -67,13 +67,13 @@ describe("non-linearizable histories", () => {
     expect(checkHistory(history(...lines))).toMatchObject({
       kind: "violation",
       key: "k",
-      explanation: expect.stringContaining(`has a place for (client ${clientOf(lines, culprit)}: ${culprit})`),
+      explanation: expect.stringContaining(`has a place for (client ${findClient(lines, culprit)}: ${culprit})`),
     });
     expect(isLinearizable(history(...lines))).toBe(false);
   });
 });
 
-function clientOf(lines: readonly string[], culprit: string): number {
+function findClient(lines: readonly string[], culprit: string): number {
   const times = /\[(\d+)\.\.(\d+)\]/.exec(culprit);
   return lines.findIndex((line) => line.endsWith(` ${times?.[1]}-${times?.[2]}`)) + 1;
 }

@@ -90,11 +90,11 @@ class ExpectedLog {
   }
 
   compare({ hard, mark, entries }: ReplayedLog): void {
-    assert(same(hard, this.hard), `hard state is ${JSON.stringify(hard)}, expected ${JSON.stringify(this.hard)}`);
+    assert(isSameJson(hard, this.hard), `hard state is ${JSON.stringify(hard)}, expected ${JSON.stringify(this.hard)}`);
     // The snapshot marker may be missing, because compaction may remove it along with earlier entries. The snapshot
     // file records its own index.
     assert(
-      mark === undefined || same(mark, this.mark),
+      mark === undefined || isSameJson(mark, this.mark),
       `snapshot marker is ${mark?.index}, expected ${this.mark?.index}`,
     );
     const first = entries[0]?.index ?? Number.POSITIVE_INFINITY;
@@ -115,7 +115,7 @@ async function checkTornWrite(): Promise<void> {
   const files = new MemoryFiles();
   const { log } = await open(files);
   for (let index = 1; index <= 3; index += 1) await append(log, createSave(index, index));
-  const path = await newest(files);
+  const path = await findNewestSegment(files);
   const from = findWrittenEnd(files.getBytes(path));
   await append(log, createSave(4, 6));
   const bytes = files.getBytes(path);
@@ -187,7 +187,7 @@ function formatPosition({ index, term }: Entry): string {
   return `${index}@${term}`;
 }
 
-function same(left: unknown, right: unknown): boolean {
+function isSameJson(left: unknown, right: unknown): boolean {
   return JSON.stringify(left) === JSON.stringify(right);
 }
 
@@ -204,6 +204,6 @@ async function listSegments(files: MemoryFiles): Promise<readonly string[]> {
     .map((name) => `${directory}/${name}`);
 }
 
-async function newest(files: MemoryFiles): Promise<string> {
+async function findNewestSegment(files: MemoryFiles): Promise<string> {
   return (await listSegments(files)).at(-1) ?? "";
 }

@@ -18,7 +18,7 @@ const seedsWithoutBug = soakSize({ sample: 3, full: seedsMax });
 
 const byName = mutants.map((mutant) => [mutant.name, mutant] as const);
 
-function sourceOf(file: string): string {
+function readSource(file: string): string {
   return readFileSync(join(import.meta.dirname, "../..", file), "utf8");
 }
 
@@ -27,14 +27,14 @@ test("gives every mutant a unique name", () => {
 });
 
 test.each(byName)("finds the text to replace in the current source for the mutant: %s", (_name, mutant) => {
-  const source = sourceOf(mutant.file);
+  const source = readSource(mutant.file);
   expect(applyMutant(mutant, source)).not.toBe(source);
 });
 
 test("throws when the text to replace is missing or ambiguous", () => {
   const mutant = { name: "m", description: "", file: "core/log.ts", find: "no such text", replace: "" };
-  expect(() => applyMutant(mutant, sourceOf(mutant.file))).toThrow("occurs 0 times in core/log.ts");
-  expect(() => applyMutant({ ...mutant, find: "this" }, sourceOf(mutant.file))).toThrow(/occurs \d+ times/);
+  expect(() => applyMutant(mutant, readSource(mutant.file))).toThrow("occurs 0 times in core/log.ts");
+  expect(() => applyMutant({ ...mutant, find: "this" }, readSource(mutant.file))).toThrow(/occurs \d+ times/);
 });
 
 test("detects every mutant, and finds no bug in the unmodified sources", { timeout: 600_000 }, async () => {

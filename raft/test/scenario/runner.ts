@@ -29,14 +29,14 @@ export function runScenario(text: string): ScenarioResult {
   try {
     commands = parseScenario(text);
     const cluster = new ScenarioCluster();
-    for (const command of commands) outputs.push(runAt(cluster, command));
+    for (const command of commands) outputs.push(runCommand(cluster, command));
   } catch (error) {
     return { commands, outputs, differences: findDifferences(commands, outputs), error: getErrorMessage(error) };
   }
   return { commands, outputs, differences: findDifferences(commands, outputs), error: undefined };
 }
 
-function runAt(cluster: ScenarioCluster, command: Command): readonly string[] {
+function runCommand(cluster: ScenarioCluster, command: Command): readonly string[] {
   try {
     const output = cluster.run(command);
     if (output[0] === unknownCommand && command.expected[0] !== unknownCommand) {

@@ -63,7 +63,7 @@ export class Process {
    * Readys that wait until an earlier snapshot is installed. Each Ready is stored with the snapshot that it accepted,
    * if any.
    */
-  #held: PendingSave[] | undefined;
+  #deferredSaves: PendingSave[] | undefined;
   readonly #sending = new Map<number, number>();
   #taking = false;
 
@@ -179,7 +179,13 @@ export class Process {
     const index = core.appliedIndex;
     const term = core.termAt(index);
     const last = disk.snapshot?.mark.index ?? 0;
-    if (index - last < entries || index <= last || this.#taking || this.#held !== undefined || term === undefined)
+    if (
+      index - last < entries ||
+      index <= last ||
+      this.#taking ||
+      this.#deferredSaves !== undefined ||
+      term === undefined
+    )
       return;
     const snapshot = { mark: { index, term, config: core.config }, image: this.state.image() };
     this.#taking = true;
@@ -267,7 +273,7 @@ export class Process {
 
   #saveInOrder(saving: PendingSave): void {
     const { ready } = saving;
-    if (this.#held !== undefined) this.#held.push(saving);
+    if (this.#deferredSaves !== undefined) this.#deferredSaves.push(saving);
     else if (ready.snapshot !== undefined) this.#install(saving, ready.snapshot);
     else this.#save(saving, undefined);
   }
@@ -292,7 +298,7 @@ export class Process {
       this.id,
       () => "a snapshot that the core accepts must have been received",
     );
-    this.#held = [];
+    this.#deferredSaves = [];
     this.#machine.after(this.disk.drawSyncMs(this.#context.random), () => {
       this.disk.snapshot = received;
       this.state.restore(received.image);
@@ -300,10 +306,10 @@ export class Process {
       this.#context.note("installed a snapshot at", this.id, mark.index);
       this.#context.counts.snapshotsInstalled += 1;
       this.#context.checks.checkSnapshot(this.id, mark);
-      const held = this.#held ?? [];
-      this.#held = undefined;
+      const deferredSaves = this.#deferredSaves ?? [];
+      this.#deferredSaves = undefined;
       this.#save(saving, mark);
-      for (const later of held) this.#saveInOrder(later);
+      for (const later of deferredSaves) this.#saveInOrder(later);
       this.#machine.log.compact(mark.index);
     });
   }

@@ -40,7 +40,7 @@ const workersPerProcessMax = 450;
 
 /** Three manager processes with Raft logs on disk, plus several processes that host the workers. */
 export class Cluster {
-  readonly #workshop: RunScope;
+  readonly #scope: RunScope;
   readonly #directory: string;
   readonly #memory: string;
   readonly #managers: BenchManager[] = [];
@@ -49,11 +49,11 @@ export class Cluster {
   /** The node IDs of the workers in the first worker process, which hosts a tenth of all workers. */
   #victims: ReadonlySet<string> = new Set();
 
-  constructor(workshop: RunScope) {
-    this.#workshop = workshop;
-    this.#directory = mkdtempSync(join(workshop.directory, "cluster-"));
+  constructor(runScope: RunScope) {
+    this.#scope = runScope;
+    this.#directory = mkdtempSync(join(runScope.directory, "cluster-"));
     this.#memory = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "skein-bench-control-"));
-    process.once("exit", this.#forget);
+    process.once("exit", this.#removeDirectories);
   }
 
   /** Starts three managers that run no tasks, as in swarmkit's benchmarks. */
@@ -146,12 +146,12 @@ export class Cluster {
 
   async close(): Promise<void> {
     await Promise.all(this.#managers.map(({ rest }) => rest.close()));
-    await Promise.all([...this.#workerGroups, ...this.#managers].map(({ process }) => process).map(end));
-    this.#forget();
-    process.removeListener("exit", this.#forget);
+    await Promise.all([...this.#workerGroups, ...this.#managers].map(({ process }) => process).map(killIfAlive));
+    this.#removeDirectories();
+    process.removeListener("exit", this.#removeDirectories);
   }
 
-  readonly #forget = (): void => {
+  readonly #removeDirectories = (): void => {
     rmSync(this.#memory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   };
@@ -161,14 +161,14 @@ export class Cluster {
     mkdirSync(directory);
     const address = `127.0.0.1:${await freePort()}`;
     const setup: ManagerSetup = { directory, address, socket: join(directory, "skein.sock") };
-    const process = asSkeind(() => new Worker<ManagerCalls>(this.#workshop, getPath("manager"), setup));
+    const process = withSkeindNodeOptions(() => new Worker<ManagerCalls>(this.#scope, getPath("manager"), setup));
     await process.call("ready", undefined);
     return { address, process, rest: new RestClient(setup.socket, clientsMax) };
   }
 
   #startWorkers(kind: WorkersSetup["kind"]): Worker<WorkersCalls> {
     const setup: WorkersSetup = { directory: this.#memory, kind };
-    return asSkeind(() => new Worker<WorkersCalls>(this.#workshop, getPath("workers"), setup));
+    return withSkeindNodeOptions(() => new Worker<WorkersCalls>(this.#scope, getPath("workers"), setup));
   }
 
   async #tokens(): Promise<{ readonly Manager: string; readonly Worker: string }> {
@@ -191,7 +191,7 @@ export class Cluster {
 }
 
 /** Starts a process with the same Node.js options as bin/skeind. Child processes inherit this process's `execArgv`. */
-function asSkeind<StartedContainer>(start: () => StartedContainer): StartedContainer {
+function withSkeindNodeOptions<Child>(start: () => Child): Child {
   process.execArgv.push("--max-semi-space-size=8");
   try {
     return start();
@@ -204,7 +204,7 @@ function isAlive({ process }: Worker<never>): boolean {
   return process.exitCode === null && process.signalCode === null;
 }
 
-async function end(child: Worker<never>): Promise<void> {
+async function killIfAlive(child: Worker<never>): Promise<void> {
   if (isAlive(child)) await child.kill();
 }
 

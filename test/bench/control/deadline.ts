@@ -1,9 +1,9 @@
 /** Rejects if `work` exceeds the timeout. The work itself is not cancelled, so use this only at the end of a run. */
 export async function withDeadline<Result>(seconds: number, work: Promise<Result>): Promise<Result> {
-  const { promise: late, reject } = Promise.withResolvers<never>();
+  const { promise: timedOut, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => reject(new Error(`timed out after ${seconds.toFixed(0)} s`)), seconds * 1000);
   try {
-    return await Promise.race([work, late]);
+    return await Promise.race([work, timedOut]);
   } finally {
     clearTimeout(timer);
   }

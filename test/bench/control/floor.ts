@@ -17,10 +17,10 @@ const connectionsPerJoin = 2;
  * Measures the baseline without a control plane: the same clients send the same requests, and three Raft members commit
  * them to disk. This separates the control plane's cost from that of the host, HTTP, gRPC, TLS and Raft.
  */
-export async function measureFloor(workshop: RunScope, add: (line: Line) => void): Promise<void> {
-  const certificate = createCertificate(workshop.directory);
+export async function measureFloor(runScope: RunScope, add: (line: Line) => void): Promise<void> {
+  const certificate = createCertificate(runScope.directory);
   const front = fileURLToPath(new URL("./floor-front.ts", import.meta.url));
-  const system = await RaftSystem.start({ name: "floor", encrypted: true, scope: workshop, certificate, front });
+  const system = await RaftSystem.start({ name: "floor", encrypted: true, scope: runScope, certificate, front });
   const { setup } = await system.waitForLeader();
   const rest = new RestClient(getSocket(setup.directory), clients);
   await createsPerSecond({ rest }, clients, 4_000);

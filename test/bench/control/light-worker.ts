@@ -50,7 +50,7 @@ export class LightWorker {
       currentReports: () => [...this.#tasks.values()].flatMap(({ report }) => report ?? []),
       onAssignments: (assignments, complete) => {
         this.#isAssigned = true;
-        this.#assigned(assignments, complete);
+        this.#applyAssignments(assignments, complete);
         joined.resolve();
       },
       onManagers: () => undefined,
@@ -63,7 +63,7 @@ export class LightWorker {
     return certified.nodeId;
   }
 
-  #assigned(assignments: Assignments, complete: boolean): void {
+  #applyAssignments(assignments: Assignments, complete: boolean): void {
     const before = this.#items;
     const items: TaskItem[] = [];
     const rest: AssignmentItem[] = [];
@@ -81,10 +81,10 @@ export class LightWorker {
     clearTimeout(known.timer);
     const task = { ...known, ...changes };
     this.#tasks.set(id, task);
-    this.#act(id, task);
+    this.#runNextStep(id, task);
   }
 
-  #act(id: string, task: Task): void {
+  #runNextStep(id: string, task: Task): void {
     const next = nextStep({ ...task, path: { ready: true, since: 0 } }, realClock.monotonic());
     const learn = (changes: Partial<Task>): void => this.#updateTask(id, changes);
     const container = (part: Partial<ContainerStatus>): void =>
@@ -130,10 +130,10 @@ const joinSeconds = 120;
 const unstarted: Task = { isUnassigned: false, imageReady: true, containerReady: true, listens: true, reportedAt: 0 };
 
 function getContainer({ container, item }: Task): ContainerStatus {
-  return container ?? fresh(assertPresent(item, "the assignment of a new task"));
+  return container ?? createContainerStatus(assertPresent(item, "the assignment of a new task"));
 }
 
-function fresh({ id, serviceName, slot }: TaskItem): ContainerStatus {
+function createContainerStatus({ id, serviceName, slot }: TaskItem): ContainerStatus {
   return {
     ...{
       id: id.padEnd(64, "0"),

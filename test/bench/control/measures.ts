@@ -75,7 +75,7 @@ export async function idleCost({ process }: BenchManager): Promise<{ readonly mb
 }
 
 /** The results of recovering from a failure. */
-export interface Loss {
+export interface RecoveryResult {
   readonly firstWriteSeconds: number;
   /** The number of tasks that were running on the killed workers. */
   readonly replacements: number;
@@ -87,7 +87,7 @@ export interface Loss {
  * Kills the leader and a tenth of the workers at once, while a service with `tasks` tasks runs. Resolves after the
  * first successful write.
  */
-export async function lose(cluster: Cluster, tasks: number): Promise<Loss> {
+export async function injectFailure(cluster: Cluster, tasks: number): Promise<RecoveryResult> {
   const { id } = await tasksRunning(await cluster.leader(), tasks);
   const before = await getRunningNodes((await cluster.leader()).rest, id);
   const { managers, lost } = await cluster.kill();

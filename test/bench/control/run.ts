@@ -28,13 +28,13 @@ const only = args
   .find((arg) => arg.startsWith("only="))
   ?.slice("only=".length)
   .split(",");
-const wrong = [
+const unknownArguments = [
   ...args.filter((arg) => !/^(quick|profile|only=.*|[1-9]\d*)$/.test(arg)),
   ...(only ?? []).filter((name) => !["join", "floor", ...names].includes(name)),
 ];
-if (wrong.length > 0) {
+if (unknownArguments.length > 0) {
   const known = `quick, profile, worker counts, or only=floor,join,${names.join(",")}`;
-  process.stderr.write(`unknown arguments: ${wrong.join(" ")}; expected ${known}\n`);
+  process.stderr.write(`unknown arguments: ${unknownArguments.join(" ")}; expected ${known}\n`);
   process.exit(2);
 }
 const chosen = args.filter((arg) => /^\d+$/.test(arg)).map(Number);
@@ -43,8 +43,8 @@ const profiles = args.includes("profile") ? join(process.cwd(), ".cache/bench-co
 if (profiles !== undefined) mkdirSync(profiles, { recursive: true });
 
 exitOnSignals();
-const workshop = new RunScope("skein-bench-");
-process.stdout.write(`${describeMachine(workshop)}\n`);
+const runScope = new RunScope("skein-bench-");
+process.stdout.write(`${describeMachine(runScope)}\n`);
 let failed = false;
 if (only?.includes("floor") ?? true) await printFloor();
 if (only?.join() === "floor") process.exit();
@@ -54,7 +54,7 @@ process.exit(failed ? 1 : 0);
 async function printFloor(): Promise<void> {
   process.stdout.write("\nbaseline without a control plane: requests are only replicated to three disks\n\n");
   printHead();
-  await measureFloor(workshop, printLine);
+  await measureFloor(runScope, printLine);
 }
 
 /** Benchmarks a fresh cluster. Returns false if a phase failed. Earlier results have already been printed. */
@@ -65,13 +65,13 @@ async function measure(workers: number): Promise<boolean> {
       ? "each a real worker with an in-memory engine and its state on a tmpfs"
       : "each with a real session (gRPC, TLS, certificate) and task logic, but no engine or state on disk";
   process.stdout.write(`\n${workers} workers, ${about}\n\n`);
-  const cluster = new Cluster(workshop);
+  const cluster = new Cluster(runScope);
   printHead();
   let failures = 0;
   try {
     await cluster.start();
     await cluster.prepare(workers, kind);
-    const phases = new Phases({ cluster, profiles, label: String(workers), secondsMax: secondsMaxFor(workers) });
+    const phases = new Phases({ cluster, profiles, label: String(workers), secondsMax: getTimeLimitSeconds(workers) });
     const joined = await joinAll(cluster, phases, { workers, add: printLine });
     for (const name of names) {
       if (joined && (only?.includes(name) ?? true)) await sections[name](cluster, phases, { workers, add: printLine });
@@ -86,6 +86,6 @@ async function measure(workers: number): Promise<boolean> {
 }
 
 /** No phase starts after this many seconds, so that a run is bounded even on a busy host. */
-function secondsMaxFor(workers: number): number {
+function getTimeLimitSeconds(workers: number): number {
   return 150 + workers / 10;
 }

@@ -1,6 +1,13 @@
 import { residentMb } from "../process-cost.ts";
 import type { Cluster } from "./cluster.ts";
-import { type CreateResult, createsPerSecond, idleCost, lose, removeServices, tasksRunning } from "./measures.ts";
+import {
+  type CreateResult,
+  createsPerSecond,
+  idleCost,
+  injectFailure,
+  removeServices,
+  tasksRunning,
+} from "./measures.ts";
 import type { Phases } from "./phases.ts";
 import type { Line } from "./table.ts";
 
@@ -79,7 +86,7 @@ async function measureTasks(cluster: Cluster, phases: Phases, { workers, add }: 
 }
 
 async function measureRecovery(cluster: Cluster, phases: Phases, { add }: SectionSettings): Promise<void> {
-  const lost = await phases.run("loss", () => lose(cluster, 1_000));
+  const lost = await phases.run("loss", () => injectFailure(cluster, 1_000));
   if (lost === undefined) return;
   const { firstWriteSeconds, replacements, replaced } = lost.result;
   add({ what: "first write, leader killed", value: firstWriteSeconds, unit: "s", known: "write" });

@@ -57,7 +57,7 @@ function* getRows(layout: ClusterLayout): Generator<Change> {
     yield { table: "service", id: service.id, row: service };
     for (let slot = 1; slot <= replicas; slot += 1) {
       const task = getTask(service, slot);
-      const row = layout.tasks === "waiting" ? task : running(task, placed, layout.nodes);
+      const row = layout.tasks === "waiting" ? task : toRunningTask(task, placed, layout.nodes);
       placed += 1;
       yield { table: "task", id: row.id, row };
     }
@@ -141,7 +141,7 @@ function longId<Kind extends string>(text: string): Id<Kind> {
   return asId(text.padEnd(25, "x"));
 }
 
-function running(task: Task, placed: number, nodes: number): Task {
+function toRunningTask(task: Task, placed: number, nodes: number): Task {
   const node = placed % nodes;
   const host = 2 + (Math.floor(placed / nodes) % 253);
   return {

@@ -9,7 +9,7 @@ import { dockerRoutes } from "../../../manager/api/test/docker-routes.ts";
 import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
-import { engineEvents, engineResponses, membersOf } from "../harness/stack-containers.ts";
+import { buildNetworkContainers, engineEvents, engineResponses } from "../harness/stack-containers.ts";
 
 /*
  * Callers with limited permissions call every route with valid and invalid input, and make changes that conflict with
@@ -48,7 +48,7 @@ beforeAll(async () => {
   engine.onEvents = (response) => response.end(engineEvents(services, tasks));
   const proxy = await testNode.request("POST", "/networks/create", { Name: "proxy", Driver: "overlay" });
   const proxyLabels = { "skein.network": proxy.body.Id };
-  const Containers = membersOf(services, tasks);
+  const Containers = buildNetworkContainers(services, tasks);
   engine.networks.push({ Name: "proxy", Id: "8".repeat(64), Labels: proxyLabels, Containers });
   engine.networks.push({ Name: "shared", Id: "7".repeat(64), Labels: {}, Containers });
   engine.networks.push({ Name: "granite_net", Id: "9".repeat(64), Labels: { "skein.network": objects[0]?.id } });
@@ -258,7 +258,7 @@ test("hides the sensitive values of every stack from a read-only caller", async 
 /* This test runs last, because the caller also removes its own objects. */
 test("never lets a caller limited to one stack see or change another stack", async () => {
   caller = walnutDeployer;
-  const before = await specsOf("granite");
+  const before = await getStackSpecs("granite");
   await fc.assert(
     fc.asyncProperty(anyRequest(), async ({ manager, route, key, query, affinity, ...rest }) => {
       // Set the affinity label only on services. Other objects would store it as plain input and return it later, which
@@ -283,10 +283,10 @@ test("never lets a caller limited to one stack see or change another stack", asy
     }),
     { numRuns: 300 },
   );
-  expect(await specsOf("granite")).toEqual(before);
+  expect(await getStackSpecs("granite")).toEqual(before);
 });
 
-async function specsOf(stack: string): Promise<unknown> {
+async function getStackSpecs(stack: string): Promise<unknown> {
   const found = ["services", "secrets", "configs", "networks"].map(async (noun) => {
     const filters = encodeURIComponent(JSON.stringify({ label: [`com.docker.stack.namespace=${stack}`] }));
     const { body } = await testNode.request("GET", `/${noun}?filters=${filters}`);

@@ -31,7 +31,7 @@ async function serve(testNode: TestNode): Promise<TcpApi> {
 }
 
 /** Returns the stderr of `node ls` from both CLIs. */
-async function errorsOf({ port }: TcpApi, root: string): Promise<readonly string[]> {
+async function getCliErrors({ port }: TcpApi, root: string): Promise<readonly string[]> {
   writeFileSync(`${cluster.directory}/ca.pem`, root);
   const host = `tcp://127.0.0.1:${port}`;
   const environment = { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: cluster.directory, DOCKER_CONFIG: cluster.directory };
@@ -44,7 +44,7 @@ async function errorsOf({ port }: TcpApi, root: string): Promise<readonly string
 }
 
 async function expectResponse(api: TcpApi, root: string, message: string): Promise<void> {
-  for (const error of await errorsOf(api, root)) {
+  for (const error of await getCliErrors(api, root)) {
     expect(error).toContain(message);
     expect(error).not.toMatch(/x509|certificate/);
   }
@@ -85,7 +85,7 @@ withDocker("a locked manager reports the lock after a reboot, with or without an
   const api = await serve(await cluster.start("m2"));
   await expectResponse(api, root, lockedMessage);
   await first.stop();
-  for (const error of await errorsOf(api, root)) expect(error).toContain("needs to be unlocked");
+  for (const error of await getCliErrors(api, root)) expect(error).toContain("needs to be unlocked");
 });
 
 withDocker("a manager that has left responds that it is not part of a swarm", async () => {
@@ -98,6 +98,6 @@ withDocker("a manager that has left responds that it is not part of a swarm", as
 
 withDocker("the certificate error names the reason when a node was never in a swarm", async () => {
   const api = await serve(await cluster.start("new"));
-  const errors = await errorsOf(api, createRoot(realClock.now(), realRandom).certificate);
+  const errors = await getCliErrors(api, createRoot(realClock.now(), realRandom).certificate);
   for (const error of errors) expect(error).toContain("this node is not part of a swarm: create or join a swarm");
 });

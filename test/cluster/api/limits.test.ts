@@ -35,10 +35,10 @@ const post =
   () =>
     manager.request("POST", path, body);
 /** Returns labels with a total size of at least `bytes`. */
-const labelsOf = (bytes: number) =>
+const createLabels = (bytes: number) =>
   Object.fromEntries(many(Math.ceil(bytes / 20_000), (at) => [`l${at}`, "x".repeat(20_000)]));
-const dataOf = (bytes: number): string => Buffer.alloc(bytes).toString("base64");
-const portsOf = (count: number) =>
+const createData = (bytes: number): string => Buffer.alloc(bytes).toString("base64");
+const createPorts = (count: number) =>
   many(count, (at) => ({ TargetPort: 80, PublishedPort: 1_000 + at, PublishMode: "host" }));
 
 function service(spec: object, task: object = {}, container: object = {}): Send {
@@ -54,7 +54,7 @@ async function create(path: string, body: object): Promise<string> {
 
 async function relabel(path: string, bytes: number): Promise<Send> {
   const { Version, Spec } = (await manager.request("GET", path)).body;
-  return post(`${path}/update?version=${Version.Index}`, { ...Spec, Labels: labelsOf(bytes) });
+  return post(`${path}/update?version=${Version.Index}`, { ...Spec, Labels: createLabels(bytes) });
 }
 
 /** Sends only the headers if there is no body, so that the response does not race with the upload. */
@@ -92,18 +92,18 @@ const cases: Readonly<Record<string, Case>> = {
   ],
   "Raft entry of one change": [
     limits.proposalBytesMax,
-    (bytes) => post("/configs/create", { Name: "c", Data: "eA==", Labels: labelsOf(bytes) }),
+    (bytes) => post("/configs/create", { Name: "c", Data: "eA==", Labels: createLabels(bytes) }),
   ],
   "Data of a secret, in bytes": [
     limits.secretBytesMax - 1,
-    (bytes) => post("/secrets/create", { Name: "s", Data: dataOf(bytes) }),
+    (bytes) => post("/secrets/create", { Name: "s", Data: createData(bytes) }),
   ],
   "Data of a config, in bytes": [
     limits.configBytesMax - 1,
-    (bytes) => post("/configs/create", { Name: "c", Data: dataOf(bytes) }),
+    (bytes) => post("/configs/create", { Name: "c", Data: createData(bytes) }),
   ],
   "Characters of a service name": [limits.nameLengthMax, (length) => service({ Name: "x".repeat(length) })],
-  "Service spec": [limits.serviceSpecBytesMax, (bytes) => service({ Labels: labelsOf(bytes) })],
+  "Service spec": [limits.serviceSpecBytesMax, (bytes) => service({ Labels: createLabels(bytes) })],
   "Registry credentials of a service": [
     limits.specBytesMax,
     (bytes) =>
@@ -117,7 +117,7 @@ const cases: Readonly<Record<string, Case>> = {
     limits.serviceSecretBytesMax,
     async (bytes) => {
       const reference = {
-        ConfigID: await create("/configs/create", { Name: "large", Data: dataOf(100_000) }),
+        ConfigID: await create("/configs/create", { Name: "large", Data: createData(100_000) }),
         ConfigName: "large",
       };
       const Configs = many(Math.ceil(bytes / 100_000), (at) => ({
@@ -136,7 +136,7 @@ const cases: Readonly<Record<string, Case>> = {
     async (bytes) => {
       const names = many(Math.ceil(bytes / 60_000), (at) => `n${at}`);
       await Promise.all(
-        names.map((Name) => create("/networks/create", { Name, Driver: "overlay", Labels: labelsOf(60_000) })),
+        names.map((Name) => create("/networks/create", { Name, Driver: "overlay", Labels: createLabels(60_000) })),
       );
       return service({}, { Networks: names.map((Target) => ({ Target })) });
     },
@@ -144,7 +144,7 @@ const cases: Readonly<Record<string, Case>> = {
   "Ports and network attachments of a service, times its tasks": [
     limits.serviceEndpointBytesMax,
     (bytes) => {
-      const Ports = portsOf(1_000);
+      const Ports = createPorts(1_000);
       return service({
         EndpointSpec: { Ports },
         Mode: { Replicated: { Replicas: Math.ceil(bytes / JSON.stringify(Ports).length) } },
@@ -170,7 +170,7 @@ const cases: Readonly<Record<string, Case>> = {
   ],
   "Network spec": [
     limits.specBytesMax,
-    (bytes) => post("/networks/create", { Name: "net", Driver: "overlay", Labels: labelsOf(bytes) }),
+    (bytes) => post("/networks/create", { Name: "net", Driver: "overlay", Labels: createLabels(bytes) }),
   ],
   "VXLAN ID": [
     2 ** 24 - 1,
@@ -194,7 +194,9 @@ const cases: Readonly<Record<string, Case>> = {
   ],
 };
 
-function tableOf(heading: string): { readonly input: string; readonly limit: number; readonly error: string }[] {
+function readLimitsTable(
+  heading: string,
+): { readonly input: string; readonly limit: number; readonly error: string }[] {
   const section = page.split("\n## ").find((part) => part.startsWith(heading)) ?? "";
   const rows = section.split("\n").filter((line) => line.startsWith("|"));
   return rows.slice(2).map((row) => {
@@ -221,11 +223,11 @@ async function objects(): Promise<unknown> {
 }
 
 test("documents exactly the hard limits that are tested", () => {
-  const documented = tableOf("Hard limits").map(({ input, limit }) => [input, limit]);
+  const documented = readLimitsTable("Hard limits").map(({ input, limit }) => [input, limit]);
   expect(documented).toEqual(Object.entries(cases).map(([input, [limit]]) => [input, limit]));
 });
 
-test.each(tableOf("Hard limits"))(
+test.each(readLimitsTable("Hard limits"))(
   "rejects input beyond the limit, and changes nothing: $input",
   async ({ input, limit, error }) => {
     const send = await cases[input]?.[1](limit + 1);
@@ -239,7 +241,7 @@ test.each(tableOf("Hard limits"))(
 );
 
 test("documents the actual capacities of the allocators", () => {
-  const [nodes, tasks] = tableOf("Capacity");
+  const [nodes, tasks] = readLimitsTable("Capacity");
   const isTakenUpTo = (last: number) => (number: number) => number <= last;
   expect(allocateNodeIndex(isTakenUpTo((nodes?.limit ?? 0) - 1))).toBe(nodes?.limit);
   expect(() => allocateNodeIndex(isTakenUpTo(nodes?.limit ?? 0))).toThrow(nodes?.error);

@@ -83,7 +83,7 @@ export class TestCluster {
     const onFatal = (error: unknown): void => print(`FATAL ${error instanceof Error ? error.stack : error}\n`);
     const socket = join(this.directory, `${name}.sock`);
     const engineSocket = `${socket}.engine`;
-    const common = {
+    const sharedOptions = {
       stateDir,
       engineSocket,
       log,
@@ -95,13 +95,13 @@ export class TestCluster {
     const parts: { api?: Api } = {};
     const announcedLeaders: string[] = [];
     const node = new SwarmNode({
-      ...common,
+      ...sharedOptions,
       credentialsDir: join(this.#memory, name),
       startWorker: recordLeaders(
-        createWorkerStarter({ ...common, socket, engine, dataplane: noopDataPlane }),
+        createWorkerStarter({ ...sharedOptions, socket, engine, dataplane: noopDataPlane }),
         announcedLeaders,
       ),
-      keepContainers: createContainerKeeper({ ...common, engine, dataplane: noopDataPlane }),
+      keepContainers: createContainerKeeper({ ...sharedOptions, engine, dataplane: noopDataPlane }),
       handle: (forwarded, signal) =>
         parts.api?.handle(forwarded, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
       defaults: { advertise: `127.0.0.1:${port}`, dataPath: "", listen: `127.0.0.1:${port}` },
@@ -145,13 +145,13 @@ export class TestCluster {
     for (const testNode of [...this.#machines.values()]) await testNode.stop();
     for (const name of this.#ports.keys()) {
       for (const kind of ["worker", "secrets"] as const)
-        rmSync(memoryDirectory(join(this.directory, name), kind), removal);
+        rmSync(memoryDirectory(join(this.directory, name), kind), removeOptions);
     }
-    for (const directory of [this.#memory, this.directory]) rmSync(directory, removal);
+    for (const directory of [this.#memory, this.directory]) rmSync(directory, removeOptions);
   }
 }
 
-const removal = { recursive: true, force: true } as const;
+const removeOptions = { recursive: true, force: true } as const;
 
 /** Wraps a worker factory to record the leader addresses that the worker receives. */
 function recordLeaders(start: StartWorker, announcedLeaders: string[]): StartWorker {

@@ -124,7 +124,7 @@ export class RandomSwarm {
         await this.#setPower(name, false);
         return await this.#setPower(name, true);
       case "remove":
-        await this.#request(this.#manager, "DELETE", `/nodes/${this.#idOf(name)}?force=1`);
+        await this.#request(this.#manager, "DELETE", `/nodes/${this.#getNodeId(name)}?force=1`);
         return;
       case "wipe":
         return await this.#wipe(name);
@@ -156,7 +156,7 @@ export class RandomSwarm {
 
   async #setRole(name: string, Role: string): Promise<void> {
     const via = this.#manager;
-    const { status, body } = await this.#request(via, "GET", `/nodes/${this.#idOf(name)}`);
+    const { status, body } = await this.#request(via, "GET", `/nodes/${this.#getNodeId(name)}`);
     if (status !== 200) return;
     await this.#request(via, "POST", `/nodes/${body.ID}/update?version=${body.Version.Index}`, { ...body.Spec, Role });
   }
@@ -321,7 +321,7 @@ export class RandomSwarm {
     return this.#running.findLast(({ node }) => node.state().controlAvailable);
   }
 
-  #idOf(name: string): string | undefined {
+  #getNodeId(name: string): string | undefined {
     return this.#machine(name).node.state().nodeId;
   }
 

@@ -33,11 +33,11 @@ export async function workerBehindLink(
   const { JoinTokens } = (await manager.request("GET", "/swarm")).body;
   const worker = await cluster.start("w1");
   await worker.request("POST", "/swarm/join", { RemoteAddrs: [link.address], JoinToken: JoinTokens.Worker });
-  await eventually(() => expect(sessionsOf(cluster, worker)).toBeGreaterThan(0));
+  await eventually(() => expect(countSessions(cluster, worker)).toBeGreaterThan(0));
   return { manager, worker, link };
 }
 
-export function sessionsOf(cluster: TestCluster, { name }: TestNode): number {
+export function countSessions(cluster: TestCluster, { name }: TestNode): number {
   const lines = cluster.logs.split("\n").filter((line) => line.startsWith(`${name} `));
   return lines.filter((line) => line.includes('"established session with the leader"')).length;
 }
@@ -72,15 +72,15 @@ export async function createService(manager: TestNode, name: string, configs: re
   expect((await manager.request("POST", "/services/create", { Name: name, TaskTemplate })).status).toBe(201);
 }
 
-export function containerOf({ engine }: TestNode, service: string): string | undefined {
+export function findRunningContainer({ engine }: TestNode, service: string): string | undefined {
   return [...engine.containers].find(([name, { state }]) => name.startsWith(`${service}.`) && state === "running")?.[0];
 }
 
 export const untilRunning = (worker: TestNode, service: string): Promise<unknown> =>
-  eventually(() => expect(containerOf(worker, service)).toBeDefined());
+  eventually(() => expect(findRunningContainer(worker, service)).toBeDefined());
 
 export function hasIntactFiles(worker: TestNode, service: string, configs: readonly Config[]): boolean {
-  const files = worker.engine.plans.get(containerOf(worker, service) ?? "")?.files ?? [];
+  const files = worker.engine.plans.get(findRunningContainer(worker, service) ?? "")?.files ?? [];
   return configs.every(({ data }, at) => readFileSync(files[at]?.source ?? "").equals(data));
 }
 

@@ -5,7 +5,7 @@ type Row = any;
 
 /** Returns the responses for a `FakeEngine`. Containers are named after their stacks, as in "c-shop". */
 export function engineResponses(services: readonly Row[], tasks: readonly Row[]) {
-  const all = containersOf(services, tasks);
+  const all = buildContainers(services, tasks);
   const images = all.map(({ stack }) => ({
     Id: `sha256:${stack}`,
     RepoTags: [`${stack}/api:1`, "basalt/same:1"],
@@ -52,7 +52,7 @@ export function engineResponses(services: readonly Row[], tasks: readonly Row[])
 
 /** Returns the engine's past events: one event of each type per container. */
 export function engineEvents(services: readonly Row[], tasks: readonly Row[]): string {
-  const events = containersOf(services, tasks).flatMap(({ stack, listed: { Id, Labels } }) => [
+  const events = buildContainers(services, tasks).flatMap(({ stack, listed: { Id, Labels } }) => [
     { Type: "container", Action: "start", Actor: { ID: Id, Attributes: { ...Labels, name: `c-${stack}` } } },
     { Type: "network", Action: "connect", Actor: { ID: "n1", Attributes: { container: Id, name: `${stack}_net` } } },
     { Type: "volume", Action: "mount", Actor: { ID: `${stack}_data`, Attributes: { container: Id } } },
@@ -62,13 +62,16 @@ export function engineEvents(services: readonly Row[], tasks: readonly Row[]): s
 }
 
 /** Returns all containers in the format of a network's `Containers` field. */
-export function membersOf(services: readonly Row[], tasks: readonly Row[]): Readonly<Record<string, unknown>> {
+export function buildNetworkContainers(
+  services: readonly Row[],
+  tasks: readonly Row[],
+): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
-    containersOf(services, tasks).map(({ stack, listed: { Id } }) => [Id, { Name: `c-${stack}` }]),
+    buildContainers(services, tasks).map(({ stack, listed: { Id } }) => [Id, { Name: `c-${stack}` }]),
   );
 }
 
-function containersOf(services: readonly Row[], tasks: readonly Row[]) {
+function buildContainers(services: readonly Row[], tasks: readonly Row[]) {
   const containers = tasks.map((task) => {
     const service = services.find(({ ID }) => ID === task.ServiceID);
     const stack: string = service.Spec.Labels["com.docker.stack.namespace"];
@@ -78,12 +81,12 @@ function containersOf(services: readonly Row[], tasks: readonly Row[]) {
       "com.docker.swarm.service.id": task.ServiceID,
       "com.docker.swarm.service.name": service.Spec.Name,
     };
-    return containerOf(stack, Labels, service.Spec.TaskTemplate.ContainerSpec.Env);
+    return buildContainer(stack, Labels, service.Spec.TaskTemplate.ContainerSpec.Env);
   });
-  return [...containers, containerOf("basalt", { by: "basalt" }, ["TOKEN=opal"])];
+  return [...containers, buildContainer("basalt", { by: "basalt" }, ["TOKEN=opal"])];
 }
 
-function containerOf(stack: string, Labels: Readonly<Record<string, string>>, Env: readonly string[]) {
+function buildContainer(stack: string, Labels: Readonly<Record<string, string>>, Env: readonly string[]) {
   const Id = Buffer.from(stack).toString("hex").padEnd(64, "0");
   const NetworkSettings = { Networks: { [`${stack}_net`]: { NetworkID: `${stack}-net` } } };
   const LogConfig = { Type: "splunk", Config: { "splunk-token": "opal" } };

@@ -32,7 +32,7 @@ async function threeManagers(): Promise<TestNode[]> {
   return testNodes;
 }
 
-const leaderOf = (testNodes: readonly TestNode[]): Promise<TestNode> =>
+const waitForLeader = (testNodes: readonly TestNode[]): Promise<TestNode> =>
   until("a leader", async () => testNodes.find(({ node }) => node.isLeader));
 
 describe("swarm lifecycle", () => {
@@ -63,10 +63,10 @@ describe("swarm lifecycle", () => {
       testNodes[at % 3]?.request("POST", "/services/create", service(name));
     const replies = await Promise.all(names.map(create));
     expect(replies.map((reply) => reply?.status)).toEqual(names.map(() => 201));
-    const leader = await leaderOf(testNodes);
+    const leader = await waitForLeader(testNodes);
     await leader.stop();
     const left = testNodes.filter((testNode) => testNode !== leader);
-    const successor = await leaderOf(left);
+    const successor = await waitForLeader(left);
     // The worker component on each manager learns the new leader from the local Raft member, before it detects that the
     // old leader is down.
     await until("both workers to receive the new leader", async () =>
@@ -86,7 +86,7 @@ describe("swarm lifecycle", () => {
 
 test("connects a new node's first session directly to the leader when the node joins through a follower", async () => {
   const testNodes = await threeManagers();
-  const leader = await leaderOf(testNodes);
+  const leader = await waitForLeader(testNodes);
   const follower = testNodes.find((testNode) => testNode !== leader);
   const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
   const worker = await cluster.start("w1");
@@ -107,7 +107,7 @@ describe("nodes and tasks", () => {
       (await manager.request("POST", "/services/create", { ...service("web"), Mode: { Replicated: { Replicas: 4 } } }))
         .status,
     ).toBe(201);
-    const running = async () => (await tasksOf(manager)).filter(({ Status }) => Status.State === "running");
+    const running = async () => (await listTasks(manager)).filter(({ Status }) => Status.State === "running");
     await until("four tasks to run", async () => (await running()).length === 4);
     const before = [...worker.engine.calls];
     expect(before.filter((call) => call.startsWith("start"))).toHaveLength(2);
@@ -131,7 +131,7 @@ describe("nodes and tasks", () => {
     const { manager, worker } = await pair();
     await manager.request("POST", "/services/create", { ...service("web"), Mode: { Replicated: { Replicas: 2 } } });
     await until("two tasks to run", async () =>
-      (await tasksOf(manager)).every(({ Status }) => Status.State === "running"),
+      (await listTasks(manager)).every(({ Status }) => Status.State === "running"),
     );
     // Emulates a host shutdown: the engine stops first, so skeind cannot announce that it will return.
     worker.engine.setUnavailable(true);
@@ -141,7 +141,7 @@ describe("nodes and tasks", () => {
     expect((await nodeNamed(manager, worker))?.Status.Message).toBe("heartbeat failure");
     const self = manager.node.state().nodeId;
     await until("both tasks on the manager", async () => {
-      const desired = (await tasksOf(manager)).filter(({ DesiredState }) => DesiredState === "running");
+      const desired = (await listTasks(manager)).filter(({ DesiredState }) => DesiredState === "running");
       return (
         desired.length === 2 && desired.every(({ NodeID, Status }) => NodeID === self && Status.State === "running")
       );
@@ -152,10 +152,10 @@ describe("nodes and tasks", () => {
     const { manager, worker } = await pair();
     await manager.request("POST", "/services/create", { ...service("web"), Mode: { Replicated: { Replicas: 2 } } });
     await until("two tasks to run", async () =>
-      (await tasksOf(manager)).every(({ Status }) => Status.State === "running"),
+      (await listTasks(manager)).every(({ Status }) => Status.State === "running"),
     );
     const nodeId = worker.node.state().nodeId;
-    const task = (await tasksOf(manager)).find(({ NodeID }) => NodeID === nodeId);
+    const task = (await listTasks(manager)).find(({ NodeID }) => NodeID === nodeId);
     worker.engine.print(`web.${task?.Slot}.${task?.ID}`, "stdout", "from afar\n", "2026-01-02T03:04:05.000000006Z");
     const logs = await manager.request("GET", "/services/web/logs?stdout=1&timestamps=1");
     expect(logs.body).toContain("2026-01-02T03:04:05.000000006Z from afar\n");
@@ -289,7 +289,7 @@ interface Row {
   readonly ManagerStatus?: { readonly Reachability: string };
 }
 
-async function tasksOf(manager: TestNode): Promise<readonly Row[]> {
+async function listTasks(manager: TestNode): Promise<readonly Row[]> {
   return (await manager.request("GET", "/tasks")).body;
 }
 

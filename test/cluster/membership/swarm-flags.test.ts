@@ -41,16 +41,16 @@ interface FlagCase {
   readonly recoveryError?: string;
 }
 
-const swarmOn = async ({ manager }: Setup) => (await manager.request("GET", "/swarm")).body;
-const nodeOn = ({ testNode, manager }: Setup) =>
+const inspectSwarm = async ({ manager }: Setup) => (await manager.request("GET", "/swarm")).body;
+const inspectNode = ({ testNode, manager }: Setup) =>
   [...(manager.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === testNode.node.state().nodeId);
-const identityOn = ({ testNode }: Setup) => readIdentity(testNode.stateDir);
+const readNodeIdentity = ({ testNode }: Setup) => readIdentity(testNode.stateDir);
 
 /** Creates the test case for a flag that sets a field of `GET /swarm`. */
 function swarmField(value: string | undefined, path: readonly string[], expected: unknown): FlagCase {
   return {
     ...(value !== undefined && { value: () => value }),
-    hasEffect: async (setup) => path.reduce((object, key) => object?.[key], await swarmOn(setup)) === expected,
+    hasEffect: async (setup) => path.reduce((object, key) => object?.[key], await inspectSwarm(setup)) === expected,
   };
 }
 
@@ -60,26 +60,26 @@ const keepsEncryption = { recoveryError: "cannot change the swarm's encryption" 
 const flags: Readonly<Record<string, FlagCase>> = {
   "advertise-addr": {
     value: ({ port }) => `127.0.0.2:${port}`,
-    hasEffect: async (setup) => (await identityOn(setup))?.advertiseAddress === `127.0.0.2:${setup.port}`,
+    hasEffect: async (setup) => (await readNodeIdentity(setup))?.advertiseAddress === `127.0.0.2:${setup.port}`,
   },
   "listen-addr": {
     value: ({ port }) => `127.0.0.2:${port}`,
-    hasEffect: async (setup) => (await identityOn(setup))?.listenAddress === `127.0.0.2:${setup.port}`,
+    hasEffect: async (setup) => (await readNodeIdentity(setup))?.listenAddress === `127.0.0.2:${setup.port}`,
   },
   "data-path-addr": {
     value: () => "127.0.0.3",
-    hasEffect: async (setup) => nodeOn(setup)?.dataPathAddress === "127.0.0.3",
+    hasEffect: async (setup) => inspectNode(setup)?.dataPathAddress === "127.0.0.3",
   },
-  availability: { value: () => "drain", hasEffect: async (setup) => nodeOn(setup)?.spec.Availability === "drain" },
+  availability: { value: () => "drain", hasEffect: async (setup) => inspectNode(setup)?.spec.Availability === "drain" },
   autolock: {
     hasEffect: async (setup) => {
-      const identity = await identityOn(setup);
+      const identity = await readNodeIdentity(setup);
       return identity !== undefined && isLocked(identity);
     },
   },
   "external-ca": {
     value: ({ externalCa }) => `protocol=cfssl,url=${externalCa},cacert=${cluster.directory}/root.pem`,
-    hasEffect: async (setup) => (await swarmOn(setup)).Spec.CAConfig.ExternalCAs?.[0]?.URL === setup.externalCa,
+    hasEffect: async (setup) => (await inspectSwarm(setup)).Spec.CAConfig.ExternalCAs?.[0]?.URL === setup.externalCa,
   },
   "cert-expiry": swarmField("48h", ["Spec", "CAConfig", "NodeCertExpiry"], 48 * 3_600e9),
   "dispatcher-heartbeat": swarmField("7s", ["Spec", "Dispatcher", "HeartbeatPeriod"], 7e9),
@@ -115,7 +115,7 @@ function run(cli: Cli, socket: string, args: readonly string[]): Promise<Outcome
   });
 }
 
-async function flagsOf(cli: Cli, path: Path): Promise<readonly string[]> {
+async function listFlags(cli: Cli, path: Path): Promise<readonly string[]> {
   const command = path === "recovery" ? "init" : (path.split(" ")[0] ?? "");
   const { stdout } = await run(cli, "/nonexistent", ["swarm", command, "--help"]);
   const names = [...stdout.matchAll(/^ +(?:-\w, )?--([a-z-]+)/gm)].map(([, name = ""]) => name);
@@ -143,12 +143,12 @@ async function prepare(path: Path): Promise<Setup & { readonly command: readonly
   await manager.request("POST", "/swarm/init", { Spec: { CAConfig } });
   if (path === "update") return { ...setup, command: ["update"] };
   if (path === "recovery") return { ...setup, command: ["init", "--force-new-cluster"] };
-  const { Worker, Manager } = (await swarmOn(setup)).JoinTokens;
+  const { Worker, Manager } = (await inspectSwarm(setup)).JoinTokens;
   const token = path === "join as worker" ? Worker : Manager;
   return { ...setup, testNode: await startNode("new"), command: ["join", "--token", token, manager.address] };
 }
 
-function caseOf(name: string): FlagCase {
+function getFlagCase(name: string): FlagCase {
   const found = flags[name];
   if (found === undefined) throw new Error(`--${name} is not covered: add it to "flags" in this file`);
   return found;
@@ -159,17 +159,17 @@ function runWith(
   setup: Setup & { readonly command: readonly string[] },
   names: readonly string[],
 ): Promise<Outcome> {
-  const args = names.map((name) => [`--${name}`, ...[caseOf(name).value?.(setup) ?? []].flat()].join("="));
+  const args = names.map((name) => [`--${name}`, ...[getFlagCase(name).value?.(setup) ?? []].flat()].join("="));
   return run(cli, setup.testNode.socket, ["swarm", ...setup.command, ...args]);
 }
 
 async function expectEffects(cli: Cli, path: Path, names: readonly string[]): Promise<void> {
   const setup = await prepare(path);
   const clusterId = setup.manager.node.state().clusterId;
-  for (const name of path === "init" ? [] : names) expect(await caseOf(name).hasEffect(setup), name).toBe(false);
+  for (const name of path === "init" ? [] : names) expect(await getFlagCase(name).hasEffect(setup), name).toBe(false);
   const outcome = await runWith(cli, setup, names);
   expect(outcome.exitCode, outcome.stderr).toBe(0);
-  for (const name of names) await until(`the effect of --${name}`, () => caseOf(name).hasEffect(setup));
+  for (const name of names) await until(`the effect of --${name}`, () => getFlagCase(name).hasEffect(setup));
   const role = path === "join as worker" ? "worker" : "manager";
   expect(setup.testNode.node.state()).toMatchObject({ role, ...(clusterId !== undefined && { clusterId }) });
 }
@@ -185,35 +185,35 @@ describe.each<Cli>(["skein", "docker"])("%s CLI", (cli) => {
     await expectEffects(
       cli,
       path,
-      (await flagsOf(cli, path)).filter((name) => !isRejected(path, name)),
+      (await listFlags(cli, path)).filter((name) => !isRejected(path, name)),
     );
   });
 
   withCli("recovery rejects settings that cannot change, and changes nothing", async () => {
     const setup = await prepare("recovery");
-    const before = [await identityOn(setup), (await swarmOn(setup)).Spec];
-    for (const name of (await flagsOf(cli, "recovery")).filter((one) => isRejected("recovery", one))) {
+    const before = [await readNodeIdentity(setup), (await inspectSwarm(setup)).Spec];
+    for (const name of (await listFlags(cli, "recovery")).filter((one) => isRejected("recovery", one))) {
       const { stderr } = await runWith(cli, setup, [name, "task-history-limit"]);
-      expect(stderr).toContain(caseOf(name).recoveryError);
+      expect(stderr).toContain(getFlagCase(name).recoveryError);
     }
-    expect([await identityOn(setup), (await swarmOn(setup)).Spec]).toEqual(before);
+    expect([await readNodeIdentity(setup), (await inspectSwarm(setup)).Spec]).toEqual(before);
   });
 
   withCli("recovery keeps every setting that no flag names", async () => {
     const setup = await prepare("init");
-    const names = await flagsOf(cli, "init");
+    const names = await listFlags(cli, "init");
     expect(await runWith(cli, setup, names)).toMatchObject({ exitCode: 0 });
     const args = ["swarm", "init", "--force-new-cluster", "--advertise-addr", `127.0.0.2:${setup.port}`];
     const addresses = ["--listen-addr", `127.0.0.2:${setup.port}`, "--data-path-addr", "127.0.0.3"];
     expect(await run(cli, setup.testNode.socket, [...args, ...addresses])).toMatchObject({ exitCode: 0 });
-    for (const name of names) expect(await caseOf(name).hasEffect(setup), name).toBe(true);
+    for (const name of names) expect(await getFlagCase(name).hasEffect(setup), name).toBe(true);
   });
 });
 
 // "join as manager" is omitted, because its --advertise-addr only works together with --listen-addr.
 const aloneCases = await Promise.all(
   (["init", "recovery", "join as worker", "update"] as const).map(async (path) =>
-    (await flagsOf("skein", path)).filter((name) => !isRejected(path, name)).map((name) => ({ path, name })),
+    (await listFlags("skein", path)).filter((name) => !isRejected(path, name)).map((name) => ({ path, name })),
   ),
 );
 test.each(aloneCases.flat())("$path applies $name when it is the only flag", ({ path, name }) =>
@@ -223,8 +223,8 @@ test.each(aloneCases.flat())("$path applies $name when it is the only flag", ({ 
 test("--force-new-cluster advertises a new --listen-addr, and applies a new --cert-expiry to the node's certificate", async () => {
   const setup = await prepare("recovery");
   expect(await runWith("skein", setup, ["listen-addr", "cert-expiry"])).toMatchObject({ exitCode: 0 });
-  expect(nodeOn(setup)?.manager?.address).toBe(`127.0.0.2:${setup.port}`);
-  const { notAfter } = getValidity((await identityOn(setup))?.certificate ?? "");
+  expect(inspectNode(setup)?.manager?.address).toBe(`127.0.0.2:${setup.port}`);
+  const { notAfter } = getValidity((await readNodeIdentity(setup))?.certificate ?? "");
   expect(notAfter).toBeLessThanOrEqual(realClock.now() + 48 * 3_600_000);
 });
 
@@ -235,7 +235,7 @@ test("--force-new-cluster applies the accompanying flags after a real loss of qu
   const setup = { testNode: manager, manager, port: 0, externalCa: "", command: ["init", "--force-new-cluster"] };
   const names = ["autolock", "availability", "task-history-limit"];
   expect((await runWith("skein", setup, names)).stdout).toContain("SWMKEY-1-");
-  for (const name of names) expect(await caseOf(name).hasEffect(setup), name).toBe(true);
+  for (const name of names) expect(await getFlagCase(name).hasEffect(setup), name).toBe(true);
 });
 
 test("--force-new-cluster with the skein CLI applies a flag that is explicitly set to its default value", async () => {
@@ -244,7 +244,7 @@ test("--force-new-cluster with the skein CLI applies a flag that is explicitly s
   const recover = (flag: string) => run("skein", setup.testNode.socket, ["swarm", "init", "--force-new-cluster", flag]);
   expect((await recover("--default-addr-pool-mask-length=24")).stderr).toContain("keep the current value (26)");
   expect(await recover("--autolock=false")).toMatchObject({ exitCode: 0 });
-  expect((await swarmOn(setup)).Spec.EncryptionConfig.AutoLockManagers).toBe(false);
+  expect((await inspectSwarm(setup)).Spec.EncryptionConfig.AutoLockManagers).toBe(false);
 });
 
 test("joins through the second remote address when the first is unreachable", async () => {

@@ -26,7 +26,7 @@ const service = (name: string, Constraints: readonly string[] = []) => ({
   TaskTemplate: { ContainerSpec: { Image: "busybox" }, Placement: { Constraints } },
 });
 const nodes = async (testNode: TestNode): Promise<readonly Row[]> => (await testNode.request("GET", "/nodes")).body;
-const rowOf = async (testNode: TestNode, of: TestNode): Promise<Row | undefined> =>
+const findNode = async (testNode: TestNode, of: TestNode): Promise<Row | undefined> =>
   (await nodes(testNode)).find(({ ID }) => ID === of.node.state().nodeId);
 
 async function swarm(...names: readonly string[]): Promise<readonly TestNode[]> {
@@ -63,11 +63,11 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
 
   const forced = await first.request("POST", "/swarm/init", force);
   expect(forced).toEqual({ status: 200, body: first.node.state().nodeId });
-  expect(await rowOf(first, first)).toMatchObject({ ManagerStatus: { Leader: true, Addr: first.address } });
+  expect(await findNode(first, first)).toMatchObject({ ManagerStatus: { Leader: true, Addr: first.address } });
   expect((await first.request("GET", "/services")).body).toHaveLength(1);
   const here = [`node.id==${first.node.state().nodeId}`];
   expect((await first.request("POST", "/services/create", service("later", here))).status).toBe(201);
-  await until("the worker to be back", async () => (await rowOf(first, worker))?.Status.State === "ready");
+  await until("the worker to be back", async () => (await findNode(first, worker))?.Status.State === "ready");
   // The failed managers are no longer voters, so they can be removed.
   const lost = (await nodes(first)).filter(({ Status }) => Status.State !== "ready");
   expect(lost.map(({ Spec, ManagerStatus }) => [Spec.Role, ManagerStatus])).toEqual([
@@ -79,7 +79,7 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
   // swarm.
   const back = await cluster.start("m2");
   await until("the node to become a worker", async () => back.node.state().role === "worker");
-  await until("the node to be ready", async () => (await rowOf(first, back))?.Status.State === "ready");
+  await until("the node to be ready", async () => (await findNode(first, back))?.Status.State === "ready");
   expect((await back.request("GET", "/services")).body.message).toContain("Worker nodes can't be used");
 
   const { Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
@@ -153,7 +153,7 @@ test("keeps the survivor as the only manager after it restarts", async () => {
   await first.stop();
   const again = await cluster.start("m1");
   await until("the node to become the leader", async () => (await again.request("GET", "/services")).status === 200);
-  expect((await rowOf(again, again))?.ManagerStatus?.Leader).toBe(true);
+  expect((await findNode(again, again))?.ManagerStatus?.Leader).toBe(true);
 });
 
 test("recovers the swarm on another host from a copy of a manager's state directory", async () => {
@@ -169,7 +169,9 @@ test("recovers the swarm on another host from a copy of a manager's state direct
   expect((await elsewhere.request("POST", "/swarm/init", here)).status).toBe(200);
   const { body } = await elsewhere.request("GET", "/services");
   expect(body.map(({ Spec }: { Spec: { Name: string } }) => Spec.Name)).toEqual(["kept"]);
-  expect(await rowOf(elsewhere, elsewhere)).toMatchObject({ ManagerStatus: { Leader: true, Addr: elsewhere.address } });
+  expect(await findNode(elsewhere, elsewhere)).toMatchObject({
+    ManagerStatus: { Leader: true, Addr: elsewhere.address },
+  });
 });
 
 test("changes the address of a single manager", async () => {
@@ -178,7 +180,7 @@ test("changes the address of a single manager", async () => {
   const port = first.address.split(":")[1];
   const moved = { ...force, AdvertiseAddr: `127.0.0.2:${port}`, ListenAddr: `0.0.0.0:${port}` };
   expect((await first.request("POST", "/swarm/init", moved)).status).toBe(200);
-  expect((await rowOf(first, first))?.ManagerStatus?.Addr).toBe(`127.0.0.2:${port}`);
+  expect((await findNode(first, first))?.ManagerStatus?.Addr).toBe(`127.0.0.2:${port}`);
 });
 
 test("rejects --force-new-cluster on a worker, or while the swarm has a leader", async () => {

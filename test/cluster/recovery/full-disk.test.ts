@@ -42,20 +42,20 @@ describe("a full disk", { timeout: 120_000 }, () => {
     }
     expect((await m3.request("GET", "/info")).body.Swarm.Error).toContain(`${m3.stateDir}/raft`);
     expect((await m3.request("GET", "/skein/v1/live")).body.message).toContain("out of date");
-    expect((await m1.request("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body).toMatchObject({
+    expect((await m1.request("GET", `/skein/v1/nodes/${getNodeId(m2)}/outage`)).body).toMatchObject({
       KeepsMajority: false,
       UnhealthyManagers: [expect.stringContaining(m3.stateDir)],
     });
     expect((await demote(m1, m2)).body.message).toContain("loss of quorum");
     expect((await m2.request("POST", "/swarm/leave")).body.message).toContain("leaves 1 managers out of 3");
-    expect(problemIds(m2)).toEqual(expect.arrayContaining([`disk-full/${idOf(m3)}`, "quorum"]));
+    expect(problemIds(m2)).toEqual(expect.arrayContaining([`disk-full/${getNodeId(m3)}`, "quorum"]));
     expect((await m1.request("POST", "/skein/v1/doctor")).body.Findings).toContainEqual(
       expect.objectContaining({ Check: "node", Severity: "error", Cause: expect.stringContaining(m3.stateDir) }),
     );
 
     free(m3);
     await untilHealthy(m1, m3);
-    expect((await m1.request("GET", `/skein/v1/nodes/${idOf(m2)}/outage`)).body.KeepsMajority).toBe(true);
+    expect((await m1.request("GET", `/skein/v1/nodes/${getNodeId(m2)}/outage`)).body.KeepsMajority).toBe(true);
     expect(problemIds(m1)).not.toContain("quorum");
   });
 
@@ -127,7 +127,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
   test("on a worker leaves its tasks running, and keeps new tasks pending with the reason", async () => {
     const m1 = await startFirstManager();
     const w1 = await joinNode(m1, "w1", "Worker");
-    const Placement = { Constraints: [`node.id==${idOf(w1)}`] };
+    const Placement = { Constraints: [`node.id==${getNodeId(w1)}`] };
     const create = (Name: string) =>
       m1.request("POST", "/services/create", {
         Name,
@@ -211,12 +211,12 @@ async function requestJoin(first: TestNode, testNode: TestNode, role: "Manager" 
   return await testNode.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: JoinTokens[role] });
 }
 
-function idOf(testNode: TestNode): string {
+function getNodeId(testNode: TestNode): string {
   return testNode.node.state().nodeId ?? "";
 }
 
 async function inspect(manager: TestNode, testNode: TestNode) {
-  return (await manager.request("GET", `/nodes/${idOf(testNode)}`)).body;
+  return (await manager.request("GET", `/nodes/${getNodeId(testNode)}`)).body;
 }
 
 async function demote(manager: TestNode, testNode: TestNode) {

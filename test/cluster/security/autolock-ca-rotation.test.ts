@@ -34,7 +34,7 @@ async function lockedSwarm(...names: readonly string[]): Promise<[TestNode, ...T
     others.push(testNode);
   }
   await until("all nodes to be ready", () => areReady(first));
-  await waitUntilLocked(await keyOf(first), [first, ...others]);
+  await waitUntilLocked(await getUnlockKey(first), [first, ...others]);
   return [first, ...others];
 }
 
@@ -46,7 +46,7 @@ async function areReady(via: TestNode): Promise<boolean> {
   return body.every(({ Status }) => Status.State === "ready");
 }
 
-const keyOf = async (testNode: TestNode): Promise<string> =>
+const getUnlockKey = async (testNode: TestNode): Promise<string> =>
   (await testNode.request("GET", "/swarm/unlockkey")).body.UnlockKey;
 const unlock = (testNode: TestNode, UnlockKey: string) => testNode.request("POST", "/swarm/unlock", { UnlockKey });
 
@@ -54,7 +54,7 @@ async function newKey(via: TestNode): Promise<string> {
   const { Version, Spec } = (await via.request("GET", "/swarm")).body;
   const path = `/swarm/update?version=${Version.Index}&rotateManagerUnlockKey=true`;
   expect(await via.request("POST", path, Spec)).toEqual({ status: 200, body: "" });
-  return await keyOf(via);
+  return await getUnlockKey(via);
 }
 
 async function waitUntilLocked(key: string, testNodes: readonly TestNode[]): Promise<void> {
@@ -80,7 +80,7 @@ test("unlocks a manager with the new key and rejoins the quorum when the root CA
   const [first, second, third] = await lockedSwarm("m2", "m3");
   if (second === undefined || third === undefined) throw new Error("expected three managers");
   const previousRoot = await trustRoot(first);
-  const previousKey = await keyOf(first);
+  const previousKey = await getUnlockKey(first);
   await third.stop();
   expect((await rotate(first)).status).toBe(200);
   const key = await newKey(second); // The CA rotation is still in progress.
@@ -136,11 +136,11 @@ test("keeps a manager locked and its log readable when autolock is enabled durin
     const { Version, Spec } = (await first.request("GET", "/swarm")).body;
     const locks = { ...Spec, EncryptionConfig: { AutoLockManagers: true } };
     expect((await first.request("POST", `/swarm/update?version=${Version.Index}`, locks)).status).toBe(200);
-    const key = await keyOf(first);
+    const key = await getUnlockKey(first);
     signs.resolve();
     expect((await forced).status).toBe(200);
     await waitUntilLocked(key, [first]);
-    expect(await keyOf(first)).toBe(key);
+    expect(await getUnlockKey(first)).toBe(key);
   } finally {
     await server.close();
   }

@@ -66,7 +66,7 @@ async function update(
   expect(reply).toEqual({ status: 200, body: "" });
 }
 
-const keyOf = async (testNode: TestNode): Promise<string> =>
+const getUnlockKey = async (testNode: TestNode): Promise<string> =>
   (await testNode.request("GET", "/swarm/unlockkey")).body.UnlockKey;
 const unlock = (testNode: TestNode, UnlockKey: string) => testNode.request("POST", "/swarm/unlock", { UnlockKey });
 
@@ -87,14 +87,14 @@ async function serviceNames(testNode: TestNode): Promise<readonly string[]> {
   return body.map(({ Spec }) => Spec.Name).sort();
 }
 
-async function identityOf({ stateDir }: TestNode): Promise<Identity | LockedIdentity> {
+async function readStoredIdentity({ stateDir }: TestNode): Promise<Identity | LockedIdentity> {
   const identity = await readIdentity(stateDir);
   if (identity === undefined) throw new Error("expected the node to be in a swarm");
   return identity;
 }
 
-async function openIdentityOf(testNode: TestNode): Promise<Identity> {
-  const identity = await identityOf(testNode);
+async function readUnlockedIdentity(testNode: TestNode): Promise<Identity> {
+  const identity = await readStoredIdentity(testNode);
   if (isLocked(identity)) throw new Error("expected an unlocked identity");
   return identity;
 }
@@ -103,7 +103,7 @@ async function openIdentityOf(testNode: TestNode): Promise<Identity> {
 async function waitUntilLocked(key: string, testNodes: readonly TestNode[]): Promise<void> {
   for (const testNode of testNodes) {
     await until(`${testNode.name} to be locked with another key`, async () => {
-      const identity = await identityOf(testNode);
+      const identity = await readStoredIdentity(testNode);
       return isLocked(identity) && identity.locked.by === fingerprintUnlockKey(key);
     });
   }
@@ -116,14 +116,14 @@ function found({ stateDir }: TestNode, texts: readonly string[]): readonly strin
 }
 
 /** Returns a line from the middle of a PEM block, so that the match does not depend on line endings. */
-function bodyOf(pem: string): string {
+function getPemLine(pem: string): string {
   return pem.split("\n")[2] ?? "";
 }
 
 test("keeps a single manager locked after a restart until it receives the unlock key", async () => {
   const first = await testCluster.start("m1");
   expect((await first.request("POST", "/swarm/init", { AutoLockManagers: true })).status).toBe(200);
-  const key = await keyOf(first);
+  const key = await getUnlockKey(first);
   expect(key).toMatch(/^SWMKEY-1-[\w+/]{43}$/);
   expect((await first.request("POST", "/services/create", service("kept"))).status).toBe(201);
   await first.stop();
@@ -169,24 +169,24 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
       ({ Status }: { Status: { State: string } }) => Status.State === "running",
     ),
   );
-  const identity = await openIdentityOf(first);
+  const identity = await readUnlockedIdentity(first);
   const cluster = first.node.presumedLeader()?.manager.view().cluster();
   const { Worker, Manager } = (await first.request("GET", "/swarm")).body.JoinTokens;
-  const rootKey = bodyOf(cluster?.rootCa.key ?? "");
-  const plaintexts = [texts.config, "the token in the environment", bodyOf(identity.key), identity.raft?.key ?? ""];
+  const rootKey = getPemLine(cluster?.rootCa.key ?? "");
+  const plaintexts = [texts.config, "the token in the environment", getPemLine(identity.key), identity.raft?.key ?? ""];
   const always = [texts.secret, rootKey, Worker, Manager];
   await until("the worker's state on the disk", async () => found(first, plaintexts).length === plaintexts.length);
   expect(found(first, always)).toEqual([]);
 
   await update(first, { locks: true });
-  const key = await keyOf(first);
+  const key = await getUnlockKey(first);
   expect(found(first, [...plaintexts, ...always, key])).toEqual([]);
   // The previous Raft key was stored unencrypted, so it must not decrypt any remaining file.
   const previousKey = Buffer.from(nameOfKey(Buffer.from(identity.raft?.key ?? "", "base64")), "hex").toString("latin1");
   await first.request("POST", "/services/create", service("later"));
   await until("the previous Raft key to be unused", async () => found(first, [previousKey]).length === 0);
   await until("the node to have a new key", async () => {
-    const now = await identityOf(first);
+    const now = await readStoredIdentity(first);
     return isLocked(now) && unlockIdentity(now, key)?.key !== identity.key;
   });
   await first.stop();
@@ -197,7 +197,7 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
   expect(found(again, [...plaintexts, ...always, key])).toEqual([]);
 
   await update(again, { locks: false });
-  await until("the disk to be open", async () => !isLocked(await identityOf(again)));
+  await until("the disk to be open", async () => !isLocked(await readStoredIdentity(again)));
   await again.stop();
   const open = await testCluster.start("m1");
   expect(await serviceNames(open)).toEqual(["later", "sealed", "web"]);
@@ -210,14 +210,14 @@ test("always accepts the most recent unlock key that was shown to a user", async
   let known = "";
   /** Reads the disk in the state that a crash would leave it in. */
   const opens = async (): Promise<boolean> => {
-    const identity = await identityOf(first);
+    const identity = await readStoredIdentity(first);
     return (isLocked(identity) ? unlockIdentity(identity, known) : identity)?.nodeId === nodeId;
   };
   for (const rotates of [false, true, true]) {
     await update(first, { locks: true, rotates });
     expect(await opens()).toBe(true);
-    known = await keyOf(first);
-    expect(isLocked(await identityOf(first))).toBe(true);
+    known = await getUnlockKey(first);
+    expect(isLocked(await readStoredIdentity(first))).toBe(true);
     expect(await opens()).toBe(true);
   }
 });
@@ -252,11 +252,11 @@ test("accepts the old or the new unlock key on a manager that was down during th
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const [second, third] = await joinTwo(first);
-  const old = await keyOf(third);
+  const old = await getUnlockKey(third);
   await waitUntilLocked(old, [first, second, third]);
   await third.stop();
   await update(second, { locks: true, rotates: true });
-  const rotated = await keyOf(second);
+  const rotated = await getUnlockKey(second);
   await waitUntilLocked(rotated, [first, second]);
 
   const back = await testCluster.start("m3");
@@ -267,7 +267,7 @@ test("accepts the old or the new unlock key on a manager that was down during th
 
   await back.stop();
   await update(first, { locks: true, rotates: true });
-  const newest = await keyOf(first);
+  const newest = await getUnlockKey(first);
   const again = await testCluster.start("m3");
   expect(await unlock(again, rotated)).toEqual({ status: 200, body: "" });
   await waitUntilLocked(newest, [again]);
@@ -280,7 +280,7 @@ test("locks all running managers with a new unlock key before showing that key t
   const behind: string[] = [];
   for (let round = 0; round < 3; round += 1) {
     await update(first, { locks: true, rotates: true });
-    const name = fingerprintUnlockKey(await keyOf(first));
+    const name = fingerprintUnlockKey(await getUnlockKey(first));
     // Reads synchronously, to see the state that a power failure would leave.
     const others = testNodes.filter(({ stateDir }) => !readIfExists(statePaths(stateDir).identity).includes(name));
     behind.push(...others.map((testNode) => `${testNode.name} in round ${round}`));
@@ -302,7 +302,7 @@ test("locks a node's on-disk state only while the node is a manager", async () =
     await until(`a ${Role}`, async () => other.node.state().role === Role);
     await until(
       "the disk lock to match the role",
-      async () => isLocked(await identityOf(other)) === (Role === "manager"),
+      async () => isLocked(await readStoredIdentity(other)) === (Role === "manager"),
     );
     // The directory is briefly absent while it is being moved.
     const isInMemory = (): boolean | undefined =>
@@ -318,13 +318,13 @@ test("keeps autolock enabled when a locked manager forces a new cluster", async 
   const second = await testCluster.start("m2");
   await second.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken: Manager });
   await update(first, { locks: true });
-  const key = await keyOf(first);
+  const key = await getUnlockKey(first);
   await second.stop();
   await first.stop();
   const survivor = await testCluster.start("m1");
   expect((await unlock(survivor, key)).status).toBe(200);
   expect((await survivor.request("POST", "/swarm/init", { ForceNewCluster: true })).status).toBe(200);
-  expect(await keyOf(survivor)).toBe(key);
+  expect(await getUnlockKey(survivor)).toBe(key);
   await waitUntilLocked(key, [survivor]);
   await survivor.stop();
   const again = await testCluster.start("m1");
@@ -374,10 +374,10 @@ test("enables autolock on state that was written by a version without autolock s
     return body.some(({ Status }) => Status.State === "ready");
   });
   await update(first, { locks: true });
-  const key = await keyOf(first);
+  const key = await getUnlockKey(first);
   const names = await serviceNames(first);
   expect(names).toContain("shop_web");
-  expect(found(first, [bodyOf(before.key), before.raft.key, "user ann on"])).toEqual([]);
+  expect(found(first, [getPemLine(before.key), before.raft.key, "user ann on"])).toEqual([]);
   await first.stop();
   const again = await testCluster.start("m1");
   expect((await unlock(again, key)).status).toBe(200);

@@ -46,7 +46,7 @@ async function hasValidCertificate(testNode: TestNode): Promise<boolean> {
   return identity !== undefined && getValidity(identity.certificate).notAfter > realClock.now();
 }
 
-const stateOf = async (via: TestNode, id: string | undefined): Promise<string> =>
+const getNodeState = async (via: TestNode, id: string | undefined): Promise<string> =>
   (await via.request("GET", `/nodes/${id}`)).body.Status?.State;
 
 test("automatically reissues the certificate of a worker that was down when the certificate expired", async () => {
@@ -57,7 +57,7 @@ test("automatically reissues the certificate of a worker that was down when the 
   expect((await rotate(manager)).status).toBe(200);
   const back = await cluster.start("w1");
   await until("a new certificate", () => hasValidCertificate(back));
-  await until("its session", async () => (await stateOf(manager, nodeId)) === "ready");
+  await until("its session", async () => (await getNodeState(manager, nodeId)) === "ready");
   expect(back.node.state()).toMatchObject({ local: "active", nodeId });
 });
 
@@ -70,7 +70,7 @@ test("recovers when all managers were down until after their certificates expire
     await until(`a new certificate of ${testNode.name}`, () => hasValidCertificate(testNode));
   const [via] = back as [TestNode];
   for (const { node } of back) {
-    await until("its session", async () => (await stateOf(via, node.state().nodeId)) === "ready");
+    await until("its session", async () => (await getNodeState(via, node.state().nodeId)) === "ready");
   }
 });
 

@@ -28,9 +28,10 @@ async function createService(via: TestNode, Name: string, nodeId: string): Promi
   expect((await via.request("POST", "/services/create", { Name, TaskTemplate })).status).toBe(201);
 }
 
-const tasksOf = ({ node }: TestNode, name: string) =>
+const listServiceTasks = ({ node }: TestNode, name: string) =>
   [...(node.appliedRows()?.tasks() ?? [])].filter(({ serviceName }) => serviceName === name);
-const statusOf = async (via: TestNode, nodeId: string) => (await via.request("GET", `/nodes/${nodeId}`)).body.Status;
+const getNodeStatus = async (via: TestNode, nodeId: string) =>
+  (await via.request("GET", `/nodes/${nodeId}`)).body.Status;
 
 /**
  * Starts three managers. The third manager runs the service `db`, and is locked because it has restarted with autolock
@@ -40,7 +41,7 @@ async function lockThirdManager(): Promise<LockedCluster> {
   const [leader, , third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
   const nodeId = third.node.state().nodeId ?? "";
   await createService(leader, "db", nodeId);
-  await until("the task to run", async () => tasksOf(leader, "db").some(isBackend));
+  await until("the task to run", async () => listServiceTasks(leader, "db").some(isBackend));
   const { Version, Spec } = (await leader.request("GET", "/swarm")).body;
   const spec = { ...Spec, EncryptionConfig: { AutoLockManagers: true } };
   await leader.request("POST", `/swarm/update?version=${Version.Index}`, spec);
@@ -48,40 +49,43 @@ async function lockThirdManager(): Promise<LockedCluster> {
   await third.stop();
   const locked = await cluster.start("m3");
   expect(locked.node.state().local).toBe("locked");
-  await until("the locked manager's session", async () => (await statusOf(leader, nodeId)).State === "disconnected");
+  await until(
+    "the locked manager's session",
+    async () => (await getNodeStatus(leader, nodeId)).State === "disconnected",
+  );
   return { leader, locked, nodeId, unlockKey };
 }
 
 test("a locked manager's running tasks remain load balancer backends, and the manager gets new tasks only after it is unlocked", async () => {
   const { leader, locked, nodeId, unlockKey } = await lockThirdManager();
-  expect((await statusOf(leader, nodeId)).Message).toContain("docker swarm unlock");
-  const [task] = tasksOf(leader, "db");
-  expect(tasksOf(leader, "db").filter(isBackend)).toEqual([task]);
+  expect((await getNodeStatus(leader, nodeId)).Message).toContain("docker swarm unlock");
+  const [task] = listServiceTasks(leader, "db");
+  expect(listServiceTasks(leader, "db").filter(isBackend)).toEqual([task]);
   await createService(leader, "later", nodeId);
-  expect(tasksOf(leader, "later").map(({ status }) => status.state)).toEqual(["pending"]);
+  expect(listServiceTasks(leader, "later").map(({ status }) => status.state)).toEqual(["pending"]);
 
   expect((await locked.request("POST", "/swarm/unlock", { UnlockKey: unlockKey })).status).toBe(200);
-  await until("the pending task to run", async () => tasksOf(leader, "later").some(isBackend));
-  expect(tasksOf(leader, "db").map(({ id }) => id)).toEqual([task?.id]);
+  await until("the pending task to run", async () => listServiceTasks(leader, "later").some(isBackend));
+  expect(listServiceTasks(leader, "db").map(({ id }) => id)).toEqual([task?.id]);
 });
 
 test("a task that exits on a locked manager is removed from the load balancer backends", async () => {
   const { leader, locked } = await lockThirdManager();
-  locked.engine.exit(`db.1.${tasksOf(leader, "db")[0]?.id}`, 1);
-  await until("the task to fail", async () => tasksOf(leader, "db")[0]?.status.state === "failed");
-  expect(tasksOf(leader, "db").filter(isBackend)).toEqual([]);
+  locked.engine.exit(`db.1.${listServiceTasks(leader, "db")[0]?.id}`, 1);
+  await until("the task to fail", async () => listServiceTasks(leader, "db")[0]?.status.state === "failed");
+  expect(listServiceTasks(leader, "db").filter(isBackend)).toEqual([]);
 });
 
 test("a locked manager keeps its tasks after a second restart, and does not delay a CA rotation", async () => {
   const { leader, locked, nodeId } = await lockThirdManager();
   await locked.stop();
-  await until("the session to end", async () => (await statusOf(leader, nodeId)).State !== "disconnected");
+  await until("the session to end", async () => (await getNodeStatus(leader, nodeId)).State !== "disconnected");
   await cluster.start("m3");
-  await until("the next session", async () => (await statusOf(leader, nodeId)).State === "disconnected");
+  await until("the next session", async () => (await getNodeStatus(leader, nodeId)).State === "disconnected");
   const root = await trustRoot(leader);
   expect((await rotate(leader)).status).toBe(200);
   await until("the rotation to finish", async () => (await trustRoot(leader)) !== root);
-  expect(tasksOf(leader, "db").filter(isBackend)).toHaveLength(1);
+  expect(listServiceTasks(leader, "db").filter(isBackend)).toHaveLength(1);
 });
 
 test("does not issue a node certificate to a locked manager that presents only its session certificate", async () => {

@@ -2,6 +2,7 @@ import { expect, test, vi } from "vitest";
 import type { TestCluster } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import {
+  countSessions,
   createConfigs,
   createService,
   encodedBytes,
@@ -9,7 +10,6 @@ import {
   hasIntactFiles,
   linkTo,
   managerBehindLink,
-  sessionsOf,
   untilRunning,
   workerBehindLink,
 } from "../harness/slow-link.ts";
@@ -41,11 +41,11 @@ test("a manager joins and forwards large requests at 1 Mbit/s, although the stat
 test("a task starts at 512 kbit/s, although transferring its configs takes longer than the timeout for missing configs", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 2, bytes: 1_000_000 });
-  const sessions = sessionsOf(cluster, worker);
+  const sessions = countSessions(cluster, worker);
   link.speed = { megabitsPerSecond: 0.512, rttMs: 100 };
   await createService(manager, "large", configs);
   await untilRunning(worker, "large");
   expect(hasIntactFiles(worker, "large", configs)).toBe(true);
-  expect(sessionsOf(cluster, worker)).toBe(sessions);
+  expect(countSessions(cluster, worker)).toBe(sessions);
   expect((await manager.request("GET", "/tasks")).body).toHaveLength(1);
 });

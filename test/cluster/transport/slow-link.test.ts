@@ -6,13 +6,13 @@ import { statePaths } from "../../../node/state/identity.ts";
 import type { TestCluster } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import {
-  containerOf,
+  countSessions,
   createConfigs,
   createService,
   encodedBytes,
   eventually,
+  findRunningContainer,
   hasIntactFiles,
-  sessionsOf,
   untilRunning,
   workerBehindLink,
 } from "../harness/slow-link.ts";
@@ -31,15 +31,15 @@ test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large
   // Transferring each config takes longer than three heartbeat periods. The small service's task is sent together with
   // the second config, so the third config is what makes the large service start later.
   const configs = await createConfigs(manager, { count: 3, bytes: 420_000 });
-  const sessions = sessionsOf(cluster, worker);
+  const sessions = countSessions(cluster, worker);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };
   await createService(manager, "large", configs);
   await createService(manager, "small");
   await untilRunning(worker, "small");
-  expect(containerOf(worker, "large")).toBeUndefined();
+  expect(findRunningContainer(worker, "large")).toBeUndefined();
   await untilRunning(worker, "large");
   expect(hasIntactFiles(worker, "large", configs)).toBe(true);
-  expect(sessionsOf(cluster, worker)).toBe(sessions);
+  expect(countSessions(cluster, worker)).toBe(sessions);
   expect((await manager.request("GET", "/tasks")).body).toHaveLength(2);
   // A task that tried to start without its configs would be rejected after 20 seconds.
   expect(cluster.logs).not.toContain("create operation failed; retrying");
@@ -86,7 +86,7 @@ test("does not transfer or store a task's configs again when the task restarts",
   const journal = join(statePaths(worker.stateDir).worker, "worker.journal");
   const untilSaved = async (): Promise<string> => {
     await untilRunning(worker, "large");
-    const container = containerOf(worker, "large") ?? "";
+    const container = findRunningContainer(worker, "large") ?? "";
     await eventually(() => expect(readFileSync(journal).includes(`report:${container.split(".")[2]}`)).toBe(true));
     return container;
   };

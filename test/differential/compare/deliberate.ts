@@ -22,10 +22,10 @@ const anyOf =
   (difference, step) =>
     matchers.some((matches) => matches(difference, step));
 
-const itemsOf = (list: string | undefined): readonly string[] => list?.split(", ") ?? [];
+const splitList = (list: string | undefined): readonly string[] => list?.split(", ") ?? [];
 
 function includesAll(list: string | undefined, part: string | undefined): boolean {
-  return itemsOf(part).every((item) => itemsOf(list).includes(item));
+  return splitList(part).every((item) => splitList(list).includes(item));
 }
 
 /** Returns the name of the service whose log lines differ, in the API or in the output of `docker service logs`. */
@@ -169,7 +169,7 @@ export const deliberateDifferences: readonly DeliberateDifference[] = [
     reason: "The hostname must resolve to the address of `eth0`.",
     matches: ({ path, skein, swarm }) => {
       if (/^task-container .*: HostsPath$/.test(path)) return skein?.includes("/skein/worker/") === true;
-      const rest = itemsOf(skein).filter((mount) => !mount.includes('"/etc/hosts"'));
+      const rest = splitList(skein).filter((mount) => !mount.includes('"/etc/hosts"'));
       return /^task-container .*Mounts$/.test(path) && rest.join(", ") === (swarm ?? "");
     },
   },

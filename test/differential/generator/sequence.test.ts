@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { longSeeds, parseSeeds, quickSeeds } from "../seeds.ts";
 import { generateSequence } from "./sequence.ts";
 
-const linesOf = (seeds: readonly number[]): string =>
+const generateCommandLines = (seeds: readonly number[]): string =>
   seeds.flatMap((seed) => generateSequence(seed).steps.map(({ line }) => line)).join("\n");
 
 const commonCommands = [
@@ -15,17 +15,17 @@ const commonFlags = ["-job ", "--publish mode=host", "--hostname", "--alias"];
 describe("generated sequences", () => {
   test("are the same for the same seed, and differ between seeds", () => {
     expect(generateSequence(7)).toEqual(generateSequence(7));
-    const withoutNames = parseSeeds("1-50").map((seed) => linesOf([seed]).replace(/\d+/g, ""));
+    const withoutNames = parseSeeds("1-50").map((seed) => generateCommandLines([seed]).replace(/\d+/g, ""));
     expect(new Set(withoutNames).size).toBe(50);
   });
 
   test("cover every common command when run with the seeds of npm test", () => {
-    const lines = linesOf(quickSeeds);
+    const lines = generateCommandLines(quickSeeds);
     expect([...commonCommands, ...commonFlags].filter((text) => !lines.includes(text))).toEqual([]);
   });
 
   test("also cover the rare commands when run with the seeds of test:long", () => {
-    const lines = linesOf(parseSeeds(longSeeds));
+    const lines = generateCommandLines(parseSeeds(longSeeds));
     const rare = [
       "--network-alias",
       ...["service scale", "service rollback", "service logs", "service ps", "service ls", "--force", "global-job"],
@@ -38,7 +38,7 @@ describe("generated sequences", () => {
   test("share no port or subnet, so that they can run in one cluster", () => {
     const resources = parseSeeds("0-255").flatMap((seed) => [
       ...(generateSequence(seed).steps.at(-1)?.ports ?? []),
-      ...new Set(linesOf([seed]).match(/[\d.]+\/24/g)),
+      ...new Set(generateCommandLines([seed]).match(/[\d.]+\/24/g)),
     ]);
     expect(new Set(resources).size).toBe(resources.length);
   });

@@ -71,12 +71,12 @@ export interface Container {
 
 /** Returns the running task containers on all reachable engines, optionally filtered by service. */
 export async function runningContainers(service?: string): Promise<Container[]> {
-  const perHost = await Promise.all(nodeNames.map((host) => containersOn(host)));
+  const perHost = await Promise.all(nodeNames.map((host) => listHostContainers(host)));
   const all = perHost.flat();
   return service === undefined ? all : all.filter((container) => container.service === service);
 }
 
-async function containersOn(host: string): Promise<Container[]> {
+async function listHostContainers(host: string): Promise<Container[]> {
   const format = '{{.ID}} {{.Names}} {{.Label "com.docker.swarm.service.name"}}';
   const env = environment(lab.host(host).engineSocket);
   const filter = ["--filter", "label=com.docker.swarm.service.name"];

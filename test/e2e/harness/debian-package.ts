@@ -5,7 +5,7 @@ import { run } from "../../../deploy/tools/command.ts";
 import { root } from "./cluster.ts";
 
 /** A file that contains the path of the last built package. */
-const record = `${cacheDirectory}/e2e-package`;
+const packagePathFile = `${cacheDirectory}/e2e-package`;
 
 let built: Promise<string> | undefined;
 
@@ -14,16 +14,16 @@ let built: Promise<string> | undefined;
  * `npm test` has built it already and has set SKEIN_E2E_PREPARED.
  */
 export async function debianPackage(): Promise<string> {
-  if (process.env["SKEIN_E2E_PREPARED"] === "1") return readFileSync(record, "utf8");
+  if (process.env["SKEIN_E2E_PREPARED"] === "1") return readFileSync(packagePathFile, "utf8");
   built ??= buildDebianPackage();
   return await built;
 }
 
 export async function buildDebianPackage(): Promise<string> {
-  rmSync(record, { force: true });
+  rmSync(packagePathFile, { force: true });
   const { stdout } = await run(["sh", "deploy/run", "package"], { directory: root });
   const path = relative(root, stdout.trim());
   mkdirSync(cacheDirectory, { recursive: true });
-  writeFileSync(record, path);
+  writeFileSync(packagePathFile, path);
   return path;
 }

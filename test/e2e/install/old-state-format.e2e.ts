@@ -28,8 +28,8 @@ import {
  */
 
 const archive = `${root}/test/data/state-format-1.tgz`;
-const kept = mkdtempSync(join(tmpdir(), "skein-former-"));
-const stateOf = (host: string): string => `${lab.host(host).stateDirectory}/skein`;
+const temporaryDirectory = mkdtempSync(join(tmpdir(), "skein-former-"));
+const getStateDirectory = (host: string): string => `${lab.host(host).stateDirectory}/skein`;
 
 async function exchange(take: (host: string) => void): Promise<void> {
   for (const host of nodeNames) await lab.killAgent(host);
@@ -39,10 +39,10 @@ async function exchange(take: (host: string) => void): Promise<void> {
 
 beforeAll(async () => {
   await removeAllServices();
-  await run(["tar", "-C", kept, "-xzf", archive]);
+  await run(["tar", "-C", temporaryDirectory, "-xzf", archive]);
   await exchange((host) => {
-    renameSync(stateOf(host), `${stateOf(host)}.today`);
-    renameSync(join(kept, host), stateOf(host));
+    renameSync(getStateDirectory(host), `${getStateDirectory(host)}.today`);
+    renameSync(join(temporaryDirectory, host), getStateDirectory(host));
   });
   await waitUntilHealthy();
 });
@@ -50,10 +50,10 @@ beforeAll(async () => {
 afterAll(async () => {
   await removeAllServices();
   await exchange((host) => {
-    rmSync(stateOf(host), { recursive: true });
-    renameSync(`${stateOf(host)}.today`, stateOf(host));
+    rmSync(getStateDirectory(host), { recursive: true });
+    renameSync(`${getStateDirectory(host)}.today`, getStateDirectory(host));
   });
-  rmSync(kept, { recursive: true });
+  rmSync(temporaryDirectory, { recursive: true });
   await waitUntilHealthy();
 });
 
@@ -72,7 +72,7 @@ function getSpecs(rows: readonly Row[]): readonly Row[] {
 }
 
 test.each(["services", "networks", "secrets", "configs", "nodes"])("preserves the %s", async (route) => {
-  const before = getSpecs(JSON.parse(readFileSync(join(kept, "answers", `${route}.json`), "utf8")));
+  const before = getSpecs(JSON.parse(readFileSync(join(temporaryDirectory, "answers", `${route}.json`), "utf8")));
   expect(before.length).toBeGreaterThan(0);
   const now = getSpecs((await tryGetJson(lab.host("m1").skeinSocket, `/${route}`)) as Row[]);
   expect(now).toHaveLength(before.length);
@@ -80,7 +80,7 @@ test.each(["services", "networks", "secrets", "configs", "nodes"])("preserves th
 });
 
 test("preserves the join tokens", async () => {
-  const before = JSON.parse(readFileSync(join(kept, "answers", "swarm.json"), "utf8"));
+  const before = JSON.parse(readFileSync(join(temporaryDirectory, "answers", "swarm.json"), "utf8"));
   expect(await docker("m2", "swarm", "join-token", "-q", "worker")).toBe(before.JoinTokens.Worker);
 });
 
@@ -109,13 +109,13 @@ test("accepts new changes, and keeps them across a leader change", async () => {
 });
 
 test("treats a demoted manager as a worker, regardless of the role in its certificate", async () => {
-  const identity = join(kept, "w1-as-manager.json");
+  const identity = join(temporaryDirectory, "w1-as-manager.json");
   const output = (file: string) => {
     const args = [process.execPath, `${root}/test/e2e/harness/call-as.ts`, file, `${lab.host("m1").address}:2377`];
     return lab.exec("client", args);
   };
   expect((await output(identity)).stdout).toContain("is no longer a manager");
-  expect((await output(`${stateOf("m2")}/identity.json`)).stdout).toContain("admitted");
+  expect((await output(`${getStateDirectory("m2")}/identity.json`)).stdout).toContain("admitted");
 });
 
 test("rotates the root CA on the upgraded nodes", async () => {
@@ -127,7 +127,7 @@ test("rotates the root CA on the upgraded nodes", async () => {
 });
 
 test("accepts a new access grant on the upgraded nodes", async () => {
-  const files = join(kept, "alice");
+  const files = join(temporaryDirectory, "alice");
   await skein("m1", "access", "grant", "alice", "--role", "view", "--output", files);
   const variables = [
     `DOCKER_HOST=tcp://${lab.host("m2").address}:2376`,

@@ -14,7 +14,7 @@ import {
 } from "../harness/cluster.ts";
 
 /** Returns the commands in a document's ```sh blocks, in order. */
-function commandsIn(path: string): string[] {
+function readShellCommands(path: string): string[] {
   const text = readFileSync(`${root}/${path}`, "utf8");
   return [...text.matchAll(/^```sh\n([\s\S]*?)^```/gm)].flatMap((match) => splitLines((match[1] ?? "").trim()));
 }
@@ -45,7 +45,7 @@ describe("the quick start", () => {
   });
 
   test("runs every command in the README with the documented output", async () => {
-    const [list, page, kill, tasks, start, ...more] = commandsIn("README.md");
+    const [list, page, kill, tasks, start, ...more] = readShellCommands("README.md");
     expect(more).toEqual([]);
     const nodes = await runAsUser(list ?? "");
     expect(nodes.stdout.match(/Ready/g)).toHaveLength(5);

@@ -9,7 +9,7 @@ import { restartWithClock, startSmallLab } from "../harness/small-lab.ts";
 /* Breaks each thing that `skein doctor` checks, in a separate lab. The client host simulates the external network. */
 
 const lab = new Lab(`${labName}doc`);
-const addressOf = (host: string): string => lab.host(host).address;
+const getAddress = (host: string): string => lab.host(host).address;
 
 async function sh(host: string, line: string): Promise<string> {
   return (await run(lab.wrapCommand(host, ["sh", "-ec", line]))).stdout.trim();
@@ -58,7 +58,7 @@ const outside = `
 beforeAll(async () => {
   await startSmallLab(lab, 2);
   await sh("client", `setsid ${process.execPath} -e '${outside}' </dev/null >/dev/null 2>&1 &`);
-  for (const { name } of lab.nodes) await sh(name, `echo nameserver ${addressOf("client")} >/etc/resolv.conf`);
+  for (const { name } of lab.nodes) await sh(name, `echo nameserver ${getAddress("client")} >/etc/resolv.conf`);
   await waitUntilSettled();
 });
 afterAll(() => lab.down());
@@ -72,12 +72,12 @@ test("passes on a healthy swarm without containers, even when run twice concurre
 });
 
 test("reports each blocked port, the blocked direction, and the firewall that blocks it", async () => {
-  await drop("m2", `INPUT -s ${addressOf("w1")} -p tcp --syn --dport 2377`);
-  await drop("w1", `INPUT -s ${addressOf("m1")} -p udp --dport 4789`);
-  await drop("m2", `OUTPUT -d ${addressOf("m1")} -p udp --dport 4789`);
-  await dropBefore("m2", `ip saddr ${addressOf("w1")} udp dport 4789`);
+  await drop("m2", `INPUT -s ${getAddress("w1")} -p tcp --syn --dport 2377`);
+  await drop("w1", `INPUT -s ${getAddress("m1")} -p udp --dport 4789`);
+  await drop("m2", `OUTPUT -d ${getAddress("m1")} -p udp --dport 4789`);
+  await dropBefore("m2", `ip saddr ${getAddress("w1")} udp dport 4789`);
   await expectFindings([
-    `control-port w1 → m2: no TCP connection to ${addressOf("m2")}:2377 (no answer)`,
+    `control-port w1 → m2: no TCP connection to ${getAddress("m2")}:2377 (no answer)`,
     "data-port m1 → w1: UDP 4789 arrives, but w1 drops it",
     "data-port m2 → m1: failed to send to UDP 4789 (EPERM)",
     "data-port w1 → m2: UDP 4789 does not arrive from the sender's address",
@@ -87,7 +87,7 @@ test("reports each blocked port, the blocked direction, and the firewall that bl
 test("detects firewalls that block the routing mesh, outbound traffic and DNS", async () => {
   await drop("w1", "DOCKER-USER -i mesh0");
   await drop("m1", "DOCKER-USER -o eth0");
-  await drop("m2", `OUTPUT -d ${addressOf("client")}`);
+  await drop("m2", `OUTPUT -d ${getAddress("client")}`);
   await drop("w1", "INPUT -p udp --dport 53");
   // The firewall on w1 also drops the replies to clients that connect through w1.
   const mesh = [/^mesh m1 → w1/, /^mesh m2 → w1/, /^mesh w1 → m1: .*forwarded/, /^mesh w1 → m2: .*forwarded/];
@@ -100,7 +100,7 @@ test("detects firewalls that block the routing mesh, outbound traffic and DNS", 
 test("detects a path that drops large packets", async () => {
   // Drop only the probes of `skein doctor`, matched by their inner UDP port. Otherwise the nodes could lower their MTU
   // before the check runs.
-  await dropBefore("w1", `ip saddr ${addressOf("m1")} udp dport 4789 @th,416,16 7 ip length > 1400`);
+  await dropBefore("w1", `ip saddr ${getAddress("m1")} udp dport 4789 @th,416,16 7 ip length > 1400`);
   await expectFindings(["mtu m1 → w1: tasks send packets of 1450 bytes, but only packets of up to 1350 bytes arrive"]);
 });
 
@@ -127,7 +127,7 @@ test("detects a container that cannot reach DNS or virtual IPs, and a network wh
 test("detects a blocked WireGuard port", async () => {
   await sh("m1", "skein swarm update --encrypt");
   await eventually("encryption", async () => (await passed("encryption-port")) === 6 && (await passed("mesh")) === 6);
-  await drop("w1", `INPUT -s ${addressOf("m1")} -p udp --dport 4790`);
+  await drop("w1", `INPUT -s ${getAddress("m1")} -p udp --dport 4790`);
   await expectFindings(["encryption-port m1 → w1: UDP 4790 arrives, but w1 drops it"]);
 });
 

@@ -43,7 +43,7 @@ function follow(program: string, host: string): Output {
   return output;
 }
 
-function numbersIn(text: string, node: string): number[] {
+function extractNumbers(text: string, node: string): number[] {
   return [...text.matchAll(new RegExp(`@${node} +\\| (\\d+)\\n`, "g"))].map(([, number]) => Number(number));
 }
 
@@ -60,8 +60,8 @@ test("streams every log line exactly once while a worker and the leader are part
   const allShow = (what: string, check: (output: Output) => boolean): Promise<boolean> =>
     eventually(what, async () => outputs.some(({ hasExited }) => hasExited) || outputs.every(check));
   const moreLines = (node: string): Promise<boolean> => {
-    const count = Math.max(...outputs.map(({ stdout }) => numbersIn(stdout, node).length));
-    return allShow(`more lines from ${node}`, ({ stdout }) => numbersIn(stdout, node).length > count + 5);
+    const count = Math.max(...outputs.map(({ stdout }) => extractNumbers(stdout, node).length));
+    return allShow(`more lines from ${node}`, ({ stdout }) => extractNumbers(stdout, node).length > count + 5);
   };
   await Promise.all(["w1", "w2"].map(moreLines));
 
@@ -75,7 +75,10 @@ test("streams every log line exactly once while a worker and the leader are part
 
   for (const { stdout, stderr, hasExited } of outputs) {
     expect(hasExited, stderr.slice(-500)).toBe(false);
-    for (const numbers of ["w1", "w2"].flatMap((node) => [numbersIn(stdout, node), numbersIn(stderr, node)])) {
+    for (const numbers of ["w1", "w2"].flatMap((node) => [
+      extractNumbers(stdout, node),
+      extractNumbers(stderr, node),
+    ])) {
       expect(numbers.length).toBeGreaterThan(10);
       expect(numbers).toEqual([...numbers.keys()]);
     }

@@ -14,11 +14,11 @@ const [services, callers] = [100, 8];
 const serve = ["busybox", "sh", "-c", "echo ok >/tmp/index.html; trap exit TERM; httpd -f -h /tmp & wait"];
 const setupMs = 480_000;
 
-async function dockerAt(socket: string, args: readonly string[]): Promise<string> {
+async function runDocker(socket: string, args: readonly string[]): Promise<string> {
   return (await run(["docker", "-H", `unix://${socket}`, ...args])).stdout.trim();
 }
-const swarm = (...args: readonly string[]): Promise<string> => dockerAt(lab.host("m1").skeinSocket, args);
-const w1 = (...args: readonly string[]): Promise<string> => dockerAt(lab.host("w1").engineSocket, args);
+const swarm = (...args: readonly string[]): Promise<string> => runDocker(lab.host("m1").skeinSocket, args);
+const w1 = (...args: readonly string[]): Promise<string> => runDocker(lab.host("w1").engineSocket, args);
 const callerIds = async (): Promise<readonly string[]> => splitLines(await w1("ps", "-q", "-f", "name=caller"));
 
 function create(name: string, node: string, options: string): Promise<string> {
@@ -71,7 +71,7 @@ test("loses no request to the virtual IP or the routing mesh during a rolling up
   try {
     await swarm("service", "update", "--quiet", "--force", "--no-resolve-image", "web");
     const onW2 = async (): Promise<readonly string[]> =>
-      splitLines(await dockerAt(lab.host("w2").engineSocket, ["ps", "-q"]));
+      splitLines(await runDocker(lab.host("w2").engineSocket, ["ps", "-q"]));
     await eventually("the last old task to stop", async () => (await onW2()).length === 3);
   } finally {
     await w1("exec", caller, "touch", "/tmp/stop");

@@ -42,23 +42,23 @@ networks:
 type Network = "closed" | "open";
 type Task = Readonly<Record<"id" | "pid" | Network, string>>;
 const tasks = new Map<string, Task>();
-const taskOn = (host: string): Task => assertPresent(tasks.get(host), `the task on ${host}`);
+const getTask = (host: string): Task => assertPresent(tasks.get(host), `the task on ${host}`);
 
 async function sh(host: string, script: string): Promise<string> {
   return (await run(lab.wrapCommand(host, ["sh", "-ec", script]))).stdout.trim();
 }
 
 const inTask = (host: string, command: string): Promise<string> =>
-  sh(host, `nsenter -n -t ${taskOn(host).pid} ${command}`);
-const directoryOf = (host: string): string => `${lab.host(host).stateDirectory}/skein/network`;
+  sh(host, `nsenter -n -t ${getTask(host).pid} ${command}`);
+const getNetworkDirectory = (host: string): string => `${lab.host(host).stateDirectory}/skein/network`;
 const inTunnel = (host: string, command: string): Promise<string> =>
-  sh(host, `nsenter --net=${directoryOf(host)}/wireguard/tunnel ${command}`);
-const deviceOf = async (host: string): Promise<WireguardConfig> =>
+  sh(host, `nsenter --net=${getNetworkDirectory(host)}/wireguard/tunnel ${command}`);
+const readWireguardConfig = async (host: string): Promise<WireguardConfig> =>
   parseDump(await inTunnel(host, "wg show skein-wg dump"));
 const isPage = (text: string | undefined): boolean => text?.trim().split("\n").length === pageLines;
 
 async function reaches(from: string, to: string, network: Network = "closed"): Promise<true> {
-  const fetch = `timeout 3 busybox wget -qO- ${taskOn(to)[network]} || true`;
+  const fetch = `timeout 3 busybox wget -qO- ${getTask(to)[network]} || true`;
   return await eventually(`${from} to reach ${to}`, async () => isPage(await inTask(from, fetch)) || undefined);
 }
 
@@ -111,7 +111,7 @@ test("shows plaintext in a packet capture only for the unencrypted network", asy
 });
 
 test("uses a separate preshared key for each pair of nodes, and stores no key on disk", async () => {
-  const devices = await Promise.all(nodeNames.map(deviceOf));
+  const devices = await Promise.all(nodeNames.map(readWireguardConfig));
   const preshared = new Set(devices.flatMap(({ peers }) => peers.map(({ presharedKey }) => presharedKey)));
   expect(preshared.size).toBe(10);
   const swarmSecret = await sh("w1", "cat /run/skein/wireguard-*/secret");
@@ -125,7 +125,7 @@ test("uses a separate preshared key for each pair of nodes, and stores no key on
 
 test("rotates all keys without packet loss", async () => {
   const keys = async (): Promise<string[]> =>
-    (await Promise.all(nodeNames.map(deviceOf))).flatMap(({ privateKey, peers }) => [
+    (await Promise.all(nodeNames.map(readWireguardConfig))).flatMap(({ privateKey, peers }) => [
       privateKey,
       ...peers.flatMap(({ publicKey, presharedKey }) => [publicKey, presharedKey]),
     ]);
@@ -139,7 +139,7 @@ test("rotates all keys without packet loss", async () => {
   await sh("w1", ": >/run/pings");
   // WireGuard queues up to 128 packets. At this ping rate, the queue must last until the new key reaches the peer, plus
   // a handshake retry after 5 seconds.
-  const ping = await inTask("w1", `busybox ping -i 0.1 ${taskOn("m2").closed} >>/run/pings 2>&1 & echo $!`);
+  const ping = await inTask("w1", `busybox ping -i 0.1 ${getTask("m2").closed} >>/run/pings 2>&1 & echo $!`);
   await more();
   await skein("m1", "swarm", "update", "--rotate-encryption-keys");
   await eventually("new keys everywhere", async () => (await keys()).every((key) => !before.has(key)));
@@ -151,7 +151,7 @@ test("rotates all keys without packet loss", async () => {
 });
 
 test("keeps traffic flowing while skeind is down, and blocks plaintext even after the firewall rules and WireGuard are removed", async () => {
-  const { privateKey } = await deviceOf("w1");
+  const { privateKey } = await readWireguardConfig("w1");
   await lab.killAgent("w1");
   await reaches("w1", "w2");
   await sh("w1", "nft delete table ip skein");
@@ -159,7 +159,7 @@ test("keeps traffic flowing while skeind is down, and blocks plaintext even afte
   for (const fault of ["set skein-wg down", "delete skein-wg"]) {
     await inTunnel("w1", `ip link ${fault}`);
     const send = (network: Network) =>
-      inTask("w1", `bash --norc -c "echo over-${network} >/dev/udp/${taskOn("w2")[network]}/9"`);
+      inTask("w1", `bash --norc -c "echo over-${network} >/dev/udp/${getTask("w2")[network]}/9"`);
     const capture = await capturePackets("w1", () => send("closed").then(() => send("open")));
     expect(capture).toContain("over-open");
     expect(capture).not.toContain("over-closed");
@@ -167,14 +167,14 @@ test("keeps traffic flowing while skeind is down, and blocks plaintext even afte
   await lab.start("w1");
   await waitUntilHealthy();
   await allReachEachOther();
-  expect((await deviceOf("w1")).privateKey).toBe(privateKey);
+  expect((await readWireguardConfig("w1")).privateKey).toBe(privateKey);
 });
 
 /** Whether the task on w1 receives a ping that the client sends over unencrypted VXLAN with the network's VNI. */
 async function acceptsPlaintext(network: Network): Promise<boolean> {
   const format = '{{index .Options "com.docker.network.driver.overlay.vxlanid_list"}}';
   const vni = await docker("m1", "network", "inspect", "-f", format, `safe_${network}`);
-  const address = taskOn("w1")[network];
+  const address = getTask("w1")[network];
   const mac = ["02:42", ...address.split(".").map((byte) => Number(byte).toString(16))].join(":");
   const received = (): Promise<string> => inTask("w1", "nstat -asz IcmpInEchos");
   const before = await received();
@@ -228,7 +228,7 @@ test("toggles routing mesh encryption with swarm update --encrypt without restar
   await encryptMesh(false);
   expect(await pageOverMesh()).toContain(secret);
   expect(await requestWithoutMeshRoutes()).toContain(".80: Flags");
-  for (const { host, id } of await waitForContainers("safe_web", 5)) expect(id).toBe(taskOn(host).id);
+  for (const { host, id } of await waitForContainers("safe_web", 5)) expect(id).toBe(getTask(host).id);
 });
 
 /**

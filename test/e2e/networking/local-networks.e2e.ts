@@ -21,7 +21,7 @@ const script = "mkdir /w; echo here >/w/index.html; exec httpd -f -h /w";
 const create = (line: string) => on("m1", `service create -d --stop-signal KILL ${line} busybox sh -c`, script);
 const served = (url: string) =>
   eventually(url, async () => (await fetchFromClient(`http://${url}`)) === "here\n", 40_000);
-const addressOf = (container: Container) =>
+const getAddress = (container: Container) =>
   shell(container, "ip -4 -o address show eth0 | awk -F '[ /]+' '{ print $4 }'");
 const waitForTaskError = (service: string, error: string) =>
   expect.poll(() => on("m1", `service ps --no-trunc ${service}`), { timeout: 40_000, interval: 200 }).toContain(error);
@@ -53,7 +53,7 @@ test("assigns addresses on a node-local network from each node's configuration, 
   await waitForTaskError("both", "config-only network lan-config does not exist on this node");
   await skein("m3", ...`${config} 10.99.0.204/30`.split(" "));
   for (const container of await waitForContainers("both", 2)) {
-    const address = await addressOf(container);
+    const address = await getAddress(container);
     expect(address).toMatch(container.host === "m2" ? /^10.99.0.20[0-3]$/ : /^10.99.0.20[4-7]$/);
     await served(address);
     expect(await shell(container, "hostname -i; ip route")).toMatch(/^10.64.0.\d+\ndefault via 10.99.0.1 /);
@@ -85,7 +85,7 @@ test("runs a task on ipvlan, or reports that the kernel does not support it", as
   const probe = await lab.exec("m1", ["sh", "-c", "ip link add probe link eth0 type ipvlan && ip link delete probe"]);
   await create("--name slim --network slim --constraint node.hostname==m1");
   if (probe.code !== 0) await waitForTaskError("slim", "the ipvlan kernel module is missing on this node");
-  else for (const task of await waitForContainers("slim", 1)) expect(await addressOf(task)).toMatch(/^10.65.0/);
+  else for (const task of await waitForContainers("slim", 1)) expect(await getAddress(task)).toMatch(/^10.65.0/);
   await on("m1", "service rm slim");
 });
 

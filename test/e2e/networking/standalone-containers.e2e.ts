@@ -18,19 +18,19 @@ const server = (page: string) => [
   "-c",
   `mkdir -p /w; echo ${page} >/w/index.html; exec httpd -f -h /w`,
 ];
-const common = "--label standalone-test --stop-signal KILL";
+const commonFlags = "--label standalone-test --stop-signal KILL";
 const client = { host: "w2", id: "dns-client" };
 const resolves = (name: string, addresses: string) =>
   waitForOutput(client, `nslookup -type=a ${name} | awk '/^Address: 10.6/ { print $2 }' | sort | xargs`, addresses);
 const serves = (url: string, page: string) =>
   expect.poll(() => fetchFromClient(url), { timeout: 30_000, message: url }).toBe(`${page}\n`);
-const fetchOn = async (host: string, url: string) =>
+const fetchFromHost = async (host: string, url: string) =>
   (await lab.exec(host, ["busybox", "timeout", "3", "busybox", "wget", "-qO-", url])).stdout.trim();
 
 beforeAll(async () => {
   await waitUntilHealthy();
   await on("m1", "network create -d overlay --attachable --subnet 10.63.0.0/24 apps");
-  await on("w2", `run -d ${common} --name dns-client --network apps busybox sleep 9999`);
+  await on("w2", `run -d ${commonFlags} --name dns-client --network apps busybox sleep 9999`);
 });
 
 afterAll(async () => {
@@ -44,8 +44,16 @@ afterAll(async () => {
 });
 
 test("updates DNS records on create, start, rename, stop and rm, also through the engine's own socket", async () => {
-  await on("w1", `run -d ${common} --name one --network apps --ip 10.63.0.101 --network-alias pool`, ...server("one"));
-  await on("w1", `create ${common} --name two --network apps --ip 10.63.0.102 --network-alias pool`, ...server("two"));
+  await on(
+    "w1",
+    `run -d ${commonFlags} --name one --network apps --ip 10.63.0.101 --network-alias pool`,
+    ...server("one"),
+  );
+  await on(
+    "w1",
+    `create ${commonFlags} --name two --network apps --ip 10.63.0.102 --network-alias pool`,
+    ...server("two"),
+  );
   await resolves("pool", "10.63.0.101");
   await resolves("two", "");
   await engine("w1", "start", "two");
@@ -60,7 +68,7 @@ test("updates DNS records on create, start, rename, stop and rm, also through th
 });
 
 test("updates DNS records for a container that was connected after its creation", async () => {
-  await on("w1", `run -d ${common} --name late`, ...server("late"));
+  await on("w1", `run -d ${commonFlags} --name late`, ...server("late"));
   await on("w1", "network connect --ip 10.63.0.103 apps late");
   await resolves("late", "10.63.0.103");
   await engine("w1", "stop", "late");
@@ -72,7 +80,7 @@ test("updates DNS records for a container that was connected after its creation"
 });
 
 test("lets a replacement container take over the static address and port when it is recreated the way docker compose does", async () => {
-  const options = `${common} --network apps --ip 10.63.0.104 --network-alias shop -p 8070:80`;
+  const options = `${commonFlags} --network apps --ip 10.63.0.104 --network-alias shop -p 8070:80`;
   await on("w1", `run -d --name old ${options}`, ...server("old"));
   await on("w1", `create --name new ${options}`, ...server("new"));
   expect(await expectFailure("w1", "start new")).toContain("address 10.63.0.104 of network apps is already in use");
@@ -88,7 +96,7 @@ test("lets a replacement container take over the static address and port when it
 });
 
 test("shows published ports in docker port, ps and inspect while the container runs", async () => {
-  await on("w1", `run -d ${common} --name ports --network apps -p 8071:80 -P --expose 81`, ...server("ports"));
+  await on("w1", `run -d ${commonFlags} --name ports --network apps -p 8071:80 -P --expose 81`, ...server("ports"));
   expect(await on("w1", "port ports 80/tcp")).toBe("0.0.0.0:8071\n[::]:8071");
   expect(await on("w1", "port ports 81/tcp")).toMatch(/^0\.0\.0\.0:3\d{4}\n/);
   expect(await on("w1", "ps --filter name=ports --format {{.Ports}}")).toContain("0.0.0.0:8071->80/tcp");
@@ -96,11 +104,11 @@ test("shows published ports in docker port, ps and inspect while the container r
     PortBindings: { "80/tcp": [{ HostIp: "", HostPort: "8071" }] },
     PublishAllPorts: true,
   });
-  const second = `run -d ${common} --network apps -p 8071:80 busybox true`;
+  const second = `run -d ${commonFlags} --network apps -p 8071:80 busybox true`;
   expect(await expectFailure("w1", second)).toContain("Bind for 0.0.0.0:8071 failed: port is already allocated");
   await on("w1", "stop ports");
   expect(await on("w1", "port ports")).toBe("");
-  await on("w1", `run -d ${common} --name bridged -p 8071:80`, ...server("bridged"));
+  await on("w1", `run -d ${commonFlags} --name bridged -p 8071:80`, ...server("bridged"));
   await serves("http://w1:8071", "bridged");
   expect(await expectFailure("w1", "start ports")).toContain("0.0.0.0:8071/tcp: address already in use");
   await on("w1", "rm -f bridged");
@@ -109,20 +117,20 @@ test("shows published ports in docker port, ps and inspect while the container r
 });
 
 test("makes a port on 127.0.0.1 reachable only from its node", async () => {
-  await on("w1", `run -d ${common} --name private --network apps -p 127.0.0.1:8072:80`, ...server("private"));
-  await expect.poll(() => fetchOn("w1", "http://127.0.0.1:8072"), { timeout: 30_000 }).toBe("private");
+  await on("w1", `run -d ${commonFlags} --name private --network apps -p 127.0.0.1:8072:80`, ...server("private"));
+  await expect.poll(() => fetchFromHost("w1", "http://127.0.0.1:8072"), { timeout: 30_000 }).toBe("private");
   expect(await on("w1", "port private")).toBe("80/tcp -> 127.0.0.1:8072");
   expect(await fetchFromClient("http://w1:8072")).toBeUndefined();
-  expect(await fetchOn("client", `http://[${lab.host("w1").address6}]:8072`)).toBe("");
+  expect(await fetchFromHost("client", `http://[${lab.host("w1").address6}]:8072`)).toBe("");
 });
 
 test("makes host-mode ports of containers and tasks reachable over IPv6", async () => {
-  await on("w1", `run -d ${common} --network apps -p 8073:80`, ...server("container"));
+  await on("w1", `run -d ${commonFlags} --network apps -p 8073:80`, ...server("container"));
   const port = "--publish mode=host,published=8074,target=80 --constraint node.hostname==w1";
   await on("m1", `service create -d --name direct --stop-signal KILL ${port}`, ...server("task"));
   await waitForContainers("direct", 1);
   const overIpv6 = (published: number) =>
-    expect.poll(() => fetchOn("client", `http://[${lab.host("w1").address6}]:${published}`), { timeout: 30_000 });
+    expect.poll(() => fetchFromHost("client", `http://[${lab.host("w1").address6}]:${published}`), { timeout: 30_000 });
   await overIpv6(8073).toBe("container");
   await overIpv6(8074).toBe("task");
   expect(await on("w1", "ps --filter name=direct --format {{.Ports}}")).toContain("0.0.0.0:8074->80/tcp");
@@ -130,7 +138,7 @@ test("makes host-mode ports of containers and tasks reachable over IPv6", async 
 
 test("allows removing a network that a stopped container uses, and starts that container again once the network is recreated", async () => {
   await on("m1", "network create -d overlay --attachable temporary");
-  await on("w1", `run -d ${common} --name orphan --network temporary -p 8075:80`, ...server("orphan"));
+  await on("w1", `run -d ${commonFlags} --name orphan --network temporary -p 8075:80`, ...server("orphan"));
   expect(await expectFailure("m1", "network rm temporary")).toContain("in use by container orphan");
   await on("w1", "stop orphan");
   await on("m1", "network rm temporary");
@@ -147,7 +155,7 @@ test("allows removing a network that a stopped container uses, and starts that c
 test("does not let stopped containers use up the addresses of a subnet", async () => {
   await on("m1", "network create -d overlay --attachable --subnet 10.65.0.0/24 --ip-range 10.65.0.8/31 tiny");
   for (const name of ["first", "second"])
-    await on("w1", `create ${common} --name ${name} --network tiny`, ...server(name));
+    await on("w1", `create ${commonFlags} --name ${name} --network tiny`, ...server(name));
   await on(
     "m1",
     "service create -d --name needy --network tiny --endpoint-mode dnsrr --stop-signal KILL",

@@ -24,7 +24,7 @@ afterAll(async () => {
 });
 
 const port = 8_092;
-const urlOf = (host: string): string => `http://${lab.host(host).address}:${port}/healthz`;
+const getHealthUrl = (host: string): string => `http://${lab.host(host).address}:${port}/healthz`;
 /** A server that opens its port one second after it starts. */
 const slow = ["--entrypoint", "sh", "skein/counter", "-c", "sleep 1; exec counter"] as const;
 const check = ["--health-cmd", "wget -q -O /dev/null http://127.0.0.1/healthz", "--health-interval", "500ms"] as const;
@@ -40,7 +40,7 @@ test.each([
   ["two tasks with a health check, one at a time", 2, check],
 ])("drops no requests on any node while an update replaces %s", async (_, replicas, args) => {
   await create(replicas, "--update-monitor", "500ms", ...args);
-  const loads = nodeNames.map((host) => startLoad([urlOf(host)]));
+  const loads = nodeNames.map((host) => startLoad([getHealthUrl(host)]));
   await Promise.all(loads.map((load) => load.waitForResponses(10)));
   await docker("m1", "service", "update", "--quiet", "--detach", "--env-add", "V=2", "web");
   await eventually("the update", async () => {
@@ -59,7 +59,8 @@ test("routes requests to reachable tasks during a loss of quorum", async () => {
   await Promise.all(["m2", "m3"].map((host) => lab.cut(host)));
   for (const host of ["m1", "w1"]) {
     await eventually(`thirty consecutive responses from ${host}`, async () => {
-      for (let count = 0; count < 30; count += 1) if ((await fetchFromClient(urlOf(host))) === undefined) return false;
+      for (let count = 0; count < 30; count += 1)
+        if ((await fetchFromClient(getHealthUrl(host))) === undefined) return false;
       return true;
     });
   }

@@ -31,15 +31,15 @@ type Name = keyof typeof services;
 const names = Object.keys(services) as readonly Name[];
 const server = ["busybox", "sh", "-c", "hostname >/index.html; trap exit TERM; httpd -f -h / & wait"];
 
-const portOf = (name: Name): number => 8000 + names.indexOf(name);
-const pageOf = async (name: Name): Promise<string | undefined> =>
-  (await fetchFromClient(`http://${lab.host("m1").address}:${portOf(name)}/`))?.trim();
-const containerOf = (name: Name): Promise<string> => engine("m1", "ps", "--quiet", "--filter", `name=^${name}\\.`);
+const getPublishedPort = (name: Name): number => 8000 + names.indexOf(name);
+const fetchPage = async (name: Name): Promise<string | undefined> =>
+  (await fetchFromClient(`http://${lab.host("m1").address}:${getPublishedPort(name)}/`))?.trim();
+const getContainerId = (name: Name): Promise<string> => engine("m1", "ps", "--quiet", "--filter", `name=^${name}\\.`);
 const reconnections = (): number =>
   readFileSync(lab.host("m1").skeinLog, "utf8").split("reconnected a task").length - 1;
 
 async function inspect(name: Name): Promise<Inspected> {
-  return JSON.parse(await engine("m1", "inspect", "--format", "{{json .}}", await containerOf(name))) as Inspected;
+  return JSON.parse(await engine("m1", "inspect", "--format", "{{json .}}", await getContainerId(name))) as Inspected;
 }
 
 async function onHost(script: string): Promise<void> {
@@ -48,7 +48,7 @@ async function onHost(script: string): Promise<void> {
 
 /** Waits until the container responds on its published port, and checks that it can reach a virtual IP by name. */
 async function expectServing(name: Name, container: string): Promise<void> {
-  await eventually(`the page of ${name}`, async () => (await pageOf(name)) === container, 45_000);
+  await eventually(`the page of ${name}`, async () => (await fetchPage(name)) === container, 45_000);
   if (services[name].length === 0) return;
   expect(await engine("m1", "exec", container, "timeout", "10", "wget", "-qO-", `http://${name}/`)).toBe(container);
 }
@@ -90,7 +90,7 @@ describe.each([
     await createOlderNetwork();
     for (const name of names) {
       const options = [
-        ...(name === "late" ? [] : ["--publish", `${portOf(name)}:80`]),
+        ...(name === "late" ? [] : ["--publish", `${getPublishedPort(name)}:80`]),
         "--restart-delay",
         "0s",
         ...services[name],
@@ -98,9 +98,9 @@ describe.each([
       await docker("m1", "service", "create", "--detach", "--no-resolve-image", "--name", name, ...options, ...server);
     }
     // This task starts on the default bridge, and gets the gateway network later.
-    await eventually("a container", async () => (await containerOf("late")) !== "");
-    await docker("m1", "service", "update", "--detach", "--publish-add", `${portOf("late")}:80`, "late");
-    for (const name of names) first.set(name, await eventually(`the page of ${name}`, () => pageOf(name)));
+    await eventually("a container", async () => (await getContainerId("late")) !== "");
+    await docker("m1", "service", "update", "--detach", "--publish-add", `${getPublishedPort("late")}:80`, "late");
+    for (const name of names) first.set(name, await eventually(`the page of ${name}`, () => fetchPage(name)));
   });
   afterAll(() => lab.down());
 
@@ -129,7 +129,7 @@ describe.each([
     for (const name of ["disconnected", "confined", "late", "unbridged", "unrouted"] as const)
       await expectServing(name, firstOf(name));
     const replacement = await eventually("a replacement", async () => {
-      const container = await containerOf("deleted");
+      const container = await getContainerId("deleted");
       return container !== "" && container !== firstOf("deleted") && container;
     });
     await expectServing("deleted", replacement);

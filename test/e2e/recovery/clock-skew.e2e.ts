@@ -19,7 +19,7 @@ async function docker(host: string, ...args: readonly string[]): Promise<string>
 }
 
 const restart = (host: string, daysAhead: number) => restartWithClock(lab, host, (daysAhead * dayMs) / 1_000);
-const stateOf = (host: string) => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}: {{.Swarm.Error}}");
+const getNodeState = (host: string) => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}: {{.Swarm.Error}}");
 
 /** Verifies that the worker has a session with the leader. */
 async function workerStarts(name: string): Promise<void> {
@@ -35,8 +35,8 @@ test.each([-1_500, 1_500])(
   "reports a worker clock that is off by %i days, and recovers once it is corrected",
   async (days) => {
     await restart("w1", days);
-    await eventually("the cause", async () => (await stateOf("w1")).includes("correct the wrong clock"));
-    expect(await stateOf("w1")).toMatch(/^error: .*the clock on this host is/);
+    await eventually("the cause", async () => (await getNodeState("w1")).includes("correct the wrong clock"));
+    expect(await getNodeState("w1")).toMatch(/^error: .*the clock on this host is/);
     await restart("w1", 0);
     await workerStarts(`after${days}`);
   },
@@ -49,6 +49,6 @@ test("renews certificates automatically on nodes that were offline past their ex
   for (const { name, stateDirectory } of lab.nodes) {
     const { certificate } = JSON.parse(readFileSync(`${stateDirectory}/skein/identity.json`, "utf8"));
     expect(new X509Certificate(certificate).validToDate.getTime()).toBeGreaterThan(Date.now() + 280 * dayMs);
-    expect(await stateOf(name)).toBe("active:");
+    expect(await getNodeState(name)).toBe("active:");
   }
 });

@@ -34,7 +34,7 @@ afterAll(async () => {
   await removeAllServices();
 });
 
-const pageOf = (host: string): string => `http://${lab.host(host).address}:8080/`;
+const getPageUrl = (host: string): string => `http://${lab.host(host).address}:8080/`;
 
 /** Waits until the stack has converged, every node is up, and the page responds on all nodes. */
 async function waitUntilSettled(): Promise<void> {
@@ -42,7 +42,7 @@ async function waitUntilSettled(): Promise<void> {
   await waitForContainers("counter_web", 3);
   await waitForContainers("counter_redis", 1);
   await waitForContainers("counter_agent", 5);
-  for (const host of nodeNames) await eventually(`the page on ${host}`, () => fetchFromClient(pageOf(host)));
+  for (const host of nodeNames) await eventually(`the page on ${host}`, () => fetchFromClient(getPageUrl(host)));
 }
 
 async function containerIds(): Promise<string[]> {
@@ -51,7 +51,7 @@ async function containerIds(): Promise<string[]> {
 
 describe("faults", () => {
   test("reschedules tasks and keeps serving when a worker loses power, with no duplicates after it returns", async () => {
-    const urls = nodeNames.filter((host) => host !== "w1").map(pageOf);
+    const urls = nodeNames.filter((host) => host !== "w1").map(getPageUrl);
     await docker("m1", "service", "create", "--quiet", "--name", "witness", "--replicas", "5", ...sleeper);
     expect((await waitForContainers("witness", 5)).filter(({ host }) => host === "w1")).toHaveLength(1);
     await lab.kill("w1");
@@ -140,7 +140,7 @@ describe("faults", () => {
 
   test("restarts no containers and fails no requests when skeind is killed on each node in turn", async () => {
     const before = await containerIds();
-    const load = startLoad(nodeNames.map(pageOf));
+    const load = startLoad(nodeNames.map(getPageUrl));
     for (const host of nodeNames) {
       await lab.killAgent(host);
       await lab.start(host);
@@ -158,7 +158,7 @@ describe("faults", () => {
   test("keeps the cluster, services and data when all five hosts lose power", async () => {
     const nodesBefore = splitLines(await docker("m1", "node", "ls", "-q")).sort();
     const servicesBefore = splitLines(await docker("m1", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort();
-    const counted = await countShown(pageOf("m1"));
+    const counted = await countShown(getPageUrl("m1"));
     const [redis] = await runningContainers("counter_redis");
     // The demo's redis flushes its append-only file only once a second, so save explicitly to get the count onto disk.
     await engine(redis?.host ?? "", "exec", redis?.id ?? "", "redis-cli", "SAVE");
@@ -170,7 +170,7 @@ describe("faults", () => {
     expect(splitLines(await docker("m2", "service", "ls", "--format", "{{.ID}} {{.Name}}")).sort()).toEqual(
       servicesBefore,
     );
-    expect(await countShown(pageOf("m2"))).toBeGreaterThan(counted);
+    expect(await countShown(getPageUrl("m2"))).toBeGreaterThan(counted);
     expect(await orphanContainers()).toEqual([]);
   });
 });

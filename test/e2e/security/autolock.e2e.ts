@@ -34,7 +34,7 @@ afterAll(async () => {
   await removeAllServices();
 });
 
-const stateOf = (host: string): Promise<string> => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}");
+const getNodeState = (host: string): Promise<string> => docker(host, "info", "--format", "{{.Swarm.LocalNodeState}}");
 
 const isDisconnected = async (host: string, via: string): Promise<boolean> =>
   (await docker(via, "node", "ls", "--filter", `name=${host}`, "--format", "{{.Status}}")) === "Disconnected";
@@ -44,7 +44,7 @@ async function restartManager(host: string, whileDown: () => Promise<void> = () 
   await lab.killAgent(host);
   await whileDown();
   await lab.start(host);
-  expect(await stateOf(host)).toBe("locked");
+  expect(await getNodeState(host)).toBe("locked");
 }
 
 test("removes task data from a manager's disk when autolock is enabled, without affecting the tasks", async () => {

@@ -19,7 +19,7 @@ import {
 
 let offlineNode = "w2";
 let onlineNodes: readonly string[] = [];
-const pageOf = (host: string): string => `http://${lab.host(host).address}:8080/`;
+const getPageUrl = (host: string): string => `http://${lab.host(host).address}:8080/`;
 
 beforeAll(async () => {
   await waitUntilHealthy();
@@ -31,7 +31,7 @@ beforeAll(async () => {
   await docker("m1", "node", "update", "--availability", "drain", offlineNode);
   await waitForContainers("counter_agent", onlineNodes.length);
   await waitForContainers("counter_web", 3);
-  await eventually("pages", () => fetchFromClient(pageOf("m1")));
+  await eventually("pages", () => fetchFromClient(getPageUrl("m1")));
 });
 
 afterAll(async () => {
@@ -51,7 +51,7 @@ test("rotates the root CA without losing a request, a container or a node", asyn
   const before = await runningContainers();
   await lab.kill(offlineNode);
   await eventually("the node to be down", async () => (await nodes()).includes(`${offlineNode} Down Ready`));
-  const load = startLoad(onlineNodes.map(pageOf));
+  const load = startLoad(onlineNodes.map(getPageUrl));
   await load.waitForResponses(20);
   const printed = await docker("m2", "swarm", "ca", "--rotate");
   await load.waitForResponses(20);

@@ -25,17 +25,17 @@ describe("an invalid join is rejected with the reason, and leaves no state", () 
   const leaderAddress = (): string => `${lab.host("m1").address}:2377`;
   let good = "";
   let before: string[] = [];
-  let atWork: Traces;
-  let afterwards: Traces;
+  let atWork: SwarmResources;
+  let afterwards: SwarmResources;
 
   beforeAll(async () => {
     await waitUntilHealthy();
     good = await docker("m1", "swarm", "join-token", "-q", "worker");
     const id = await docker("w2", "info", "--format", "{{.Swarm.NodeID}}");
     await runEverything();
-    atWork = await tracesOn("w2");
+    atWork = await listSwarmResources("w2");
     await docker("w2", "swarm", "leave");
-    afterwards = await tracesOn("w2");
+    afterwards = await listSwarmResources("w2");
     await removeAllServices();
     await docker("m1", "secret", "rm", "left");
     await docker("m1", "network", "rm", "left");
@@ -194,10 +194,10 @@ async function runEverything(): Promise<void> {
   await docker("m1", "service", "create", "--quiet", ...spec, ...sleeper);
 }
 
-type Traces = Readonly<Record<"containers" | "networks" | "links" | "secrets", readonly string[]>>;
+type SwarmResources = Readonly<Record<"containers" | "networks" | "links" | "secrets", readonly string[]>>;
 
 /** Returns the resources that the swarm has created on a host, excluding its state files. */
-async function tracesOn(host: string): Promise<Traces> {
+async function listSwarmResources(host: string): Promise<SwarmResources> {
   const inside = async (...args: readonly string[]): Promise<string[]> =>
     splitLines((await lab.exec(host, args)).stdout.trim());
   const links = await inside("ip", "-brief", "link");

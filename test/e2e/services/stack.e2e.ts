@@ -91,7 +91,7 @@ describe("the counter stack", () => {
       expect(response).toContain("+PONG");
       const service = await engine(host, "exec", id, "nslookup", "redis");
       const tasks = await engine(host, "exec", id, "nslookup", "tasks.redis");
-      expect(addressIn(service)).not.toBe(addressIn(tasks));
+      expect(parseAddress(service)).not.toBe(parseAddress(tasks));
     }
   });
 
@@ -261,7 +261,7 @@ test("attaches a standalone container on a worker to an overlay network, with se
   const args = ["--network", "lent", "--ip", "10.77.0.77", "--publish", "8097:80", "--hostname", "by-hand", ...serve];
   await docker("w1", "run", "--detach", "--name", "guest", ...args);
   const addressOf = async (host: string, id: string, name: string): Promise<string> =>
-    addressIn(await engine(host, "exec", id, "nslookup", name)) ?? "";
+    parseAddress(await engine(host, "exec", id, "nslookup", name)) ?? "";
   await eventually("the service to resolve the container", async () => {
     const address = await addressOf(task?.host ?? "", task?.id ?? "", "guest");
     const found = await engine(task?.host ?? "", "exec", task?.id ?? "", "wget", "-qO-", `http://${address}/`);
@@ -353,6 +353,6 @@ async function getSpecs(stack: string): Promise<Record<string, unknown>> {
   return Object.fromEntries(entries);
 }
 
-function addressIn(nslookup: string): string | undefined {
+function parseAddress(nslookup: string): string | undefined {
   return [...nslookup.matchAll(/Address[^:]*: (10\.[\d.]+)$/gm)].at(-1)?.[1];
 }

@@ -16,10 +16,12 @@ assert(Swarm.NodeID, "Dozzle identifies hosts by their node ID");
 await request("/version");
 await request("/containers/json?all=1");
 const { Config } = await request<InspectedContainer>(`/containers/${process.env["HOSTNAME"]}/json`);
-const own = Object.values(networkInterfaces()).flatMap((addresses = []) => addresses.map(({ address }) => address));
+const ownAddresses = Object.values(networkInterfaces()).flatMap((addresses = []) =>
+  addresses.map(({ address }) => address),
+);
 
 const findPeers = async (): Promise<readonly string[]> =>
-  (await resolve4(`tasks.${Config.Labels[serviceNameLabel]}`)).filter((address) => !own.includes(address));
+  (await resolve4(`tasks.${Config.Labels[serviceNameLabel]}`)).filter((address) => !ownAddresses.includes(address));
 // Simulates a page load immediately after startup.
 await findPeers();
 

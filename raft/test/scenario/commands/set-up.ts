@@ -25,14 +25,14 @@ export function setLevel(cluster: ScenarioCluster, word: string): void {
 }
 
 /** The options of etcd's scenario language, followed by our own. */
-const known = [
+const addNodesOptions = [
   ...["voters", "learners", "index", "content", "inflight", "async-storage-writes", "prevote", "checkquorum"],
   ...["max-committed-size-per-ready", "disable-conf-change-validation", "read-only", "step-down-on-removal"],
   ...["lease-ticks", "max-message-bytes", "max-inflight-bytes", "max-uncommitted-bytes"],
 ];
 
 function addNodes(cluster: ScenarioCluster, args: Arguments): void {
-  args.allowOptions(...known);
+  args.allowOptions(...addNodesOptions);
   const readOnly = args.value("read-only") ?? "safe";
   if (readOnly !== "safe" && readOnly !== "lease-based") {
     throw new CommandError(`invalid read-only option ${JSON.stringify(readOnly)}`);
