@@ -293,7 +293,7 @@ async function serveForwardedRequest({
   return { ...response, body: streamBody(response, cancellation) };
 }
 
-/** Streams the response body. When the reader stops, `gone` cancels the body's producer. */
+/** Streams the response body. When the reader stops, `cancellation` aborts the body's producer. */
 async function* streamBody({ body }: ApiResponse, cancellation: AbortController): AsyncGenerator<Uint8Array> {
   try {
     if (!(body instanceof Uint8Array)) yield* body;

@@ -136,7 +136,9 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
   if (isGone) draft.drop("volume", copy.id);
   else draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true });
   if (!holdsData(copy) || copy.content === "empty") return [];
-  return [`the data of volume ${name} on ${hostname} is abandoned: tasks no longer follow it; no files were deleted`];
+  return [
+    `the data of volume ${name} on ${hostname} is abandoned and no longer affects task placement; no files were deleted`,
+  ];
 }
 
 /**

@@ -370,7 +370,7 @@ function toProposalError(error: unknown): SkeinError {
     case "DISK_FULL": // Nothing was written, and this manager steps down.
       return new SkeinError("NO_LEADER", {}, error);
     case "QUEUE_FULL":
-      return new SkeinError("BUSY", { queue: "the Raft log", limit: "its limit" }, error);
+      return new SkeinError("BUSY", { queue: "the Raft proposal queue", limit: "too many pending changes" }, error);
     case "PROPOSAL_TOO_LARGE":
       return new SkeinError("INVALID", { reason: "the change is too large for one Raft log entry" }, error);
     default:

@@ -9,7 +9,7 @@ import type { SuccessorPair } from "../../../scheduler/service-load.ts";
 export class SuccessorIndex {
   readonly #byPredecessor = new Map<TaskId, Succession>();
 
-  /** Call when a task row is written. `rowOf` looks up the predecessor. */
+  /** Call when a task row is written. `getTask` looks up the predecessor. */
   change(before: Task | undefined, after: Task | undefined, getTask: (id: TaskId) => Task | undefined): void {
     const id = (after ?? before)?.id;
     const own = id === undefined ? undefined : this.#byPredecessor.get(id);
