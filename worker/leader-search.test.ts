@@ -79,7 +79,7 @@ describe("dial order", () => {
     }
   });
 
-  test("tries the next manager immediately when the first manager responds that it is not the leader", () => {
+  test("tries the next manager immediately when the attempt to the first manager fails", () => {
     const leaderSearch = searching(["a", "b"]);
     expect(dialedAt(leaderSearch, 0)).toEqual(["a"]);
     leaderSearch.markFailed("a", 3);

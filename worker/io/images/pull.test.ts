@@ -98,7 +98,7 @@ describe("when the image is not on the node", () => {
     expect(task.statuses.at(-1)?.warning).toBe(`restarted the pull of ${image}: no progress for 5m`);
   });
 
-  test("sends no pull request for any image of a registry during the backoff after an HTTP 429", async () => {
+  test("pulls no image from a registry during the backoff after an HTTP 429", async () => {
     const task = await startTask();
     engine.pulls[0]?.fail(rateLimit);
     await pass();
