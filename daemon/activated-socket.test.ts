@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, expect, test } from "vitest";
 import { assertPresent } from "../base/assert.ts";
 import { call } from "../deploy/tools/unix-http.ts";
-import { viewSocketOf } from "../worker/docker-socket.ts";
+import { getReadOnlySocketPath } from "../worker/docker-socket.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "skein-socket-"));
@@ -35,7 +35,7 @@ test("serves a read-only API on the second activated socket", async () => {
   const systemd = await holdSocket(socket);
   systemd.startSkeind();
   await systemd.waitForLog("skeind started");
-  const view = { socket: viewSocketOf(socket), timeoutMs: 20_000 };
+  const view = { socket: getReadOnlySocketPath(socket), timeoutMs: 20_000 };
   expect(await call({ ...view, path: "/_ping" })).toMatchObject({ status: 200, body: "OK" });
   expect(await call({ ...view, path: "/services" })).toMatchObject({ status: 503 }); // The node is not in a swarm.
   const rejected = await call({ ...view, method: "POST", path: "/swarm/init" });

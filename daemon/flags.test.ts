@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { parseFlags, unknownVariables } from "./flags.ts";
+import { findUnknownVariables, parseFlags } from "./flags.ts";
 
 describe("parseFlags", () => {
   test("prefers flags to environment variables, and environment variables to defaults", () => {
@@ -28,7 +28,7 @@ describe("parseFlags", () => {
 
   test("detects unknown SKEIND_* environment variables", () => {
     const environment = { SKEIND_LOGLEVEL: "debug", SKEIND_LOG_LEVEL: "debug", SKEIND_CORE: "1", PATH: "/" };
-    expect(unknownVariables(environment)).toEqual(["SKEIND_LOGLEVEL"]);
+    expect(findUnknownVariables(environment)).toEqual(["SKEIND_LOGLEVEL"]);
   });
 
   test("documents every flag and how to create a swarm in --help", () => {

@@ -120,14 +120,14 @@ type Environment = Readonly<Record<string, string | undefined>>;
  */
 export function parseFlags(argv: readonly string[], environment: Environment): ParsedFlags {
   const values = readArguments(argv);
-  if (values["help"] === true) return { kind: "say", text: helpText() };
+  if (values["help"] === true) return { kind: "say", text: formatHelp() };
   if (values["version"] === true) return { kind: "say", text: `Skein version ${version}\n` };
   if (values["install-systemd"] === true) {
     if (argv.length === 1) return { kind: "install-systemd" };
     throw badRequest("--install-systemd cannot be combined with other flags: put settings in /etc/default/skeind");
   }
   const resolve = (flag: Flag): ResolvedFlag => resolveFlag(flag, values[flag.name], environment);
-  const given = ({ name }: Flag): { source: string; values: readonly string[] } => {
+  const flagValue = ({ name }: Flag): { source: string; values: readonly string[] } => {
     const [fromArguments, variable] = [values[name], toEnvironmentName(name)];
     if (fromArguments === undefined) return { source: variable, values: [environment[variable] ?? ""] };
     return { source: `--${name}`, values: [fromArguments].flat().map(String) };
@@ -146,12 +146,12 @@ export function parseFlags(argv: readonly string[], environment: Environment): P
       logLevel: parseLogLevel(resolve(flags.logLevel)),
       ...parseRemoteSettings(
         {
-          host: given(remoteFlags.host),
-          tlsverify: given(remoteFlags.tlsverify),
-          tlscacert: given(remoteFlags.tlscacert),
-          tlscert: given(remoteFlags.tlscert),
-          tlskey: given(remoteFlags.tlskey),
-          dashboard: given(remoteFlags.dashboard),
+          host: flagValue(remoteFlags.host),
+          tlsverify: flagValue(remoteFlags.tlsverify),
+          tlscacert: flagValue(remoteFlags.tlscacert),
+          tlscert: flagValue(remoteFlags.tlscert),
+          tlskey: flagValue(remoteFlags.tlskey),
+          dashboard: flagValue(remoteFlags.dashboard),
         },
         environment,
       ),
@@ -160,7 +160,7 @@ export function parseFlags(argv: readonly string[], environment: Environment): P
 }
 
 /** Returns the SKEIND_* environment variables that match no setting. They are usually typos. */
-export function unknownVariables(environment: Environment): readonly string[] {
+export function findUnknownVariables(environment: Environment): readonly string[] {
   const known = new Set(["SKEIND_CORE", ...allFlags.map(({ name }) => toEnvironmentName(name))]);
   return Object.keys(environment).filter((name) => name.startsWith("SKEIND_") && !known.has(name));
 }
@@ -172,9 +172,9 @@ interface ResolvedFlag {
   readonly example: string;
 }
 
-function resolveFlag({ name, defaultValue }: Flag, given: Value, environment: Environment): ResolvedFlag {
+function resolveFlag({ name, defaultValue }: Flag, flagValue: Value, environment: Environment): ResolvedFlag {
   const example = defaultValue || metricsExample;
-  if (typeof given === "string") return { source: `--${name}`, value: given, example };
+  if (typeof flagValue === "string") return { source: `--${name}`, value: flagValue, example };
   const variable = toEnvironmentName(name);
   return { source: variable, value: environment[variable] ?? defaultValue, example };
 }
@@ -229,7 +229,7 @@ function badRequest(reason: string): SkeinError {
   return new SkeinError("BAD_REQUEST", { reason });
 }
 
-function helpText(): string {
+function formatHelp(): string {
   const rows = allFlags.flatMap(({ name, defaultValue, description }: Flag) => {
     const [first = "", ...more] = description.split("\n");
     const defaultSuffix = defaultValue === "" ? "" : ` (default ${defaultValue})`;

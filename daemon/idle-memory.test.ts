@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { idleMemoryCheck } from "./idle-memory.ts";
+import { createIdleMemoryCheck } from "./idle-memory.ts";
 
 /** Returns the action taken at each check, given the process's load and memory size in megabytes. */
 function actions(checks: string): string {
   let [state, done] = ["", [] as string[]];
-  const check = idleMemoryCheck({
+  const check = createIdleMemoryCheck({
     load: () => (state.startsWith("busy") ? 0.5 : 0.01),
     residentBytes: () => Number(state.slice(4)),
     setSaverMode: (isOn) => done.push(isOn ? "on" : "off"),

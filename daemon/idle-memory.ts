@@ -31,7 +31,7 @@ const growthMax = 1.05;
  * temporarily, because the mode would slow down a busy leader. A forced garbage collection is not used, because it
  * would pause the process.
  */
-export function idleMemoryCheck(memory: MemoryControl): () => void {
+export function createIdleMemoryCheck(memory: MemoryControl): () => void {
   let reducedBytes = 0;
   let checksLeft = 0;
   let idleChecks = 0;
@@ -65,7 +65,7 @@ const saverFlags = {
 } as const;
 
 export function reduceMemoryWhenIdle(): void {
-  const check = idleMemoryCheck({
+  const check = createIdleMemoryCheck({
     load: createLoadMeter(),
     residentBytes: () => process.memoryUsage.rss(),
     setSaverMode: (isOn) => setFlagsFromString(isOn ? saverFlags.on : saverFlags.off),

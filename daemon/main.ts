@@ -6,7 +6,7 @@ import { wait } from "../base/io/wait.ts";
 import { createLogger, type Logger } from "../node/log.ts";
 import { ActivatedSocket } from "./activated-socket.ts";
 import { serveError } from "./error-server.ts";
-import { parseFlags, unknownVariables } from "./flags.ts";
+import { findUnknownVariables, parseFlags } from "./flags.ts";
 import { configureGarbageCollector } from "./garbage-collector.ts";
 import { checkPlatform } from "./install/platform.ts";
 import type { Daemon } from "./start.ts";
@@ -29,7 +29,8 @@ async function main(): Promise<void> {
   }
   const { settings } = parsed;
   const log = createLogger({ level: settings.logLevel, now: Date.now, print: (line) => process.stdout.write(line) });
-  for (const variable of unknownVariables(process.env)) log.warn("ignoring unknown environment variable", { variable });
+  for (const variable of findUnknownVariables(process.env))
+    log.warn("ignoring unknown environment variable", { variable });
   const onFatalError = (error: unknown): void => exitWithError(log, error);
   process.on("uncaughtException", onFatalError);
   process.on("unhandledRejection", onFatalError);

@@ -37,7 +37,7 @@ export interface WorkerStartOptions {
 /** Returns a function that starts this node's worker with the given engine and data plane. */
 export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
   const { stateDir, engine, engineSocket, socket, dataplane, describe, clock, random, log, onFatal } = options;
-  const tlsOf = createTlsReader();
+  const readTlsDescription = createTlsReader();
   return async (context) => {
     const { nodeId, dataPathAddress } = context.identity();
     const worker = await createWorker({
@@ -64,7 +64,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       credentials: context.credentials,
       describe: async () => {
         const identity = context.identity();
-        const tls = await tlsOf(identity.root); // Await the TLS details before building the description, because the node's key may change while they are being parsed.
+        const tls = await readTlsDescription(identity.root); // Await the TLS details before building the description, because the node's key may change while they are being parsed.
         return { ...(await describe(identity)), tls };
       },
       onAssignments: (assignments) => {

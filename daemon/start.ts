@@ -5,17 +5,17 @@ import { realClock, realRandom } from "../base/io/real.ts";
 import { version } from "../base/version.ts";
 import { type Api, createApi } from "../manager/api/api.ts";
 import type { NodeDescription } from "../model/node/node.ts";
-import { extraSocketPaths, urlOf } from "../node/api/hosts.ts";
+import { formatHostUrl, getExtraSocketPaths } from "../node/api/hosts.ts";
 import { createLocalAuthenticator } from "../node/api/local-authenticator.ts";
-import { remoteLabel } from "../node/api/remote-label.ts";
+import { buildRemoteApiLabel } from "../node/api/remote-label.ts";
 import { checkHost } from "../node/host/check.ts";
-import { listeningPorts } from "../node/host/listening-ports.ts";
-import { hostNetworks } from "../node/host/networks.ts";
+import { listListeningPorts } from "../node/host/listening-ports.ts";
+import { listHostNetworks } from "../node/host/networks.ts";
 import type { Logger } from "../node/log.ts";
 import { type PublicIdentity, readIdentity, statePaths } from "../node/state/identity.ts";
 import { memoryDirectory } from "../node/state/memory-directory.ts";
 import { SwarmNode } from "../node/swarm/local-node.ts";
-import { readOnlyCaller, viewSocketOf } from "../worker/docker-socket.ts";
+import { getReadOnlySocketPath, readOnlyCaller } from "../worker/docker-socket.ts";
 import { DockerEngine } from "../worker/engine/docker/client.ts";
 import type { ActivatedSocket } from "./activated-socket.ts";
 import type { Settings } from "./flags.ts";
@@ -59,29 +59,29 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   await dataplane.start();
   const engine = new DockerEngine(engineSocket);
   const describeHost = async (identity?: PublicIdentity): Promise<NodeDescription> => {
-    const [description, listening] = await Promise.all([describe(engine), listeningPorts()]);
-    const engineLabels = { ...description.engineLabels, ...remoteLabel(settings, identity) };
+    const [description, listening] = await Promise.all([describe(engine), listListeningPorts()]);
+    const engineLabels = { ...description.engineLabels, ...buildRemoteApiLabel(settings, identity) };
     return {
       ...description,
       engineLabels,
       listening,
-      networks: hostNetworks(),
+      networks: listHostNetworks(),
       encryption: dataplane.encryption(),
       ...dataplane.underlay(identity?.dataPathAddress),
     };
   };
-  const common = { stateDir, engineSocket, log, clock: realClock, random: realRandom, onFatal };
+  const sharedOptions = { stateDir, engineSocket, log, clock: realClock, random: realRandom, onFatal };
   const parts: { api?: Api } = {};
   const node = new SwarmNode({
-    ...common,
+    ...sharedOptions,
     startWorker: createWorkerStarter({
-      ...common,
+      ...sharedOptions,
       socket,
       engine,
       dataplane: dataplane.current,
       describe: describeHost,
     }),
-    keepContainers: createContainerKeeper({ ...common, engine, dataplane: dataplane.current }),
+    keepContainers: createContainerKeeper({ ...sharedOptions, engine, dataplane: dataplane.current }),
     handle: (request, signal) =>
       parts.api?.handle(request, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
     defaults: {
@@ -96,13 +96,20 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   const api = createApi({ node, engineSocket, version, log, clock: realClock });
   parts.api = api;
   await hostCheck;
-  const extraSockets = extraSocketPaths(settings);
+  const extraSockets = getExtraSocketPaths(settings);
   const tcp = settings.hosts.filter((host) => host.kind === "tcp");
   if (tcp.length > 0) {
     // The remote API starts before the local socket is taken from systemd, so that a startup error can still be
     // reported on that socket. The module is imported lazily, because few nodes need it.
     const { serveRemoteApi } = await import("../node/api/remote-server.ts");
-    await serveRemoteApi({ ...common, hosts: tcp, tls: settings.tls, hasDashboard: settings.hasDashboard, api, node });
+    await serveRemoteApi({
+      ...sharedOptions,
+      hosts: tcp,
+      tls: settings.tls,
+      hasDashboard: settings.hasDashboard,
+      api,
+      node,
+    });
   }
   mkdirSync(dirname(socket), { recursive: true, mode: 0o755 });
   const systemdSocket = activatedSocket.take();
@@ -113,14 +120,14 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   }
   const authenticateLocal = createLocalAuthenticator(node);
   await api.listen(systemdSocket ?? socket, authenticateLocal);
-  await api.listen(activatedSocket.take() ?? viewSocketOf(socket), () => readOnlyCaller);
+  await api.listen(activatedSocket.take() ?? getReadOnlySocketPath(socket), () => readOnlyCaller);
   for (const path of extraSockets) await api.listen(path, authenticateLocal);
   const metrics =
     settings.metricsAddress === "" ? undefined : await serveMetrics(settings.metricsAddress, node, version);
-  const hosts = tcp.map(urlOf);
+  const hosts = tcp.map(formatHostUrl);
   log.info("API is listening", { version, socket, ...(hosts.length > 0 && { hosts }), stateDir, pid: process.pid });
   await node.resume();
-  log.info("skeind started", { ...summaryOf(node) });
+  log.info("skeind started", { ...summarizeNode(node) });
   return {
     async stop() {
       metrics?.close();
@@ -134,7 +141,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
   };
 }
 
-function summaryOf(node: SwarmNode): Record<string, unknown> {
+function summarizeNode(node: SwarmNode): Record<string, unknown> {
   const { local, role, nodeId, clusterId } = node.state();
   return { state: local, role, nodeId, clusterId };
 }

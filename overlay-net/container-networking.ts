@@ -192,15 +192,18 @@ function toLocalAttachment(
   overlays: readonly AttachedNetwork[],
 ): EngineAttachment {
   const { driverOptions } = attachment;
-  const common = { address: bareAddress(attachment.address), ...(driverOptions !== undefined && { driverOptions }) };
+  const baseAttachment = {
+    address: bareAddress(attachment.address),
+    ...(driverOptions !== undefined && { driverOptions }),
+  };
   const { id, name, local, options, subnet, gateway, internal } = network;
-  if (local === undefined) return { ...common, network: toPredefinedNetwork(name) };
+  if (local === undefined) return { ...baseAttachment, network: toPredefinedNetwork(name) };
   // The engine's DNS server responds before Skein's resolver does. Names that should resolve to a virtual IP must
   // therefore not be registered as aliases with the engine.
   const vipNames = overlays.flatMap((entry) => [task.serviceName, ...entry.attachment.aliases]);
   const labels = { ...network.labels, [networkOption.network]: id };
   return {
-    ...common,
+    ...baseAttachment,
     network: {
       name: getEngineName(network),
       ...local,

@@ -85,8 +85,10 @@ export function computeDesiredState(
   const networkItems = filterByKind(items, "network").filter((item) => item.vni !== 0);
   const endpoints = getEndpoints(items).filter((item) => item.nodeId !== self.nodeId);
   const services = filterByKind(items, "service");
-  const inner = getInnerMtu(underlayMtu, self);
-  const networks = networkItems.map((item) => [item.id, toDesiredNetwork(item, inner, endpoints, services)] as const);
+  const innerMtu = getInnerMtu(underlayMtu, self);
+  const networks = networkItems.map(
+    (item) => [item.id, toDesiredNetwork(item, innerMtu, endpoints, services)] as const,
+  );
   return {
     self,
     peers: filterByKind(items, "peer").filter((item) => item.nodeId !== self.nodeId),
@@ -116,21 +118,21 @@ function getEndpoints(items: readonly AssignmentItem[]): readonly EndpointItem[]
 
 function toDesiredNetwork(
   item: NetworkItem,
-  inner: number,
+  innerMtu: number,
   endpoints: readonly EndpointItem[],
   services: readonly ServiceItem[],
 ): DesiredNetwork {
   const requestedMtu = Number(item.options[mtuOption]);
   const remotes = endpoints.filter((endpoint) => endpoint.networkId === item.id);
-  const counterpart = createIpv6Mapper(item);
+  const toIpv6Address = createIpv6Mapper(item);
   return {
     id: item.id,
     name: item.name,
     vni: getVni(item),
     ...(isEncrypted(item) && { isEncrypted: true }),
-    mtu: requestedMtu > 0 ? requestedMtu : raiseMtuForIpv6(item, getOverlayMtu(inner, isEncrypted(item))),
+    mtu: requestedMtu > 0 ? requestedMtu : raiseMtuForIpv6(item, getOverlayMtu(innerMtu, isEncrypted(item))),
     remotes: remotes.map(({ address, dataPathAddress }) => {
-      const ipv6Address = counterpart(address);
+      const ipv6Address = toIpv6Address(address);
       return { address: bareAddress(address), dataPathAddress, ...(ipv6Address !== undefined && { ipv6Address }) };
     }),
     ...(item.ipv6 !== undefined && { ipv6: { addressing: item, isRouted: !item.internal } }),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { PortConfig } from "../model/service/spec.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
-import { awaitedPorts, isListening, parseListeningPorts } from "./awaited-ports.ts";
+import { getAwaitedPorts, isListening, parseListeningPorts } from "./awaited-ports.ts";
 import { sampleContainer, sampleTask } from "./test/sample.ts";
 
 const port = (TargetPort: number, more: Partial<PortConfig> = {}): PortConfig => {
@@ -11,7 +11,7 @@ const attached = (address: string) => [{ networkId: "n1", address, aliases: [] }
 
 describe("awaitedPorts", () => {
   const web = { attachments: attached("10.0.1.5/24") };
-  const cases: readonly [string, Partial<TaskItem>, readonly number[], ReturnType<typeof awaitedPorts>][] = [
+  const cases: readonly [string, Partial<TaskItem>, readonly number[], ReturnType<typeof getAwaitedPorts>][] = [
     ["waits for all published ports", { ports: [port(80), port(443)] }, [9000], { ports: [80, 443], all: true }],
     ["waits for a host-mode port", { ports: [port(80, { PublishMode: "host" })] }, [], { ports: [80], all: true }],
     ["UDP is not waited for", { ports: [port(53, { Protocol: "udp" })] }, [], undefined],
@@ -27,7 +27,7 @@ describe("awaitedPorts", () => {
     ["a job", { ports: [port(80)], desiredState: "complete" }, [80], undefined],
   ];
   test.each(cases)("%s", (_, task, exposedPorts, expected) => {
-    expect(awaitedPorts(sampleTask("t1", task), sampleContainer({ exposedPorts }))).toEqual(expected);
+    expect(getAwaitedPorts(sampleTask("t1", task), sampleContainer({ exposedPorts }))).toEqual(expected);
   });
 });
 

@@ -13,7 +13,7 @@ export interface AwaitedPorts {
  * task through the data plane, or if its ports are unknown. An image's exposed ports are only a hint, because many
  * images list ports that the application opens only in certain configurations.
  */
-export function awaitedPorts(task: TaskItem, { exposedPorts = [] }: ContainerStatus): AwaitedPorts | undefined {
+export function getAwaitedPorts(task: TaskItem, { exposedPorts = [] }: ContainerStatus): AwaitedPorts | undefined {
   const isJob = task.desiredState === "complete";
   const isOnEngine = task.attachments.length > 0 && task.attachments.every(({ address }) => address === "");
   const bypassesDataPlane = isOnEngine && !task.ports.some(({ PublishMode }) => PublishMode === "ingress");

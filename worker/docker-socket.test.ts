@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Mount, TaskSpec } from "../model/service/spec.ts";
-import { viewSocketOf, withDockerSocket } from "./docker-socket.ts";
+import { getReadOnlySocketPath, withDockerSocket } from "./docker-socket.ts";
 
 const bind = (Source: string): Mount => ({ Type: "bind", Source, Target: "/var/run/docker.sock", ReadOnly: true });
 
@@ -27,5 +27,5 @@ test("mounts the read-only API socket with a read-only bind mount, so that conta
 });
 
 test("derives the read-only socket's path from a custom socket name", () => {
-  expect(viewSocketOf("/tmp/api")).toBe("/tmp/api.view");
+  expect(getReadOnlySocketPath("/tmp/api")).toBe("/tmp/api.view");
 });

@@ -11,7 +11,7 @@ export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   if (Mounts === undefined || keepsEngineSocket(Labels)) return spec;
   // With a writable mount, root in the container could change the socket's permissions on the host.
   const replacement = usesReadOnlySocket(Labels)
-    ? { Source: viewSocketOf(socket), ReadOnly: true }
+    ? { Source: getReadOnlySocketPath(socket), ReadOnly: true }
     : { Source: socket };
   const replaceSocket = (mount: Mount): Mount =>
     mount.Type === "bind" && isDockerSocket(normalizePath(mount.Source ?? "")) ? { ...mount, ...replacement } : mount;
@@ -32,7 +32,7 @@ function normalizePath(path: string): string {
  * Returns the path of the read-only API socket, such as "api.view" for "api.sock". ".view" has the same length as
  * ".sock", because the kernel limits the length of socket paths.
  */
-export function viewSocketOf(socket: string): string {
+export function getReadOnlySocketPath(socket: string): string {
   return `${socket.replace(/\.sock$/, "")}.view`;
 }
 

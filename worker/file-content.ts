@@ -26,7 +26,7 @@ export function renderContent(
   assignments: Assignments,
 ): FileContent {
   const data = atob(item.data);
-  if (item.template !== true) return { bytes: bytesOf(data), isSecret: item.kind === "secret" };
+  if (item.template !== true) return { bytes: fromByteString(data), isSecret: item.kind === "secret" };
   // Templates are expanded on strings with one character per byte, because Go strings are byte sequences and binary
   // data must be preserved.
   let isSecret = item.kind === "secret";
@@ -40,9 +40,9 @@ export function renderContent(
     config: (target: Value) => readByTarget("config", requireString("config", target), task, assignments),
     env: (name: Value) => variables.get(requireString("env", name)) ?? "",
   };
-  const context = byteStrings(createTemplateContext(task, node));
+  const context = toByteStringStruct(createTemplateContext(task, node));
   const text = expandText(`${item.kind} ${item.name}`, data, context, functions);
-  return { bytes: bytesOf(text), isSecret };
+  return { bytes: fromByteString(text), isSecret };
 }
 
 /** Returns the data of the task's secret or config with that target. Nested templates are not expanded. */
@@ -55,8 +55,8 @@ function readByTarget(
   const { Secrets = [], Configs = [] } = task.spec.ContainerSpec;
   const id =
     kind === "secret"
-      ? Secrets.find(({ File }) => byteString(File.Name) === target)?.SecretID
-      : Configs.find(({ File }) => File !== undefined && byteString(File.Name) === target)?.ConfigID;
+      ? Secrets.find(({ File }) => toByteString(File.Name) === target)?.SecretID
+      : Configs.find(({ File }) => File !== undefined && toByteString(File.Name) === target)?.ConfigID;
   if (id === undefined) throw invalid(`template: ${kind} target ${target} not found`);
   const item = assignments.get(`${kind}/${id}`);
   if (item?.kind !== "secret" && item?.kind !== "config") throw new SkeinError("NOT_FOUND", { kind, name: target });
@@ -69,32 +69,32 @@ function parseEnvironment(entries: readonly string[]): ReadonlyMap<string, strin
     .filter((entry) => entry.includes("="))
     .map((entry) => {
       const equals = entry.indexOf("=");
-      return [byteString(entry.slice(0, equals)), byteString(entry.slice(equals + 1))] as const;
+      return [toByteString(entry.slice(0, equals)), toByteString(entry.slice(equals + 1))] as const;
     });
   return new Map(pairs.toReversed());
 }
 
-function byteStrings(context: Struct): Struct {
+function toByteStringStruct(context: Struct): Struct {
   return Object.fromEntries(Object.entries(context).map(([name, value]) => [name, toByteStrings(value)]));
 }
 
 function toByteStrings(value: Value): Value {
-  if (typeof value === "string") return byteString(value);
+  if (typeof value === "string") return toByteString(value);
   if (value instanceof Map) {
     return new Map(
-      [...(value as ReadonlyMap<string, Value>)].map(([key, one]) => [byteString(key), toByteStrings(one)]),
+      [...(value as ReadonlyMap<string, Value>)].map(([key, one]) => [toByteString(key), toByteStrings(one)]),
     );
   }
-  return typeof value === "object" ? byteStrings(value as Struct) : value; // The cast is safe because every object that is not a map is a struct.
+  return typeof value === "object" ? toByteStringStruct(value as Struct) : value; // The cast is safe because every object that is not a map is a struct.
 }
 
 /** Encodes the string as UTF-8, with one character per byte. */
-function byteString(text: string): string {
+function toByteString(text: string): string {
   return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("");
 }
 
 /** Avoids Uint8Array.from, which is so slow that large configs would block the worker's heartbeats for seconds. */
-function bytesOf(text: string): Uint8Array {
+function fromByteString(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let at = 0; at < text.length; at += 1) bytes[at] = text.charCodeAt(at);
   return bytes;

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { LeaderSearch } from "./leader-search.ts";
 
-const randomOf = (fraction: number) => ({ fraction: () => fraction });
+const createFixedRandom = (fraction: number) => ({ fraction: () => fraction });
 
 /** Returns the addresses of all managers that are dialed at time `now`. */
-function dialedAt(leaderSearch: LeaderSearch, now: number): string[] {
+function getDialedAddresses(leaderSearch: LeaderSearch, now: number): string[] {
   const addresses: string[] = [];
   for (;;) {
     const { dial } = leaderSearch.next(now);
@@ -14,7 +14,7 @@ function dialedAt(leaderSearch: LeaderSearch, now: number): string[] {
 }
 
 function searching(known: readonly string[], fraction = 0): LeaderSearch {
-  const leaderSearch = new LeaderSearch(known, randomOf(fraction));
+  const leaderSearch = new LeaderSearch(known, createFixedRandom(fraction));
   leaderSearch.begin(0);
   return leaderSearch;
 }
@@ -26,7 +26,7 @@ describe("dial order", () => {
       [0.5, ["b", "c", "a"]],
     ] as const) {
       const leaderSearch = searching(["a", "b", "c"], fraction);
-      expect([0, 199, 200, 399, 400, 900].map((now) => dialedAt(leaderSearch, now))).toEqual([
+      expect([0, 199, 200, 399, 400, 900].map((now) => getDialedAddresses(leaderSearch, now))).toEqual([
         [order[0]],
         [],
         [order[1]],
@@ -42,10 +42,10 @@ describe("dial order", () => {
       [0.25, 50],
       [0.75, 150],
     ] as const) {
-      const leaderSearch = new LeaderSearch(["a", "b"], randomOf(fraction));
+      const leaderSearch = new LeaderSearch(["a", "b"], createFixedRandom(fraction));
       leaderSearch.begin(0, 200);
       expect(leaderSearch.next(0)).toEqual({ wakeAt: from });
-      expect(dialedAt(leaderSearch, from)).toHaveLength(1);
+      expect(getDialedAddresses(leaderSearch, from)).toHaveLength(1);
     }
   });
 
@@ -60,7 +60,7 @@ describe("dial order", () => {
       leaderSearch.markFailed("a", 5_000);
       left.push(0, ...draws);
       leaderSearch.begin(5_000);
-      expect(dialedAt(leaderSearch, 5_000)).toEqual([first]);
+      expect(getDialedAddresses(leaderSearch, 5_000)).toEqual([first]);
     }
   });
 
@@ -72,52 +72,57 @@ describe("dial order", () => {
       [6_000, 3_000, 12_000],
       [15_000, 4_000, 30_000],
     ] as const) {
-      const leaderSearch = new LeaderSearch(["a", "b"], randomOf(0));
+      const leaderSearch = new LeaderSearch(["a", "b"], createFixedRandom(0));
       leaderSearch.begin(0, spreadMs);
       expect(leaderSearch.next(0).dial).toEqual({ address: "a", timeoutMs });
-      expect([staggerMs - 1, staggerMs].map((now) => dialedAt(leaderSearch, now))).toEqual([[], ["b"]]);
+      expect([staggerMs - 1, staggerMs].map((now) => getDialedAddresses(leaderSearch, now))).toEqual([[], ["b"]]);
     }
   });
 
   test("tries the next manager immediately when the attempt to the first manager fails", () => {
     const leaderSearch = searching(["a", "b"]);
-    expect(dialedAt(leaderSearch, 0)).toEqual(["a"]);
+    expect(getDialedAddresses(leaderSearch, 0)).toEqual(["a"]);
     leaderSearch.markFailed("a", 3);
-    expect(dialedAt(leaderSearch, 3)).toEqual(["b"]);
+    expect(getDialedAddresses(leaderSearch, 3)).toEqual(["b"]);
   });
 
   test("makes no connection attempt until a manager address is known", () => {
     const leaderSearch = searching([], 0.9);
     expect(leaderSearch.next(0)).toEqual({ wakeAt: Number.POSITIVE_INFINITY });
     leaderSearch.hint("x");
-    expect(dialedAt(leaderSearch, 1)).toEqual(["x"]);
+    expect(getDialedAddresses(leaderSearch, 1)).toEqual(["x"]);
   });
 
   test("tries a confirmed leader first, and delays the attempts to other managers", () => {
-    const leaderSearch = new LeaderSearch(["a", "b"], randomOf(0));
+    const leaderSearch = new LeaderSearch(["a", "b"], createFixedRandom(0));
     leaderSearch.confirmLeader("b");
     leaderSearch.begin(0);
-    expect([0, 1_499, 1_500, 2_000].map((now) => dialedAt(leaderSearch, now))).toEqual([["b"], [], ["a"], []]);
+    expect([0, 1_499, 1_500, 2_000].map((now) => getDialedAddresses(leaderSearch, now))).toEqual([
+      ["b"],
+      [],
+      ["a"],
+      [],
+    ]);
     leaderSearch.markFailed("b", 2_000);
-    expect([2_100, 2_300, 2_500].map((now) => dialedAt(leaderSearch, now))).toEqual([["b"], [], []]);
+    expect([2_100, 2_300, 2_500].map((now) => getDialedAddresses(leaderSearch, now))).toEqual([["b"], [], []]);
   });
 
   test("tries the leader that a follower redirected to next, even if its address was unknown", () => {
     const leaderSearch = searching(["a", "b"]);
-    dialedAt(leaderSearch, 0);
+    getDialedAddresses(leaderSearch, 0);
     leaderSearch.hint("x");
     leaderSearch.markFailed("a", 5);
-    expect(dialedAt(leaderSearch, 5)).toEqual(["x"]);
+    expect(getDialedAddresses(leaderSearch, 5)).toEqual(["x"]);
   });
 
   test("does not dial a manager that already has a pending attempt or an open session", () => {
     const leaderSearch = searching(["a"]);
-    dialedAt(leaderSearch, 0);
+    getDialedAddresses(leaderSearch, 0);
     leaderSearch.hint("a");
-    expect(dialedAt(leaderSearch, 5_000)).toEqual([]);
+    expect(getDialedAddresses(leaderSearch, 5_000)).toEqual([]);
     leaderSearch.markConnected(5_000);
     leaderSearch.begin(9_000);
-    expect(dialedAt(leaderSearch, 9_000)).toEqual([]);
+    expect(getDialedAddresses(leaderSearch, 9_000)).toEqual([]);
   });
 
   test("does not loop between two managers that redirect to each other", () => {
@@ -125,7 +130,7 @@ describe("dial order", () => {
     const other = { a: "b", b: "a" } as Readonly<Record<string, string>>;
     let dials = 0;
     for (let now = 0; now < 1_000; now += 1) {
-      for (const address of dialedAt(leaderSearch, now)) {
+      for (const address of getDialedAddresses(leaderSearch, now)) {
         dials += 1;
         leaderSearch.markFailed(address, now);
         leaderSearch.hint(other[address] ?? "");
@@ -136,11 +141,11 @@ describe("dial order", () => {
 
   test("tries the previous leader last after losing the session with it", () => {
     const leaderSearch = searching(["a", "b", "c"]);
-    dialedAt(leaderSearch, 0);
+    getDialedAddresses(leaderSearch, 0);
     leaderSearch.markConnected(1);
     leaderSearch.markFailed("a", 60_000);
     leaderSearch.begin(60_000);
-    expect([0, 200, 400].flatMap((later) => dialedAt(leaderSearch, 60_000 + later))).toEqual(["b", "c", "a"]);
+    expect([0, 200, 400].flatMap((later) => getDialedAddresses(leaderSearch, 60_000 + later))).toEqual(["b", "c", "a"]);
   });
 
   test("adopts the leader's manager list unless it is empty", () => {
@@ -148,7 +153,7 @@ describe("dial order", () => {
     leaderSearch.setManagers([]);
     expect(leaderSearch.known).toEqual(["a"]);
     leaderSearch.setManagers(["b", "c"]);
-    expect([0, 200, 400].flatMap((now) => dialedAt(leaderSearch, now))).toEqual(["b", "c"]);
+    expect([0, 200, 400].flatMap((now) => getDialedAddresses(leaderSearch, now))).toEqual(["b", "c"]);
   });
 });
 
@@ -161,7 +166,7 @@ describe("backoff", () => {
       const { wakeAt } = leaderSearch.next(now);
       const pause = wakeAt - now;
       now = wakeAt;
-      expect(dialedAt(leaderSearch, now)).toEqual(["a"]);
+      expect(getDialedAddresses(leaderSearch, now)).toEqual(["a"]);
       return pause;
     });
   }
@@ -250,7 +255,7 @@ describe("when the leader's host disappears", () => {
         ["old", "follower", "next"],
         ["next", "old", "follower"],
       ]) {
-        const found = search(new LeaderSearch(order, randomOf(fraction)), createHosts(electedAt), 0);
+        const found = search(new LeaderSearch(order, createFixedRandom(fraction)), createHosts(electedAt), 0);
         expect(found - electedAt).toBeLessThanOrEqual(600);
       }
     }
@@ -259,7 +264,7 @@ describe("when the leader's host disappears", () => {
   test.each(fractions)(
     "finds the new leader just as quickly when the old session had already ended (random value %d)",
     (fraction) => {
-      const leaderSearch = new LeaderSearch(["old", "follower", "next"], randomOf(fraction));
+      const leaderSearch = new LeaderSearch(["old", "follower", "next"], createFixedRandom(fraction));
       const alone: Host = () => ({ afterMs: 20, says: "welcome" });
       leaderSearch.markConnected(search(leaderSearch, { old: alone, follower: alone, next: alone }, 0));
       for (const address of ["old", "follower", "next"]) leaderSearch.markCanceled(address, 100_000);
@@ -271,6 +276,6 @@ describe("when the leader's host disappears", () => {
   test("finds the only live manager among six dead managers within one round of dials", () => {
     const names = ["d1", "d2", "d3", "d4", "d5", "d6"];
     const hosts: Record<string, Host> = { live: () => ({ afterMs: 20, says: "welcome" }) };
-    expect(search(new LeaderSearch([...names, "live"], randomOf(0)), hosts, 0)).toBe(6 * 200 + 20);
+    expect(search(new LeaderSearch([...names, "live"], createFixedRandom(0)), hosts, 0)).toBe(6 * 200 + 20);
   });
 });

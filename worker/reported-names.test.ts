@@ -10,32 +10,36 @@ const standalone: TaskItem = { ...task, spec: { ...task.spec, Runtime: "attachme
 
 test("reports that the container has started, with its hostname, before its ports are open", () => {
   const container = { hostname: "peer1", exposedPorts: [80] };
-  expect(reportsOf(task, container, { state: "starting" })).toMatchObject([
+  expect(collectReports(task, container, { state: "starting" })).toMatchObject([
     { state: "starting", isStarted: true, hostname: "peer1" },
   ]);
 });
 
 test("does not report the container as started until its health check has passed", () => {
-  expect(reportsOf(task, { health: "starting", exposedPorts: [80] }, { state: "starting" })).toEqual([]);
+  expect(collectReports(task, { health: "starting", exposedPorts: [80] }, { state: "starting" })).toEqual([]);
 });
 
 test("reports the hostname of a running task once if an older version did not report it", () => {
-  expect(reportsOf(task, { hostname: "peer1" })).toMatchObject([{ state: "running", hostname: "peer1" }]);
+  expect(collectReports(task, { hostname: "peer1" })).toMatchObject([{ state: "running", hostname: "peer1" }]);
 });
 
 test("sends no hostname report when the hostname is unknown or is the short container ID, or when the task has no network", () => {
-  expect(reportsOf(task, { hostname: "c1" })).toEqual([]);
-  expect(reportsOf(task, {}, { hostname: "peer1" })).toEqual([]);
-  expect(reportsOf(sampleTask("t1"), { hostname: "peer1" })).toEqual([]);
+  expect(collectReports(task, { hostname: "c1" })).toEqual([]);
+  expect(collectReports(task, {}, { hostname: "peer1" })).toEqual([]);
+  expect(collectReports(sampleTask("t1"), { hostname: "peer1" })).toEqual([]);
 });
 
 test("reports the new name of a renamed standalone container only once", () => {
-  const reports = reportsOf(standalone, { name: "new", hostname: "ledger" }, { containerName: "old" });
+  const reports = collectReports(standalone, { name: "new", hostname: "ledger" }, { containerName: "old" });
   expect(reports).toMatchObject([{ state: "running", containerName: "new", hostname: "ledger" }]);
 });
 
 /** Returns the reports that the worker makes after the `last` report, until it waits or acts. */
-function reportsOf(item: TaskItem, container: Partial<ContainerStatus>, last: Partial<TaskReport> = {}): NewReport[] {
+function collectReports(
+  item: TaskItem,
+  container: Partial<ContainerStatus>,
+  last: Partial<TaskReport> = {},
+): NewReport[] {
   const path = { ready: true, since: 0 };
   const context = {
     item,

@@ -4,7 +4,7 @@ import { times } from "../base/limit.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
 import { drainTimeoutMs } from "../model/task/drain.ts";
 import { type TaskState, taskStates } from "../model/task/task.ts";
-import { type AwaitedPorts, awaitedPorts } from "./awaited-ports.ts";
+import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
 import { findReportedNames, hasUnreportedNames } from "./reported-names.ts";
 
@@ -92,7 +92,7 @@ export function nextStep(context: TaskContext, now: MonotonicTime): Step {
   if (context.item?.spec.Runtime === "attachment") return stepStandalone(context, context.item, now);
   if (context.isUnassigned || context.item === undefined) return stepRemove(context, now);
   const { desiredState } = context.item;
-  const state = stateOf(context);
+  const state = getReportedState(context);
   // A terminated task stays terminated. If a user restarts its container, the container is stopped again.
   if (taskStates[state] > taskStates.running)
     return isContainerRunning(context) ? stepStop(context, now, "wanted") : idle;
@@ -120,7 +120,7 @@ export function nextStep(context: TaskContext, now: MonotonicTime): Step {
  */
 function stepStandalone(context: TaskContext, { desiredState }: TaskItem, now: MonotonicTime): Step {
   if (context.isUnassigned) return { do: "forget" };
-  const state = stateOf(context);
+  const state = getReportedState(context);
   if (taskStates[state] > taskStates.running) return idle;
   if (desiredState === "shutdown" || desiredState === "remove")
     return reportStatus(context, { state: "shutdown", message: "shutdown" });
@@ -137,7 +137,7 @@ function stepStandalone(context: TaskContext, { desiredState }: TaskItem, now: M
 
 /** Returns the report for a task that cannot continue: "rejected" if it never started, and otherwise "failed". */
 export function failureReport(context: TaskContext, error: string): NewReport {
-  const state = taskStates[stateOf(context)] < taskStates.starting ? "rejected" : "failed";
+  const state = taskStates[getReportedState(context)] < taskStates.starting ? "rejected" : "failed";
   return buildReport(context, { state, message: context.report?.message ?? "", error });
 }
 
@@ -176,7 +176,7 @@ function stepStarting(context: TaskContext, now: MonotonicTime): Step {
   if (container.health === "starting") return idle;
   // A task receives traffic once it is reported as running, so wait for its ports first. This is skipped if the
   // container has a health check, which is a better readiness signal.
-  const ports = context.item && awaitedPorts(context.item, container);
+  const ports = context.item && getAwaitedPorts(context.item, container);
   if (container.health === "none" && ports !== undefined && context.listens !== true) {
     // Report the start before waiting for the ports, so that DNS records are published. Clustered applications resolve
     // their own name and their peers before they listen.
@@ -220,14 +220,14 @@ function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgres
     const { overdueSince: _, ...others } = stop;
     return { do: "signal", signal: container?.stopSignal ?? "SIGTERM", stop: { ...others, signaledAt: now } };
   }
-  const killAt = stop.killedAt === undefined ? stop.signaledAt + graceMs(context) : stop.killedAt + killAgainMs;
+  const killAt = stop.killedAt === undefined ? stop.signaledAt + getStopGraceMs(context) : stop.killedAt + killAgainMs;
   if (now < killAt) return { do: "wait", until: killAt };
   return { do: "signal", signal: "SIGKILL", stop: { ...stop, killedAt: now, overdueSince: stop.overdueSince ?? now } };
 }
 
 /** Waits until no load balancer uses the container, then schedules the stop signal so that requests in flight can finish. */
 function drain(context: TaskContext, stop: StopProgress, now: MonotonicTime): Step {
-  const isServing = stop.because === "wanted" && stateOf(context) === "running";
+  const isServing = stop.because === "wanted" && getReportedState(context) === "running";
   const isStillBalanced = isServing && !context.isUnassigned && context.item?.isDraining === true;
   const deadline = stop.since + (isStillBalanced ? drainWaitMs : dataPlaneStopWaitMs);
   if ((isStillBalanced || !context.path.ready) && now < deadline) return { do: "wait", until: deadline };
@@ -236,7 +236,7 @@ function drain(context: TaskContext, stop: StopProgress, now: MonotonicTime): St
 
 /** Returns the updated stop progress after the engine failed to deliver a signal to the container. */
 export function afterFailedSignal(context: TaskContext, stop: StopProgress, now: MonotonicTime): StopProgress {
-  const graceLeftMs = stop.signaledAt === undefined ? graceMs(context) : 0;
+  const graceLeftMs = stop.signaledAt === undefined ? getStopGraceMs(context) : 0;
   return { ...stop, overdueSince: stop.overdueSince ?? now + graceLeftMs };
 }
 
@@ -259,7 +259,7 @@ function waitForDataPlane(context: TaskContext, now: MonotonicTime): Step {
 }
 
 function reportExit(context: TaskContext, container: ContainerStatus): Step {
-  const cause = causeOf(context, container);
+  const cause = getExitCause(context, container);
   if (container.exitCode === 0 && cause === "")
     return reportStatus(context, { state: "complete", message: "finished" });
   const exit = `task: non-zero exit (${container.exitCode})`;
@@ -269,7 +269,7 @@ function reportExit(context: TaskContext, container: ContainerStatus): Step {
   return reportStatus(context, { state: "failed", message, error });
 }
 
-function causeOf(context: TaskContext, container: ContainerStatus): string {
+function getExitCause(context: TaskContext, container: ContainerStatus): string {
   if (context.stop?.because === "unhealthy") return context.stop.cause ?? "dockerexec: unhealthy container";
   // The engine sets this flag if any process in the container was OOM-killed. Exit code 0 means that the container
   // recovered.
@@ -293,11 +293,11 @@ function isContainerRunning(context: TaskContext): boolean {
   return context.container?.state === "running";
 }
 
-function stateOf(context: TaskContext): TaskState {
+function getReportedState(context: TaskContext): TaskState {
   return context.report?.state ?? "assigned";
 }
 
-function graceMs(context: TaskContext): number {
+function getStopGraceMs(context: TaskContext): number {
   const nanos = context.item?.spec.ContainerSpec.StopGracePeriod;
   return nanos === undefined ? times.stopGraceMs : nanos / nanosPerMs;
 }

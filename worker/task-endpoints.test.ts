@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
 import { type AssignmentItem, getItemKey } from "../model/task/assignment.ts";
-import { publishedWithoutNetwork } from "./task-endpoints.ts";
+import { findPublishedTasksWithoutOverlay } from "./task-endpoints.ts";
 import { taskWith } from "./test/sample.ts";
 
 test("selects only tasks without a network whose service publishes a port", () => {
@@ -21,6 +21,6 @@ test("selects only tasks without a network whose service publishes a port", () =
     backends,
   } as const;
   const items: AssignmentItem[] = [alone, silent, { ...connected, attachments }, port];
-  const found = publishedWithoutNetwork(new Map(items.map((item) => [getItemKey(item), item])));
+  const found = findPublishedTasksWithoutOverlay(new Map(items.map((item) => [getItemKey(item), item])));
   expect(found.map(({ id }) => id)).toEqual([alone.id]);
 });

@@ -8,7 +8,7 @@ import type { ContainerEndpoint, ContainerNetwork } from "./container.ts";
  * network may be connected to the gateway network later or not at all, so the gateway network is required only if the
  * container was created on it.
  */
-export function requiredNetworks(
+export function getRequiredNetworks(
   task: TaskItem,
   { attachments }: ContainerNetworking,
   { mode }: ContainerNetwork,
@@ -28,7 +28,7 @@ function usesSkeinDriver({ network }: EngineAttachment): boolean {
  * them. That is the case for Docker's built-in drivers, which may assign a different address, and for interface
  * sysctls, which are applied only when the container starts.
  */
-export function reconnectionsOf(
+export function planReconnections(
   task: TaskItem,
   { attachments, gateway }: ContainerNetworking,
   disconnected: readonly string[],
@@ -82,7 +82,7 @@ export function findInterfaceFault(
  * Returns this node's tasks that have no overlay network and whose service publishes a port. If such a task started
  * before the port was published, its container is not connected to the gateway network yet.
  */
-export function publishedWithoutNetwork(assignments: Assignments): readonly TaskItem[] {
+export function findPublishedTasksWithoutOverlay(assignments: Assignments): readonly TaskItem[] {
   const items = [...assignments.values()];
   const served = new Set(
     items.flatMap((item) => (item.kind === "port" ? item.backends.map(({ taskId }) => taskId) : [])),

@@ -1,18 +1,18 @@
 import { expect, test } from "vitest";
-import { formatVolume, isDeviceReference, matchesRequest, requestedVolume } from "./volume-options.ts";
+import { formatVolume, getRequestedVolume, isDeviceReference, matchesRequest } from "./volume-options.ts";
 
 const nfs = { type: "nfs", device: ":/data", o: "addr=192.0.2.7,rw,nfsvers=4" };
 const volume = (options: Record<string, string>, driver = "local") => ({ driver, options });
 
 test("accepts any existing volume for a mount without options", () => {
   const mount = { Type: "volume", Source: "data", Target: "/data" } as const;
-  expect(requestedVolume(mount)).toBe(undefined);
-  expect(requestedVolume({ ...mount, VolumeOptions: { Labels: { a: "b" } } })).toBe(undefined);
-  expect(requestedVolume({ ...mount, VolumeOptions: { DriverConfig: {} } })).toBe(undefined);
-  expect(requestedVolume({ ...mount, Type: "bind", VolumeOptions: { DriverConfig: { Options: nfs } } })).toBe(
+  expect(getRequestedVolume(mount)).toBe(undefined);
+  expect(getRequestedVolume({ ...mount, VolumeOptions: { Labels: { a: "b" } } })).toBe(undefined);
+  expect(getRequestedVolume({ ...mount, VolumeOptions: { DriverConfig: {} } })).toBe(undefined);
+  expect(getRequestedVolume({ ...mount, Type: "bind", VolumeOptions: { DriverConfig: { Options: nfs } } })).toBe(
     undefined,
   );
-  expect(requestedVolume({ ...mount, VolumeOptions: { DriverConfig: { Options: nfs } } })).toEqual(volume(nfs, ""));
+  expect(getRequestedVolume({ ...mount, VolumeOptions: { DriverConfig: { Options: nfs } } })).toEqual(volume(nfs, ""));
 });
 
 test.each([

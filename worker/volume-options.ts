@@ -13,7 +13,7 @@ interface Volume {
 }
 
 /** Returns the driver and options that a mount requests, or undefined if it accepts any volume with that name. */
-export function requestedVolume({ Type, Source = "", VolumeOptions }: Mount): Volume | undefined {
+export function getRequestedVolume({ Type, Source = "", VolumeOptions }: Mount): Volume | undefined {
   const { Name: driver = "", Options: options = {} } = VolumeOptions?.DriverConfig ?? {};
   if (Type !== "volume" || Source === "" || (driver === "" && Object.keys(options).length === 0)) return undefined;
   return { driver, options };
@@ -21,12 +21,13 @@ export function requestedVolume({ Type, Source = "", VolumeOptions }: Mount): Vo
 
 /** Whether the volume has the requested driver and options, ignoring order and equivalent spellings. */
 export function matchesRequest(volume: Volume, requested: Volume): boolean {
-  if (requested.driver !== "" && driverName(requested.driver) !== driverName(volume.driver)) return false;
+  if (requested.driver !== "" && normalizeDriverName(requested.driver) !== normalizeDriverName(volume.driver))
+    return false;
   if (Object.keys(requested.options).length === 0) return true;
   // The engine does not know the options of a plugin volume that was created on another node, so they cannot be
   // compared.
   if (volume.driver !== "local" && Object.keys(volume.options).length === 0) return true;
-  return canonical(volume.options) === canonical(requested.options);
+  return canonicalizeOptions(volume.options) === canonicalizeOptions(requested.options);
 }
 
 /**
@@ -57,21 +58,25 @@ function isSecret(key: string): boolean {
 }
 
 /** The engine adds the `latest` tag to an untagged plugin name. */
-function driverName(name: string): string {
+function normalizeDriverName(name: string): string {
   return name.replace(/:latest$/, "");
 }
 
-function canonical(options: Labels): string {
+function canonicalizeOptions(options: Labels): string {
   const pairs = Object.entries(options).flatMap(([key, value]) => {
     const normalized =
-      key === "o" ? mountOptions(value) : key === "device" ? value.replace(/(?<=[^/:])\/+$/, "") : value.trim();
+      key === "o"
+        ? normalizeMountOptions(value)
+        : key === "device"
+          ? value.replace(/(?<=[^/:])\/+$/, "")
+          : value.trim();
     return normalized === "" ? [] : [`${key}=${normalized}`];
   });
   return JSON.stringify(pairs.sort());
 }
 
 /** Normalizes mount options. As in mount(8), the last value of an option wins, and defaults can be omitted. */
-function mountOptions(text: string): string {
+function normalizeMountOptions(text: string): string {
   const parts = new Map<string, string>();
   for (const part of text.split(",").map((one) => one.trim())) {
     const at = part.indexOf("=");

@@ -15,10 +15,10 @@ export function parsePublishOn(labels: Labels): readonly string[] | undefined {
 
 /** Returns whether every entry is an address or subnet, and therefore safe to use in nftables rules. */
 export function isValidPublishOn(text: string): boolean {
-  return text.split(",").every((part) => isBlock(part.trim()));
+  return text.split(",").every((part) => isAddressOrSubnet(part.trim()));
 }
 
-function isBlock(text: string): boolean {
+function isAddressOrSubnet(text: string): boolean {
   return text.length <= limits.addressLengthMax && (isIpv4Block(text) || isIpv6Block(text));
 }
 

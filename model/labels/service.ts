@@ -70,7 +70,7 @@ export const takePortsLabel = "skein.take-ports";
 
 /** Returns whether the label is a Skein service label. */
 export function isServiceLabel(label: string): boolean {
-  return rules.has(label) || checkedElsewhere.includes(label);
+  return rules.has(label) || labelsValidatedElsewhere.includes(label);
 }
 
 /** Throws INVALID for a `skein.*` label with an unknown name or an invalid value. */
@@ -79,8 +79,8 @@ export function validateServiceLabels(labels: Labels): void {
     const rule = rules.get(label);
     if (label.startsWith(skeinLabelPrefix)) validateLabelLength(`label ${label}`, value, rule?.lengthMax);
     if (rule !== undefined && !rule.accepts(value)) throw invalid(`label ${label}: "${value}" is not ${rule.expected}`);
-    if (rule !== undefined || !label.startsWith(skeinLabelPrefix) || checkedElsewhere.includes(label)) continue;
-    const names = [...rules.keys(), ...checkedElsewhere].sort();
+    if (rule !== undefined || !label.startsWith(skeinLabelPrefix) || labelsValidatedElsewhere.includes(label)) continue;
+    const names = [...rules.keys(), ...labelsValidatedElsewhere].sort();
     throw invalid(`label ${label} is unknown; valid labels are ${names.join(", ")}`);
   }
   const onLost = labels[labelNames.onLost];
@@ -153,7 +153,7 @@ const rules: ReadonlyMap<string, Rule> = new Map(
 /** The prefix reserved for Skein's labels. An unknown label with this prefix is treated as a typo. */
 export const skeinLabelPrefix = "skein.";
 /** Labels that are validated elsewhere, because their valid values depend on other parts of the spec. */
-const checkedElsewhere: readonly string[] = [
+const labelsValidatedElsewhere: readonly string[] = [
   ...affinityLabels,
   ...autoscaleLabels,
   ...scheduleLabels,

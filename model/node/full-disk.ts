@@ -2,7 +2,7 @@ import type { Node } from "./node.ts";
 
 /** Returns the node's directories whose disk has no space or no inodes left. The list is empty on a healthy node. */
 export function getExhaustedDirectories({ description, fullLogDirectory }: Node): readonly string[] {
-  const reported = description?.exhaustedDisks ?? none;
+  const reported = description?.exhaustedDisks ?? noDirectories;
   if (fullLogDirectory === undefined) return reported;
   // The Raft log is inside skeind's state directory, so omit the log directory if the state directory is already
   // listed.
@@ -11,7 +11,7 @@ export function getExhaustedDirectories({ description, fullLogDirectory }: Node)
     : [...reported, fullLogDirectory];
 }
 
-const none: readonly string[] = [];
+const noDirectories: readonly string[] = [];
 
 /** Describes the full directories and their impact. Returns undefined if the node has free space. */
 export function formatFullDiskMessage(node: Node): string | undefined {

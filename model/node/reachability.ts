@@ -62,7 +62,7 @@ export function findFallbackManager(nodes: Iterable<Node>): Node | undefined {
 
 function isInSubnet(address: string, subnet: string): boolean {
   const [base = "", prefix = "32"] = subnet.split("/");
-  const getBlock = (text: string): number =>
+  const getNetworkNumber = (text: string): number =>
     Math.floor(text.split(".").reduce((sum, part) => sum * 256 + Number(part), 0) / 2 ** (32 - Number(prefix)));
-  return getBlock(address) === getBlock(base);
+  return getNetworkNumber(address) === getNetworkNumber(base);
 }

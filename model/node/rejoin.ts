@@ -11,9 +11,9 @@ import type { Node } from "./node.ts";
  * ambiguous.
  */
 export function findCurrentEntries(nodes: Iterable<Node>, hostname: string): readonly Node[] {
-  const named = [...nodes].filter((node) => getHostname(node) === hostname);
-  const live = named.filter(({ status }) => status.state !== "down");
-  const candidates = live.length > 0 ? live : named;
+  const nodesWithHostname = [...nodes].filter((node) => getHostname(node) === hostname);
+  const live = nodesWithHostname.filter(({ status }) => status.state !== "down");
+  const candidates = live.length > 0 ? live : nodesWithHostname;
   // The node state alone cannot identify the old entry of a host that rejoined. The old entry is not down yet if the
   // host left without reaching a manager, and both entries are down if the host failed after rejoining.
   return candidates.filter((node) => !candidates.some((other) => isRejoinOf(other, node)));
@@ -21,11 +21,13 @@ export function findCurrentEntries(nodes: Iterable<Node>, hostname: string): rea
 
 /** Returns the outdated node entries, whose hostname now refers to a different entry. */
 export function findPreviousEntries(nodes: Iterable<Node>): ReadonlySet<Node> {
-  const groups = [...Map.groupBy(nodes, getHostname)].filter(([name, named]) => name !== "" && named.length > 1);
+  const groups = [...Map.groupBy(nodes, getHostname)].filter(
+    ([name, nodesWithHostname]) => name !== "" && nodesWithHostname.length > 1,
+  );
   return new Set(
-    groups.flatMap(([hostname, named]) => {
-      const current = new Set(findCurrentEntries(named, hostname));
-      return named.filter((node) => !current.has(node));
+    groups.flatMap(([hostname, nodesWithHostname]) => {
+      const current = new Set(findCurrentEntries(nodesWithHostname, hostname));
+      return nodesWithHostname.filter((node) => !current.has(node));
     }),
   );
 }

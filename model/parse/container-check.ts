@@ -45,11 +45,11 @@ export function validateExpandedSpec({ Hostname = "", Mounts = [], Secrets = [],
     ...Secrets.map(({ File }) => getContainerPath("secret", File)),
     ...Configs.flatMap(({ File }) => (File === undefined ? [] : [getContainerPath("config", File)])),
   ];
-  const taken = new Set<string>();
+  const usedMountPoints = new Set<string>();
   for (const target of [...Mounts.map(({ Target }) => Target), ...files]) {
     const mountPoint = cleanPath(target);
-    if (taken.has(mountPoint)) throw invalid(`ContainerSpec: duplicate mount point: ${target}`);
-    taken.add(mountPoint);
+    if (usedMountPoints.has(mountPoint)) throw invalid(`ContainerSpec: duplicate mount point: ${target}`);
+    usedMountPoints.add(mountPoint);
   }
 }
 

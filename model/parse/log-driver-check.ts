@@ -46,8 +46,8 @@ const fileDriverOptions: ReadonlyMap<string, Rule> = new Map([
 ]);
 
 function checkOption(driver: string, option: string, value: string): string | undefined {
-  const common = commonOptions.get(option);
-  if (common !== undefined) return common(value);
+  const commonRule = commonOptions.get(option);
+  if (commonRule !== undefined) return commonRule(value);
   if (driver !== "json-file" && driver !== "local") return undefined;
   if (driver === "json-file" && option === "max-size" && parseSize(value) === 0) return "must be greater than 0";
   const rule = fileDriverOptions.get(option) ?? (option.startsWith("cache-") ? anyValue : undefined);

@@ -89,12 +89,12 @@ const subnetsMax = 16;
 
 function validatePool(config: NetworkSpec["IPAM"]["Config"][number]): void {
   if (config.Subnet === undefined) throw invalid("IPAM.Config: Subnet must be provided");
-  const [isBlock, isAddress] = isSubnet6(config.Subnet) ? [isSubnet6, isAddress6] : [isSubnet, isIpv4];
-  if (!isBlock(config.Subnet)) throw invalid(`invalid CIDR address: ${config.Subnet} (IPAM.Config.Subnet)`);
+  const [isValidSubnet, isAddress] = isSubnet6(config.Subnet) ? [isSubnet6, isAddress6] : [isSubnet, isIpv4];
+  if (!isValidSubnet(config.Subnet)) throw invalid(`invalid CIDR address: ${config.Subnet} (IPAM.Config.Subnet)`);
   if (config.Gateway !== undefined && !isAddress(config.Gateway)) {
     throw invalid(`invalid address: ${config.Gateway} (IPAM.Config.Gateway)`);
   }
-  if (config.IPRange !== undefined && !isBlock(config.IPRange)) {
+  if (config.IPRange !== undefined && !isValidSubnet(config.IPRange)) {
     throw invalid(`invalid CIDR address: ${config.IPRange} (IPAM.Config.IPRange)`);
   }
   for (const [name, address] of Object.entries(config.AuxiliaryAddresses ?? {})) {

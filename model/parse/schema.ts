@@ -45,18 +45,18 @@ export function objectSchema<Value extends object>(fields: Fields<Value>, option
     Object.entries(options.unsupported ?? {}).map(([name, reason]) => [name.toLowerCase(), reason]),
   );
   const read = (value: unknown, path: string): Value => {
-    const given: Record<string, unknown> = { ...options.defaults };
+    const providedValue: Record<string, unknown> = { ...options.defaults };
     for (const [key, element] of readEntries(value, path)) {
       const entry = known.get(key) ?? known.get(key.toLowerCase());
       const reason = entry === undefined ? unsupported.get(key.toLowerCase()) : undefined;
       if (reason !== undefined && !isEmpty(element)) throw new SkeinError("NOT_IMPLEMENTED", { reason });
       if (entry === undefined || element === null || element === undefined) continue;
       const parsed = entry.field.read(element, join(path, entry.name));
-      if (parsed !== undefined && entry.field.isZero?.(parsed) !== true) given[entry.name] = parsed;
+      if (parsed !== undefined && entry.field.isZero?.(parsed) !== true) providedValue[entry.name] = parsed;
     }
     // Uses the schema's key order instead of the client's, so that equivalent specs serialize identically.
     const result: Record<string, unknown> = {};
-    for (const name of names) if (name in given) result[name] = given[name];
+    for (const name of names) if (name in providedValue) result[name] = providedValue[name];
     return result as Value; // The cast is safe: the defaults cover the required fields, and every other field was validated by its parser.
   };
   return { expected: "an object", expectedPlural: "objects", read };
@@ -138,11 +138,11 @@ const enumString = boundedString(limits.quantityLengthMax);
 export function choice<Word extends string>(...allowedValues: readonly Word[]): Field<Word> {
   const expected = `one of ${allowedValues.join(", ")}`;
   const read = (value: unknown, path: string): Word | undefined => {
-    const given = enumString.read(value, path);
-    if (given === "") return undefined;
-    const found = allowedValues.find((candidate) => candidate.toLowerCase() === given?.toLowerCase());
+    const providedValue = enumString.read(value, path);
+    if (providedValue === "") return undefined;
+    const found = allowedValues.find((candidate) => candidate.toLowerCase() === providedValue?.toLowerCase());
     if (found === undefined)
-      throw new SkeinError("BAD_REQUEST", { reason: `invalid ${path}: "${given}" is not ${expected}` });
+      throw new SkeinError("BAD_REQUEST", { reason: `invalid ${path}: "${providedValue}" is not ${expected}` });
     return found;
   };
   return { expected, expectedPlural: `words (${expected})`, read };

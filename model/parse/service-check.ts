@@ -75,14 +75,14 @@ const limitsMin = { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte };
  */
 const reservationsMin = { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte };
 
-function validateAmounts(field: string, given: Amounts | undefined, minimum: Required<Amounts>): void {
-  const cpus = given?.NanoCPUs ?? 0;
+function validateAmounts(field: string, specified: Amounts | undefined, minimum: Required<Amounts>): void {
+  const cpus = specified?.NanoCPUs ?? 0;
   if (cpus !== 0 && cpus < minimum.NanoCPUs) {
     throw invalid(
       `invalid cpu value ${cpus / 1e9}: Must be at least ${minimum.NanoCPUs / 1e9} (Resources.${field}.NanoCPUs)`,
     );
   }
-  const memory = given?.MemoryBytes ?? 0;
+  const memory = specified?.MemoryBytes ?? 0;
   if (memory !== 0 && memory < minimum.MemoryBytes) {
     const text = `Must be at least ${minimum.MemoryBytes / mebibyte}MiB (Resources.${field}.MemoryBytes)`;
     throw invalid(`invalid memory value ${memory}: ${text}`);
@@ -144,9 +144,9 @@ function validateEndpoint(endpoint: EndpointSpec): void {
 }
 
 function validateMode(mode: ServiceMode): void {
-  const given = Object.keys(mode).length;
-  if (given === 0) throw invalid("Unrecognized service mode");
-  if (given > 1) throw new SkeinError("BAD_REQUEST", { reason: "must specify only one service mode" });
+  const specified = Object.keys(mode).length;
+  if (specified === 0) throw invalid("Unrecognized service mode");
+  if (specified > 1) throw new SkeinError("BAD_REQUEST", { reason: "must specify only one service mode" });
   if ((mode.ReplicatedJob?.MaxConcurrent ?? 0) < 0) throw invalid("Maximum concurrent jobs must not be negative");
   if ((mode.ReplicatedJob?.TotalCompletions ?? 0) < 0) throw invalid("Total completed jobs must not be negative");
 }

@@ -16,11 +16,11 @@ import { boundedString, count, decimal, type Field, list, objectSchema, readDocu
 /* Parses node reports of CPU, memory, disk and network usage. Each function throws BAD_REQUEST. */
 
 export function parseCurrentUsage(json: unknown): CurrentUsage {
-  return readDocument(current, json);
+  return readDocument(currentUsageSchema, json);
 }
 
 export function parsePastUsage(json: unknown): HistoricalUsage {
-  return readDocument(past, json);
+  return readDocument(historicalUsageSchema, json);
 }
 
 const amount: Field<number> = {
@@ -39,22 +39,22 @@ const instant: Field<number> = {
 };
 
 const id = boundedString(64);
-const none = buildUsage(() => 0);
+const zeroUsage = buildUsage(() => 0);
 const counterFields = { cpu: amount, read: amount, written: amount, received: amount, sent: amount };
 const measurementFields = {
-  usage: objectSchema<Usage>({ ...counterFields, memory: amount, disk: amount }, { defaults: none }),
-  counters: objectSchema<Counters>(counterFields, { defaults: none }),
+  usage: objectSchema<Usage>({ ...counterFields, memory: amount, disk: amount }, { defaults: zeroUsage }),
+  counters: objectSchema<Counters>(counterFields, { defaults: zeroUsage }),
 };
 
-const noMachine = { usage: none, counters: none, diskSize: 0 };
-const machine = objectSchema<MachineUsage>({ ...measurementFields, diskSize: amount }, { defaults: noMachine });
+const emptyMachineUsage = { usage: zeroUsage, counters: zeroUsage, diskSize: 0 };
+const machine = objectSchema<MachineUsage>({ ...measurementFields, diskSize: amount }, { defaults: emptyMachineUsage });
 const task = objectSchema<TaskUsage>(
   { id, ...measurementFields, oomKills: count },
-  { defaults: { id: "", usage: none, counters: none, oomKills: 0 } },
+  { defaults: { id: "", usage: zeroUsage, counters: zeroUsage, oomKills: 0 } },
 );
-const current = objectSchema<CurrentUsage>(
+const currentUsageSchema = objectSchema<CurrentUsage>(
   { machine, tasks: list(task, seriesMax) },
-  { defaults: { machine: noMachine, tasks: [] } },
+  { defaults: { machine: emptyMachineUsage, tasks: [] } },
 );
 
 const noTrack = { first: 0, samples: "" };
@@ -63,7 +63,7 @@ const series = objectSchema<PackedSeries>(
   { task: id, service: id, hour: track, day: track },
   { defaults: { task: "", service: "", hour: noTrack, day: noTrack } },
 );
-const past = objectSchema<HistoricalUsage>(
+const historicalUsageSchema = objectSchema<HistoricalUsage>(
   { now: instant, machine, series: list(series, seriesMax) },
-  { defaults: { now: 0, machine: noMachine, series: [] } },
+  { defaults: { now: 0, machine: emptyMachineUsage, series: [] } },
 );

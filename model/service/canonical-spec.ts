@@ -17,7 +17,7 @@ export function hasSameTasks(before: ServiceSpec, after: ServiceSpec): boolean {
 }
 
 /** Returns whether `image` is the same reference as `pinned`, but without the digest. */
-export function isTagOf(image: string, pinned: string): boolean {
+export function isUnpinnedFormOf(image: string, pinned: string): boolean {
   const [tag, pinnedName] = [normalizeImageName(image), normalizeImageName(pinned)];
   return tag !== pinnedName && tag === pinnedName.split("@", 1)[0];
 }
@@ -48,7 +48,7 @@ function normalizeTaskSpec(spec: TaskSpec, stored: TaskSpec): object {
   const { Image } = stored.ContainerSpec;
   // A client that cannot reach the registry sends the image name without a digest. Treat that name as unchanged, so
   // that the image stays pinned to its digest.
-  const isUnpinned = isTagOf(spec.ContainerSpec.Image, Image);
+  const isUnpinned = isUnpinnedFormOf(spec.ContainerSpec.Image, Image);
   const Platforms = sortList(isUnpinned ? stored.Placement?.Platforms : spec.Placement?.Platforms);
   const { Reservations } = spec.Resources ?? {};
   return {

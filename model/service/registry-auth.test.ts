@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseServiceSpec } from "../parse/service-spec.ts";
-import { bindAuth, getAuthForImage, isSameRegistry, withBoundAuth } from "./registry-auth.ts";
+import { bindAuthToRegistry, getAuthForImage, isSameRegistry, withRegistryBoundAuth } from "./registry-auth.ts";
 import type { Service } from "./service.ts";
 
 const spec = (Image: string) => parseServiceSpec({ Name: "web", TaskTemplate: { ContainerSpec: { Image } } });
@@ -20,13 +20,16 @@ const encoded = (text: string) => Buffer.from(text).toString("base64url");
 test("sends credentials stored by an older version only to their original registry once the image has changed", () => {
   const stored = encoded('{"password":"p","serveraddress":"another.name"}\n');
   expect(getAuthForImage(stored, "registry.corp/web")).toBe(stored);
-  const { registryAuth = "" } = withBoundAuth({ spec: spec("registry.corp/web"), registryAuth: stored } as Service);
+  const { registryAuth = "" } = withRegistryBoundAuth({
+    spec: spec("registry.corp/web"),
+    registryAuth: stored,
+  } as Service);
   expect(getAuthForImage(registryAuth, "registry.corp/web:2")).toBe(registryAuth);
   expect(getAuthForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
 });
 
 test("encodes registry-bound credentials as padded base64url without changing escape sequences in the password", () => {
-  const bound = bindAuth(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
+  const bound = bindAuthToRegistry(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
   expect(bound).toMatch(/^[\w-]+={0,2}$/);
   expect(bound.length % 4).toBe(0);
   expect(JSON.parse(Buffer.from(bound, "base64url").toString()).password).toBe("???>>>€");
@@ -35,6 +38,6 @@ test("encodes registry-bound credentials as padded base64url without changing es
 test.each(["", "no base64!", encoded("{ }"), encoded("null"), encoded('["a"]')])(
   "leaves %j unchanged because it does not contain valid credentials",
   (auth) => {
-    expect(bindAuth(auth, spec("web"))).toBe(auth);
+    expect(bindAuthToRegistry(auth, spec("web"))).toBe(auth);
   },
 );

@@ -7,7 +7,7 @@ import type { ServiceSpec } from "./spec.ts";
  * the credentials that were sent with that image are used.
  */
 export function withRollbackAuth(service: Service, to: ServiceSpec): Service {
-  const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withBoundAuth(service);
+  const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withRegistryBoundAuth(service);
   const { spec, previousSpec } = service;
   const usesPrevious = !isSameRegistry(spec, to) && previousSpec !== undefined && isSameRegistry(previousSpec, to);
   const auth = usesPrevious ? previous : newest;
@@ -33,11 +33,11 @@ export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
 const registryField = "skeinregistry";
 
 /** Records the registry of the spec's image in the credentials, so that they are never sent to another registry. */
-export function bindAuth(auth: string, spec: ServiceSpec): string {
+export function bindAuthToRegistry(auth: string, spec: ServiceSpec): string {
   const credentials = decodeCredentials(auth);
   if (credentials === undefined) return auth;
   // Appends to the JSON instead of re-serializing it, to preserve the exact bytes of the password.
-  const suffix = `,"${registryField}":"${getRegistryBinding(spec.TaskTemplate.ContainerSpec.Image)}"}`;
+  const suffix = `,"${registryField}":"${getSanitizedRegistry(spec.TaskTemplate.ContainerSpec.Image)}"}`;
   return btoa(credentials.text.trimEnd().slice(0, -1) + suffix)
     .replaceAll("+", "-")
     .replaceAll("/", "_");
@@ -47,21 +47,23 @@ export function bindAuth(auth: string, spec: ServiceSpec): string {
  * Older versions stored credentials without recording their registry. This function adds the registry, and must be
  * called before the service's spec changes.
  */
-export function withBoundAuth(service: Service): Service {
+export function withRegistryBoundAuth(service: Service): Service {
   const { registryAuth, previousRegistryAuth, spec, previousSpec = spec } = service;
-  const bound = (auth: string, to: ServiceSpec): string =>
-    decodeCredentials(auth)?.registry === undefined ? bindAuth(auth, to) : auth;
+  const bindIfUnbound = (auth: string, to: ServiceSpec): string =>
+    decodeCredentials(auth)?.registry === undefined ? bindAuthToRegistry(auth, to) : auth;
   return {
     ...service,
-    ...(registryAuth !== undefined && { registryAuth: bound(registryAuth, spec) }),
-    ...(previousRegistryAuth !== undefined && { previousRegistryAuth: bound(previousRegistryAuth, previousSpec) }),
+    ...(registryAuth !== undefined && { registryAuth: bindIfUnbound(registryAuth, spec) }),
+    ...(previousRegistryAuth !== undefined && {
+      previousRegistryAuth: bindIfUnbound(previousRegistryAuth, previousSpec),
+    }),
   };
 }
 
 /** Returns the credentials to use for the image, or undefined if they belong to a different registry. */
 export function getAuthForImage(auth: string, image: string): string | undefined {
   const registry = decodeCredentials(auth)?.registry;
-  return registry === undefined || registry === getRegistryBinding(image) ? auth : undefined;
+  return registry === undefined || registry === getSanitizedRegistry(image) ? auth : undefined;
 }
 
 /** Returns undefined for empty or malformed credentials. `text` has one character per byte. */
@@ -75,7 +77,7 @@ function decodeCredentials(auth: string): { readonly text: string; readonly regi
   }
 }
 
-function getRegistryBinding(image: string): string {
+function getSanitizedRegistry(image: string): string {
   return getRegistry(image).replace(/[^\w.:[\]-]/g, "?");
 }
 

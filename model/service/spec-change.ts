@@ -14,7 +14,9 @@ export function describeChanges(before: ServiceSpec, after: ServiceSpec): readon
     ...describeModeChange(before, after),
     ...findChangedFields(oldContainer, container),
     ...findChangedFields({ ...old, ContainerSpec: undefined }, { ...updated, ContainerSpec: undefined }),
-    ...findChangedFields(withoutTasks(before), withoutTasks(after)).map((name) => serviceDisplayNames[name] ?? name),
+    ...findChangedFields(withoutTaskTemplateAndMode(before), withoutTaskTemplateAndMode(after)).map(
+      (name) => serviceDisplayNames[name] ?? name,
+    ),
   ];
 }
 
@@ -41,7 +43,7 @@ export function findChangedFields(before: object, after: object): readonly strin
   return names.map((name) => displayNames[name] ?? splitCamelCase(name)).sort();
 }
 
-function withoutTasks(spec: ServiceSpec): object {
+function withoutTaskTemplateAndMode(spec: ServiceSpec): object {
   return { ...spec, TaskTemplate: undefined, Mode: undefined };
 }
 

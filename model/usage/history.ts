@@ -28,8 +28,8 @@ export class UsageHistory {
   /** Records the usage for the last complete minute before `now`. */
   record(now: Instant, samples: readonly (Subject & { readonly usage: Usage })[]): void {
     this.expire(now);
-    const minute = getStepAt("hour", now - minuteMs);
-    const quarter = getStepAt("day", now - minuteMs);
+    const minute = getStepNumber("hour", now - minuteMs);
+    const quarter = getStepNumber("day", now - minuteMs);
     for (const entry of samples) {
       const { hour, day } = this.#getOrCreateSeries(entry);
       hour.set(minute, { usage: entry.usage, minutes: 1 });
@@ -42,8 +42,8 @@ export class UsageHistory {
 
   /** Returns all samples that may have been recorded at or after `since`. */
   pack(since: Instant): readonly PackedSeries[] {
-    const minute = getStepAt("hour", since - minuteMs);
-    const quarter = getStepAt("day", since - minuteMs);
+    const minute = getStepNumber("hour", since - minuteMs);
+    const quarter = getStepNumber("day", since - minuteMs);
     return [...this.#series.values()]
       .filter(({ day }) => day.end > quarter)
       .map(({ task, service, hour, day }) => ({ task, service, hour: hour.pack(minute), day: day.pack(quarter) }));
@@ -53,14 +53,14 @@ export class UsageHistory {
     this.expire(now);
     for (const entry of packed) {
       const series = this.#getOrCreateSeries(entry);
-      for (const span of spanNames) series[span].merge(entry[span], ...getWindowAt(span, now));
+      for (const span of spanNames) series[span].merge(entry[span], ...getStepRange(span, now));
     }
     this.#evictOldest();
   }
 
   /** Drops expired samples, and samples that are in the future because the clock was set back. */
   expire(now: Instant): void {
-    const [hour, day] = [getWindowAt("hour", now), getWindowAt("day", now)];
+    const [hour, day] = [getStepRange("hour", now), getStepRange("day", now)];
     for (const series of this.#series.values()) {
       series.hour.trim(...hour);
       series.day.trim(...day);
@@ -81,14 +81,14 @@ export class UsageHistory {
   }
 }
 
-export function getStepAt(span: Span, at: Instant): number {
+export function getStepNumber(span: Span, at: Instant): number {
   return Math.floor(at / spans[span].stepMs);
 }
 
 /**
  * Returns the range of time steps that the span (hour or day) covers at `now`, including the current incomplete step.
  */
-function getWindowAt(span: Span, now: Instant): [from: number, to: number] {
-  const step = getStepAt(span, now);
+function getStepRange(span: Span, now: Instant): [from: number, to: number] {
+  const step = getStepNumber(span, now);
   return [step - spans[span].steps, step + 1];
 }

@@ -10,7 +10,7 @@ import type { Caller, Grant } from "../../model/cluster/access.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { rejectBrowserRequests, requireLocalName } from "./browser-guard.ts";
 import { verifyClientCertificate } from "./client-certificate.ts";
-import { type Credential, certificateOf, findGrant, isSameCredential, takeToken } from "./credential.ts";
+import { type Credential, findGrant, getPeerCertificate, isSameCredential, takeToken } from "./credential.ts";
 
 export interface ApiAuthenticatorOptions {
   readonly node: Pick<NodeBackend, "access" | "appliedRows" | "onCommit"> & {
@@ -80,10 +80,11 @@ export class ApiAuthenticator {
     const token = takeToken(request);
     if (token !== undefined) return this.#authenticateByGrant(socket, token);
     rejectBrowserRequests(request);
-    const presented = certificateOf(socket);
-    if (presented !== undefined) {
+    const clientCertificate = getPeerCertificate(socket);
+    if (clientCertificate !== undefined) {
       return (
-        this.#authenticateByCa(socket, presented.certificate) ?? this.#authenticateByGrant(socket, presented.credential)
+        this.#authenticateByCa(socket, clientCertificate.certificate) ??
+        this.#authenticateByGrant(socket, clientCertificate.credential)
       );
     }
     if ("encrypted" in socket) throw unauthenticated("a client certificate or bearer token is required");
@@ -97,7 +98,7 @@ export class ApiAuthenticator {
     if (authorities.length === 0) return undefined;
     if (!this.#admins.has(socket)) {
       const name = verifyClientCertificate(certificate, authorities, clock.now());
-      this.#admins.set(socket, name === undefined ? undefined : { name, role: "admin", ...clientAddressOf(socket) });
+      this.#admins.set(socket, name === undefined ? undefined : { name, role: "admin", ...getClientAddress(socket) });
     }
     return this.#admins.get(socket);
   }
@@ -113,7 +114,7 @@ export class ApiAuthenticator {
   /** Looks up the grant after this manager has applied all committed entries. */
   async #lookUpGrant(socket: Socket, credential: Credential): Promise<Caller> {
     const epoch = this.#epoch;
-    const rows = await this.#currentRows();
+    const rows = await this.#readCurrentState();
     const grant = findGrant(credential, rows.grants());
     if (grant === undefined)
       throw unauthenticated(`the ${describeCredential(credential)} is invalid or has been revoked`);
@@ -129,7 +130,7 @@ export class ApiAuthenticator {
       name,
       role,
       grantId: id,
-      ...clientAddressOf(socket),
+      ...getClientAddress(socket),
       ...(stacks !== undefined && { stacks }),
       ...(privileged !== undefined && { privileged }),
     };
@@ -138,7 +139,7 @@ export class ApiAuthenticator {
     return caller;
   }
 
-  async #currentRows(): Promise<View> {
+  async #readCurrentState(): Promise<View> {
     const signal = AbortSignal.timeout(times.requestMs);
     const access = await this.#options.node.access(signal).catch((error: unknown) => {
       throw explainNonManager(error);
@@ -196,7 +197,7 @@ export class ApiAuthenticator {
 }
 
 /** Returns the client's address for the audit log. */
-function clientAddressOf({ remoteAddress }: Socket): Pick<Caller, "from"> {
+function getClientAddress({ remoteAddress }: Socket): Pick<Caller, "from"> {
   return remoteAddress === undefined ? {} : { from: remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, "") };
 }
 

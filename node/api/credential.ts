@@ -37,7 +37,7 @@ const peerCertificates = new WeakMap<Socket, PeerCertificate>();
  * Returns the client certificate of this connection. The certificate is not verified yet: the TLS handshake only proves
  * that the client holds the private key.
  */
-export function certificateOf(socket: Socket): PeerCertificate | undefined {
+export function getPeerCertificate(socket: Socket): PeerCertificate | undefined {
   const known = peerCertificates.get(socket);
   if (known !== undefined || !(socket instanceof TLSSocket)) return known;
   const certificate = socket.getPeerX509Certificate();

@@ -49,9 +49,9 @@ function parseTcp(text: string, request: HostRequest): TcpHost | undefined {
   if (!isAddress) return undefined;
   const port = digits === "" ? (request.hasTls ? tlsPort : plainPort) : Number(digits);
   if (port < 1 || port > 65_535) throw invalidHost(request, "must have a port between 1 and 65535");
-  const given = inBrackets ?? name.toLowerCase();
+  const hostPart = inBrackets ?? name.toLowerCase();
   // dockerd also defaults to localhost.
-  const address = given === "" || given === "localhost" ? "127.0.0.1" : given;
+  const address = hostPart === "" || hostPart === "localhost" ? "127.0.0.1" : hostPart;
   if (request.hasTls || isLoopback(address)) return { kind: "tcp", address, port };
   const hint = `add --tlsverify, or listen only on tcp://127.0.0.1:${port}`;
   throw invalidHost(request, `would give root access to anyone who can reach this address: ${hint}`);
@@ -71,7 +71,7 @@ export function isLoopback(address: string): boolean {
 }
 
 /** Formats the address as a URL for Docker clients. */
-export function urlOf({ address, port }: Pick<TcpHost, "address" | "port">): string {
+export function formatHostUrl({ address, port }: Pick<TcpHost, "address" | "port">): string {
   return `tcp://${isIPv6(address) ? `[${address}]` : address}:${port}`;
 }
 
@@ -84,7 +84,7 @@ export function isWildcard(address: string): boolean {
  * Returns the paths of the additional Unix sockets. Throws SkeinError BAD_REQUEST if one of them is the Docker Engine's
  * socket, because skeind would replace that socket.
  */
-export function extraSocketPaths(settings: {
+export function getExtraSocketPaths(settings: {
   readonly hosts: readonly Host[];
   readonly socket: string;
   readonly engineSocket: string;

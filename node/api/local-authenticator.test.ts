@@ -7,7 +7,7 @@ import { asId } from "../../base/id.ts";
 import { FakeManager, sample } from "../../manager/api/test/fake-manager.ts";
 import { FakeNode } from "../../manager/api/test/fake-node.ts";
 import type { Caller } from "../../model/cluster/access.ts";
-import { createLocalAuthenticator, peerName } from "./local-authenticator.ts";
+import { createLocalAuthenticator, getPeerName } from "./local-authenticator.ts";
 
 describe("over a real socket", () => {
   const isRoot = process.getuid?.() === 0;
@@ -96,6 +96,6 @@ describe("peerName", () => {
     { who: "a standalone container", pid: 7, uid: 0, name: "container dddddddddddd" },
     { who: "a process in another PID namespace", pid: 0, uid: 0, name: "root" },
   ])("$who: $name", ({ pid, uid, name }) => {
-    expect(peerName({ pid, uid }, { node, read: (path) => files[path] ?? "" })).toBe(name);
+    expect(getPeerName({ pid, uid }, { node, read: (path) => files[path] ?? "" })).toBe(name);
   });
 });

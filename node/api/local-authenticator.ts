@@ -24,7 +24,7 @@ export function createLocalAuthenticator(node: LocalNode): Authenticator {
       from,
       // Resolved lazily and once per connection, because only write requests need the name.
       get name() {
-        name ??= nameOf(socket, node);
+        name ??= getCallerName(socket, node);
         return name;
       },
     };
@@ -33,14 +33,14 @@ export function createLocalAuthenticator(node: LocalNode): Authenticator {
   };
 }
 
-function nameOf(socket: Socket, node: LocalNode): string {
-  const descriptor = descriptorOf(socket);
+function getCallerName(socket: Socket, node: LocalNode): string {
+  const descriptor = getFileDescriptor(socket);
   // A socket without a descriptor is closed, so its request has been aborted.
-  return descriptor === undefined ? "root" : peerName(getPeerCredentials(descriptor), { node, read: readOrEmpty });
+  return descriptor === undefined ? "root" : getPeerName(getPeerCredentials(descriptor), { node, read: readOrEmpty });
 }
 
 /** Node.js has no public API for a socket's file descriptor. */
-export function descriptorOf(socket: Socket | Server): number | undefined {
+export function getFileDescriptor(socket: Socket | Server): number | undefined {
   const { _handle: handle } = socket as { readonly _handle?: { readonly fd?: number } | null };
   return handle?.fd === undefined || handle.fd < 0 ? undefined : handle.fd;
 }
@@ -62,7 +62,7 @@ interface Sources {
  * Returns the name of the user or container that runs the connecting process. A PID of 0 means that the process is in a
  * PID namespace that skeind cannot see.
  */
-export function peerName(
+export function getPeerName(
   { pid, uid }: { readonly pid: number; readonly uid: number },
   { node, read }: Sources,
 ): string {
@@ -70,7 +70,7 @@ export function peerName(
   const container = parseContainerId(readPeerFile("cgroup"));
   // If skeind itself runs in a container, processes in the same container are treated as ordinary users.
   if (container !== undefined && container !== parseContainerId(read("/proc/self/cgroup"))) {
-    return containerName(container, node);
+    return describeContainer(container, node);
   }
   const users = read("/etc/passwd")
     .split("\n")
@@ -89,7 +89,7 @@ function parseContainerId(groups: string): string | undefined {
   return groups.match(/(?<![0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g)?.at(-1);
 }
 
-function containerName(container: string, node: LocalNode): string {
+function describeContainer(container: string, node: LocalNode): string {
   const { nodeId } = node.state();
   const rows = node.appliedRows();
   const tasks = nodeId === undefined ? [] : (rows?.tasksOfNode(nodeId) ?? []);

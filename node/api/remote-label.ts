@@ -3,14 +3,14 @@ import type { Labels } from "../../model/cluster/meta.ts";
 import { getHost } from "../../model/network/host-port.ts";
 import { apiLabel } from "../../model/node/node.ts";
 import type { Identity } from "../state/identity.ts";
-import { isLoopback, isWildcard, urlOf } from "./hosts.ts";
+import { formatHostUrl, isLoopback, isWildcard } from "./hosts.ts";
 import type { RemoteSettings } from "./remote-settings.ts";
 
 /**
  * Returns the label that lists the addresses at which other hosts can reach a manager's API. `identity` is undefined
  * outside a swarm.
  */
-export function remoteLabel(
+export function buildRemoteApiLabel(
   { hosts, tls }: RemoteSettings,
   identity: Pick<Identity, "role" | "advertiseAddress"> | undefined,
 ): Labels {
@@ -21,5 +21,5 @@ export function remoteLabel(
     .filter(({ address }) => address !== "0.0.0.0" || getFamily(ownAddress) === 4)
     .map(({ address, port }) => ({ address: isWildcard(address) ? ownAddress : address, port }))
     .filter(({ address }) => !isLoopback(address));
-  return reachable.length === 0 ? {} : { [apiLabel]: reachable.map(urlOf).join(",") };
+  return reachable.length === 0 ? {} : { [apiLabel]: reachable.map(formatHostUrl).join(",") };
 }

@@ -5,7 +5,7 @@ import type { Api } from "../../manager/api/api.ts";
 import type { CertificateSource } from "../../manager/api/http/tls-server.ts";
 import type { Logger } from "../log.ts";
 import { ApiAuthenticator, type ApiAuthenticatorOptions } from "./authenticator.ts";
-import { isWildcard, type TcpHost, urlOf } from "./hosts.ts";
+import { formatHostUrl, isWildcard, type TcpHost } from "./hosts.ts";
 import type { TlsFiles } from "./remote-settings.ts";
 import { ApiCertificate, type ApiCertificateOptions } from "./server-certificate.ts";
 import { readCertificates, readServerCertificate } from "./tls-files.ts";
@@ -25,13 +25,13 @@ export interface RemoteApiOptions {
 export async function serveRemoteApi(options: RemoteApiOptions): Promise<void> {
   const { hosts, tls, hasDashboard = false, api, node, clock, log } = options;
   const authorities = tls?.clientCa === undefined ? [] : await readCertificates(tls.clientCa);
-  const certificate = tls && (await certificateSource(tls, options));
+  const certificate = tls && (await createCertificateSource(tls, options));
   const mountDashboard = hasDashboard ? await loadDashboard() : undefined;
   const authenticator = new ApiAuthenticator({ node, authorities, clock });
   for (const host of hosts) {
     if (tls === undefined)
       log.warn("serving the API without TLS: every user on this host has root access through this address", {
-        host: urlOf(host),
+        host: formatHostUrl(host),
       });
     const socket = { host: host.address, port: host.port, ...(certificate && { certificate }) };
     try {
@@ -54,7 +54,7 @@ async function loadDashboard(): Promise<(server: Server) => void> {
   throw new SkeinError("UNAVAILABLE", { reason: '--dashboard: the dashboard has not been built: run "npm run build"' });
 }
 
-async function certificateSource(
+async function createCertificateSource(
   { server, clientCa }: TlsFiles,
   options: RemoteApiOptions,
 ): Promise<CertificateSource> {
@@ -74,5 +74,5 @@ function toListenError(error: unknown, host: TcpHost): unknown {
     EADDRNOTAVAIL: "the address is not assigned to this host: choose a local address, or 0.0.0.0 for all addresses",
   };
   const reason = hints[String(code)] ?? getErrorMessage(error);
-  return new SkeinError("UNAVAILABLE", { reason: `--host ${urlOf(host)}: ${reason}` }, error);
+  return new SkeinError("UNAVAILABLE", { reason: `--host ${formatHostUrl(host)}: ${reason}` }, error);
 }

@@ -1,15 +1,17 @@
 import { describe, expect, test } from "vitest";
 import { parseFlags, type Settings } from "../../daemon/flags.ts";
-import { extraSocketPaths, urlOf } from "./hosts.ts";
+import { formatHostUrl, getExtraSocketPaths } from "./hosts.ts";
 
-function settingsOf(argv: readonly string[], environment: Record<string, string> = {}): Settings {
+function parseSettings(argv: readonly string[], environment: Record<string, string> = {}): Settings {
   const parsed = parseFlags(argv, environment);
   if (parsed.kind !== "run") throw new Error("unexpected kind of parsed flags");
   return parsed.settings;
 }
 
-function hostsOf(argv: readonly string[], environment?: Record<string, string>): readonly string[] {
-  return settingsOf(argv, environment).hosts.map((host) => (host.kind === "tcp" ? urlOf(host) : JSON.stringify(host)));
+function parseHosts(argv: readonly string[], environment?: Record<string, string>): readonly string[] {
+  return parseSettings(argv, environment).hosts.map((host) =>
+    host.kind === "tcp" ? formatHostUrl(host) : JSON.stringify(host),
+  );
 }
 
 describe("--host accepts dockerd's formats", () => {
@@ -23,17 +25,17 @@ describe("--host accepts dockerd's formats", () => {
     ["unix:///run/x.sock", '{"kind":"unix","path":"/run/x.sock"}', '{"kind":"unix","path":"/run/x.sock"}'],
     ["fd://", '{"kind":"fd"}', '{"kind":"fd"}'],
   ])("accepts %s", (host, plain, secure) => {
-    expect(hostsOf(["-H", host])).toEqual([plain]);
-    expect(hostsOf([`--host=${host}`, "--tlsverify"])).toEqual([secure]);
+    expect(parseHosts(["-H", host])).toEqual([plain]);
+    expect(parseHosts([`--host=${host}`, "--tlsverify"])).toEqual([secure]);
   });
 
   test.each(["0.0.0.0", "192.0.2.1:5", "[::]", "[2001:db8::1]:2376", "manager-1.example.com"])(
     "accepts %s only with TLS",
     (host) => {
-      expect(() => hostsOf(["--host", `tcp://${host}`])).toThrow(
+      expect(() => parseHosts(["--host", `tcp://${host}`])).toThrow(
         /^--host: .* would give root access .* add --tlsverify/,
       );
-      expect(hostsOf(["--host", `tcp://${host}`, "--tlsverify"])).toHaveLength(1);
+      expect(parseHosts(["--host", `tcp://${host}`, "--tlsverify"])).toHaveLength(1);
     },
   );
 
@@ -50,13 +52,13 @@ describe("--host accepts dockerd's formats", () => {
       "://",
     ],
   ])("rejects %s with an error that includes the flag name and an example", (host) => {
-    expect(() => hostsOf(["--host", host])).toThrow(
+    expect(() => parseHosts(["--host", host])).toThrow(
       /^--host: ".*" (must have a form such as tcp:|must have a port between)/,
     );
   });
 
   test("rejects the engine's own socket", () => {
-    const more = (path: string) => extraSocketPaths(settingsOf(["--host", `unix://${path}`]));
+    const more = (path: string) => getExtraSocketPaths(parseSettings(["--host", `unix://${path}`]));
     expect(more("/run/skein/skein.sock")).toEqual([]);
     expect(more("/run/x.sock")).toEqual(["/run/x.sock"]);
     expect(() => more("/var/run/docker.sock")).toThrow("is the Docker Engine's own socket: choose another path");
@@ -64,10 +66,10 @@ describe("--host accepts dockerd's formats", () => {
 
   test("accepts several addresses as repeated flags, or separated by commas or spaces in the environment variable", () => {
     const expected = ["tcp://127.0.0.1:1", "tcp://[::1]:2"];
-    expect(hostsOf(["-H", "tcp://127.0.0.1:1", "-H", "tcp://[::1]:2", "-H", "tcp://127.0.0.1:1"])).toEqual(expected);
-    expect(hostsOf([], { SKEIND_HOST: "tcp://127.0.0.1:1, tcp://[::1]:2" })).toEqual(expected);
-    expect(hostsOf(["--host="], { SKEIND_HOST: "nonsense://" })).toEqual([]);
-    expect(() => hostsOf([], { SKEIND_HOST: "tcp://[::1]:2 tcp://0.0.0.0" })).toThrow("SKEIND_HOST");
+    expect(parseHosts(["-H", "tcp://127.0.0.1:1", "-H", "tcp://[::1]:2", "-H", "tcp://127.0.0.1:1"])).toEqual(expected);
+    expect(parseHosts([], { SKEIND_HOST: "tcp://127.0.0.1:1, tcp://[::1]:2" })).toEqual(expected);
+    expect(parseHosts(["--host="], { SKEIND_HOST: "nonsense://" })).toEqual([]);
+    expect(() => parseHosts([], { SKEIND_HOST: "tcp://[::1]:2 tcp://0.0.0.0" })).toThrow("SKEIND_HOST");
   });
 });
 
@@ -87,7 +89,7 @@ describe("TLS", () => {
       { clientCa: "/ca", server: { certificate: "/etc/tls/cert.pem", key: "/etc/tls/key.pem" } },
     ],
   ])("%j with %j", (argv, environment, tls) => {
-    expect(settingsOf([...host, ...argv], environment).tls).toEqual(tls);
+    expect(parseSettings([...host, ...argv], environment).tls).toEqual(tls);
   });
 
   test.each([
@@ -95,18 +97,18 @@ describe("TLS", () => {
     [["--tlsverify", "--tlscert=/c"], "--tlscert and --tlskey must be used together"],
     [["--tlsverify", "--tlscacert=ca.pem"], '--tlscacert: "ca.pem" must be an absolute path'],
   ])("rejects %j", (argv, reason) => {
-    expect(() => settingsOf([...host, ...argv])).toThrow(reason);
+    expect(() => parseSettings([...host, ...argv])).toThrow(reason);
   });
 
   test("rejects TLS files without --tlsverify", () => {
-    expect(() => settingsOf(["--host", "tcp://", "--tlskey", "/k"])).toThrow(
+    expect(() => parseSettings(["--host", "tcp://", "--tlskey", "/k"])).toThrow(
       "--tlskey has no effect without --tlsverify",
     );
   });
 
   test("ignores the Docker client's environment variables when no TCP address is configured", () => {
     const environment = { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: "/home/alice/.docker" };
-    expect(settingsOf([], environment)).toMatchObject({ hosts: [] });
-    expect(settingsOf([], environment).tls).toBeUndefined();
+    expect(parseSettings([], environment)).toMatchObject({ hosts: [] });
+    expect(parseSettings([], environment).tls).toBeUndefined();
   });
 });

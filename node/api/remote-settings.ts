@@ -51,7 +51,7 @@ export function parseRemoteSettings(flags: RemoteFlags, environment: Environment
     throw badRequest(`${flags.dashboard.source} requires a TCP address: add --host tcp://0.0.0.0:2376 --tlsverify`);
   }
   const hasDashboard = isTrue(flags.dashboard);
-  if (hasTls) return { hosts, tls: tlsFiles(flags, environment["DOCKER_CERT_PATH"] ?? ""), hasDashboard };
+  if (hasTls) return { hosts, tls: resolveTlsFiles(flags, environment["DOCKER_CERT_PATH"] ?? ""), hasDashboard };
   if (hasDashboard)
     throw badRequest(`${flags.dashboard.source} requires --tlsverify; for local use, run \`skein dashboard\` instead`);
   const unused = [flags.tlscacert, flags.tlscert, flags.tlskey].find(({ values: [path = ""] }) => path !== "");
@@ -81,16 +81,16 @@ function requireTrue(value: string, source: string): boolean {
  * Returns the paths of the TLS files. If a file is not specified by a flag, it is read from `directory` under Docker's
  * standard file name.
  */
-function tlsFiles({ tlscacert, tlscert, tlskey }: RemoteFlags, directory: string): TlsFiles {
-  const pathOf = ({ source, values: [path = ""] }: FlagValues, name: string): string | undefined => {
+function resolveTlsFiles({ tlscacert, tlscert, tlskey }: RemoteFlags, directory: string): TlsFiles {
+  const resolvePath = ({ source, values: [path = ""] }: FlagValues, name: string): string | undefined => {
     if (path === "") return directory === "" ? undefined : join(directory, name);
     if (path.startsWith("/")) return path;
     throw badRequest(`${source}: "${path}" must be an absolute path`);
   };
   const [clientCa, certificate, key] = [
-    pathOf(tlscacert, "ca.pem"),
-    pathOf(tlscert, "cert.pem"),
-    pathOf(tlskey, "key.pem"),
+    resolvePath(tlscacert, "ca.pem"),
+    resolvePath(tlscert, "cert.pem"),
+    resolvePath(tlskey, "key.pem"),
   ];
   const ca = clientCa === undefined ? {} : { clientCa };
   if (certificate !== undefined && key !== undefined) return { ...ca, server: { certificate, key } };

@@ -191,9 +191,9 @@ const notInSwarm =
 
 /** Returns the names and addresses that clients may use to connect to this host. */
 function listServerNames(extraNames: readonly string[]): ServerNames {
-  const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
+  const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   // Skips link-local addresses, because they change with every container and a certificate cannot specify their
   // interface.
-  const stable = own.filter((address) => !/^fe[89ab]/i.test(address));
+  const stable = hostAddresses.filter((address) => !/^fe[89ab]/i.test(address));
   return splitNames([hostname(), "localhost", "127.0.0.1", "::1", ...stable, ...extraNames]);
 }

@@ -31,7 +31,7 @@ export class MemoryCredentials {
   /** Returns undefined after a reboot. */
   read<Name extends keyof Entries>(name: Name): Entries[Name] | undefined {
     try {
-      return JSON.parse(readFileSync(this.#pathOf(name), "utf8")) as Entries[Name]; // The cast is safe because only write() creates this file.
+      return JSON.parse(readFileSync(this.#getPath(name), "utf8")) as Entries[Name]; // The cast is safe because only write() creates this file.
     } catch (error) {
       if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
       throw error;
@@ -42,7 +42,7 @@ export class MemoryCredentials {
   write<Name extends keyof Entries>(name: Name, entry: Entries[Name]): boolean {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
     if (!isInMemory(this.#directory)) return false;
-    const path = this.#pathOf(name);
+    const path = this.#getPath(name);
     writeFileSync(`${path}.new`, JSON.stringify(entry), { mode: 0o600 });
     renameSync(`${path}.new`, path);
     return true;
@@ -52,7 +52,7 @@ export class MemoryCredentials {
     rmSync(this.#directory, { recursive: true, force: true });
   }
 
-  #pathOf(name: keyof Entries): string {
+  #getPath(name: keyof Entries): string {
     return join(this.#directory, `${name}.json`);
   }
 }

@@ -30,7 +30,7 @@ export interface EnrollRequest {
 }
 
 /** A manager responds slowly when many nodes join at once. Docker allows 20 s for the whole join. */
-const connectMs = 15_000;
+const connectTimeoutMs = 15_000;
 const patienceMs = 15_000;
 /** The timeout for requests that can be postponed until there is a leader. */
 const shortTimeoutMs = 2_000;
@@ -46,7 +46,7 @@ export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
   // The manager also validates the description. It is validated here first because gRPC rejects a very large message
   // with an error that does not name the cause.
   if (description !== undefined) parseDescription(encodedDescription);
-  const connection = await JoinConnection.open(remote, { signal, timeoutMs: connectMs });
+  const connection = await JoinConnection.open(remote, { signal, timeoutMs: connectTimeoutMs });
   try {
     const root = await fetchRoot(connection, digest, signal);
     // Verify the manager before sending the join token, because the connection has not been authenticated yet.
@@ -72,7 +72,7 @@ export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
  */
 async function fetchRoot(connection: JoinConnection, digest: string, signal: AbortSignal): Promise<string> {
   const { certificate } = await connection
-    .call(authority.getRoot, {}, { signal, timeoutMs: connectMs })
+    .call(authority.getRoot, {}, { signal, timeoutMs: connectTimeoutMs })
     .catch((error: unknown) => {
       throw fromServiceError(error);
     });

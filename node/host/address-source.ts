@@ -9,8 +9,8 @@ export interface InterfaceAddress {
 }
 
 /** Returns the addresses of this host that other nodes could use to reach it. */
-export function interfaceAddresses(): readonly InterfaceAddress[] {
-  const expiring = expiringAddresses();
+export function listInterfaceAddresses(): readonly InterfaceAddress[] {
+  const expiring = readExpiringAddresses();
   return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
     addresses
       .filter(({ address, internal }) => !internal && isHostAddress(address) && !expiring.has(address))
@@ -24,12 +24,12 @@ export function interfaceAddresses(): readonly InterfaceAddress[] {
  */
 export async function findSourceAddress(host: string, family: IpFamily): Promise<string> {
   const source = await lookUpRouteSource(host, family);
-  const name = expiringAddresses().get(source);
-  const stable = interfaceAddresses().filter((candidate) => candidate.name === name && isIpv6(candidate.address));
-  return stable.find(({ address }) => subnetOf(address) === subnetOf(source))?.address ?? source;
+  const name = readExpiringAddresses().get(source);
+  const stable = listInterfaceAddresses().filter((candidate) => candidate.name === name && isIpv6(candidate.address));
+  return stable.find(({ address }) => getSubnetPrefix(address) === getSubnetPrefix(source))?.address ?? source;
 }
 
-function subnetOf(address: string): string {
+function getSubnetPrefix(address: string): string {
   return parseIpv6Groups(address).slice(0, 4).join();
 }
 
@@ -45,7 +45,7 @@ function lookUpRouteSource(host: string, family: IpFamily): Promise<string> {
 const [temporary, deprecated] = [0x01, 0x20];
 
 /** Maps each temporary or deprecated IPv6 address, such as a privacy address, to its interface. */
-function expiringAddresses(): ReadonlyMap<string, string> {
+function readExpiringAddresses(): ReadonlyMap<string, string> {
   const path = "/proc/net/if_inet6";
   const rows = existsSync(path) ? readFileSync(path, "utf8").split("\n") : [];
   return new Map(

@@ -3,7 +3,7 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import { canonicalAddress, getFamily, type IpFamily, isHostAddress, isIpAddress } from "../../base/ip/address.ts";
 import { getHost, joinHostPort, splitHostPort } from "../../model/network/host-port.ts";
 import { isWildcard } from "../api/hosts.ts";
-import { findSourceAddress, type InterfaceAddress, interfaceAddresses } from "./address-source.ts";
+import { findSourceAddress, type InterfaceAddress, listInterfaceAddresses } from "./address-source.ts";
 
 export interface AddressRequest {
   /** The value from the client: empty, an address or an interface name, with an optional port. */
@@ -110,7 +110,7 @@ function resolveAddress(text: string, { what, family }: AddressField): string {
   if (isIpAddress(text)) return canonicalAddress(text);
   const [found] = preferFamily(
     family,
-    interfaceAddresses().filter(({ name }) => name === text),
+    listInterfaceAddresses().filter(({ name }) => name === text),
   );
   if (found !== undefined) return found.address;
   throw badRequest(`invalid ${what} "${text}": must be an IP address or the name of an interface that has one`);
@@ -125,7 +125,7 @@ function preferFamily(family: IpFamily, all: readonly InterfaceAddress[]): reado
 async function detectLocalAddress(peer: string | undefined, family: IpFamily): Promise<string> {
   if (peer !== undefined) return findAddressForPeer(peer, family);
   // Skips container bridges, because their addresses are short-lived and unreachable from other nodes.
-  const found = interfaceAddresses().filter(({ name }) => !/^(docker|br-|veth|mesh|cni|virbr)/.test(name));
+  const found = listInterfaceAddresses().filter(({ name }) => !/^(docker|br-|veth|mesh|cni|virbr)/.test(name));
   const candidates = preferFamily(family, found);
   const [only] = candidates;
   if (candidates.length === 1 && only !== undefined) return only.address;

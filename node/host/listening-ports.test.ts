@@ -2,14 +2,14 @@ import { once } from "node:events";
 import { connect, createServer, type Server } from "node:net";
 import { expect, test } from "vitest";
 import { freePort } from "../../raft/test/free-port.ts";
-import { listeningPorts } from "./listening-ports.ts";
+import { listListeningPorts } from "./listening-ports.ts";
 
 test.each(["0.0.0.0", "::"])("finds a port that listens on the wildcard address %s", async (address) => {
   const server = createServer();
   const port = await listen(server, address);
   try {
-    expect(await listeningPorts()).toContain(port);
-    expect(await listeningPorts(() => undefined), "on a kernel without tcp_diag").toContain(port);
+    expect(await listListeningPorts()).toContain(port);
+    expect(await listListeningPorts(() => undefined), "on a kernel without tcp_diag").toContain(port);
   } finally {
     server.close();
   }
@@ -22,7 +22,7 @@ test("ignores established connections and ports bound to a specific address", as
   const client = connect({ port, host: "127.0.0.1", localPort });
   try {
     await once(client, "connect");
-    const found = [...(await listeningPorts()), ...(await listeningPorts(() => undefined))];
+    const found = [...(await listListeningPorts()), ...(await listListeningPorts(() => undefined))];
     expect(found).not.toContain(port);
     expect(found).not.toContain(localPort);
   } finally {

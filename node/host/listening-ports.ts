@@ -6,7 +6,7 @@ import { listTcpListeners } from "../../overlay-net/io/kernel/listeners.ts";
  * Returns the sorted TCP ports below 30000 on which a process listens on a wildcard address. Higher ports are omitted,
  * because they change often and the cluster allocates published ports in that range.
  */
-export async function listeningPorts(
+export async function listListeningPorts(
   listeners: typeof listTcpListeners = listTcpListeners,
 ): Promise<readonly number[]> {
   const found =

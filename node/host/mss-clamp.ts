@@ -3,7 +3,7 @@ import { getHost } from "../../model/network/host-port.ts";
 import { setMaxSegmentSize } from "../../overlay-net/io/kernel/ffi.ts";
 import { pathMtuMin } from "../../overlay-net/mtu/discovery.ts";
 import { isLoopback } from "../api/hosts.ts";
-import { descriptorOf } from "../api/local-authenticator.ts";
+import { getFileDescriptor } from "../api/local-authenticator.ts";
 
 /** The size of the IPv6 and TCP headers. */
 const headerBytes = 60;
@@ -13,7 +13,7 @@ const headerBytes = 60;
  * lets a node behind a low-MTU link join and report its MTU before the path has been measured.
  */
 export function clampControlSegments(server: Server, advertiseAddress: string): void {
-  const descriptor = descriptorOf(server);
+  const descriptor = getFileDescriptor(server);
   if (descriptor !== undefined && !isLoopback(getHost(advertiseAddress)))
     setMaxSegmentSize(descriptor, pathMtuMin - headerBytes);
 }

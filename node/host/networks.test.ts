@@ -1,13 +1,13 @@
 import type { NetworkInterfaceInfo } from "node:os";
 import { expect, test } from "vitest";
-import { hostNetworks } from "./networks.ts";
+import { listHostNetworks } from "./networks.ts";
 
 const on = (cidr: string, family: "IPv4" | "IPv6" = "IPv4", internal = false): NetworkInterfaceInfo[] => [
   { address: "", netmask: "", mac: "", cidr, internal, ...(family === "IPv4" ? { family } : { family, scopeid: 0 }) },
 ];
 
 test("includes the networks of NICs and tunnels, but not container networks", () => {
-  const found = hostNetworks({
+  const found = listHostNetworks({
     lo: on("127.0.0.1/8", "IPv4", true),
     eth0: on("10.0.5.7/24"),
     wg0: on("10.8.0.1/32"),
@@ -27,5 +27,5 @@ test("includes the networks of NICs and tunnels, but not container networks", ()
 });
 
 test("lists this host's networks without failing", () => {
-  expect(hostNetworks().every((network) => /^[\d.]+\/\d+$/.test(network))).toBe(true);
+  expect(listHostNetworks().every((network) => /^[\d.]+\/\d+$/.test(network))).toBe(true);
 });

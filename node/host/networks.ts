@@ -9,20 +9,20 @@ import { linkNames } from "../../overlay-net/links/names.ts";
 const containerInterfaces = new RegExp(`^(docker|br-[0-9a-f]{12}$|veth|${linkNames.mesh}$|${linkNames.gateway("")})`);
 
 /** Returns the sorted IPv4 networks that this host is attached to, such as "10.0.5.0/24". See NodeDescription. */
-export function hostNetworks(interfaces = networkInterfaces()): readonly string[] {
+export function listHostNetworks(interfaces = networkInterfaces()): readonly string[] {
   const addresses = Object.entries(interfaces)
     .filter(([name]) => !containerInterfaces.test(name))
     .flatMap(([, found = []]) => found)
     .filter(({ family, internal }) => family === "IPv4" && !internal)
     .flatMap(({ cidr }) => cidr ?? []);
-  return [...new Set(addresses.map(networkOf))].sort();
+  return [...new Set(addresses.map(toHostSubnet))].sort();
 }
 
 /**
  * Returns an interface's subnet, narrowed to a /16 if it is larger. Larger subnets are sparsely used, so only the
  * addresses near the host's own address matter.
  */
-function networkOf(address: string): string {
+function toHostSubnet(address: string): string {
   const prefix = Math.max(parseInterface(address).prefix, 16);
   return formatSubnet(parseInterface(`${bareAddress(address)}/${prefix}`));
 }

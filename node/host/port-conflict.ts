@@ -6,16 +6,16 @@ import { joinHostPort } from "../../model/network/host-port.ts";
  * If the error is a conflict on the manager port, adds a hint, because the port is often held by the Docker Engine's
  * built-in swarm mode. Returns other errors unchanged.
  */
-export async function explainTakenPort(error: unknown, engineSocket: string): Promise<unknown> {
+export async function explainPortConflict(error: unknown, engineSocket: string): Promise<unknown> {
   const cause = error instanceof SkeinError ? error.cause : undefined;
   if (!(cause instanceof Error && "code" in cause && cause.code === "EADDRINUSE")) return error;
   const address =
     "address" in cause && "port" in cause ? joinHostPort(String(cause.address), Number(cause.port)) : "this address";
-  const another = "choose another port, for example with --listen-addr 0.0.0.0:2378";
+  const alternativeHint = "choose another port, for example with --listen-addr 0.0.0.0:2378";
   const reason = (await isEngineInSwarm(engineSocket))
     ? `Docker Engine on this host is in swarm mode and is listening on ${address}. Leave that swarm, which stops its tasks on this host, with ` +
-      `"docker --host unix://${engineSocket} swarm leave --force"; or ${another}`
-    : `another process is listening on ${address}: stop it, or ${another}`;
+      `"docker --host unix://${engineSocket} swarm leave --force"; or ${alternativeHint}`
+    : `another process is listening on ${address}: stop it, or ${alternativeHint}`;
   return new SkeinError("UNAVAILABLE", { reason }, error);
 }
 

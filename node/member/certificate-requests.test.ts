@@ -57,7 +57,7 @@ beforeEach(async () => {
   stateDir = mkdtempSync(join(tmpdir(), "skein-certificate-"));
   const server = new grpc.Server();
   server.addService({ issue: authority.issue }, { issue });
-  listener = await ManagerListener.open(address, new Trust(await identityOf("m1", "manager")), () => server);
+  listener = await ManagerListener.open(address, new Trust(await createIdentity("m1", "manager")), () => server);
 });
 afterEach(async () => {
   await member.stop();
@@ -86,7 +86,7 @@ function issue(
   );
 }
 
-async function identityOf(id: string, role: Role, signedAt: Instant = realClock.now()): Promise<Identity> {
+async function createIdentity(id: string, role: Role, signedAt: Instant = realClock.now()): Promise<Identity> {
   const subject = { nodeId: asId<"node">(id), clusterId, role };
   const clock = { ...realClock, now: () => signedAt };
   const own = await signOwnCertificate(
@@ -131,8 +131,8 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
 }
 
 test("sends the certificate requests for a role change and a CA rotation one after the other, each authenticated with the latest certificate", async () => {
-  const context = await startMember(await identityOf("w1", "worker"));
-  const other = new Trust(await identityOf("w2", "worker"));
+  const context = await startMember(await createIdentity("w1", "worker"));
+  const other = new Trust(await createIdentity("w2", "worker"));
   const presented: string[] = [];
   const both = Promise.withResolvers<void>();
   before = async ({ from, shows }) => {
@@ -159,7 +159,7 @@ test("stores no certificate when the node stops with one request in flight and a
     requested.resolve(call);
     await call.isOver;
   };
-  const expired = await identityOf("w1", "worker", realClock.now() - 200 * dayMs);
+  const expired = await createIdentity("w1", "worker", realClock.now() - 200 * dayMs);
   const context = await startMember(expired);
   const { isOver } = await requested.promise;
   context.onDesiredRole("manager"); // This request is queued.
@@ -170,7 +170,7 @@ test("stores no certificate when the node stops with one request in flight and a
 
 test("does not lose a concurrent identity update when saving a certificate fails", async () => {
   before = () => Promise.resolve();
-  const context = await startMember(await identityOf("w1", "worker"));
+  const context = await startMember(await createIdentity("w1", "worker"));
   const [writes, fails] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   disk.beforeWrite = async () => {
     disk.beforeWrite = () => Promise.resolve();

@@ -22,7 +22,7 @@ import { Member } from "./member.ts";
 const root = createRoot(realClock.now(), realRandom);
 const clusterId = asId<"cluster">("c1");
 
-async function identityOf(id: string, role: Role, address: string): Promise<Identity> {
+async function createIdentity(id: string, role: Role, address: string): Promise<Identity> {
   const subject = { nodeId: asId<"node">(id), clusterId, role };
   const own = await signOwnCertificate(
     subject,
@@ -66,10 +66,10 @@ test("does not lose a role change that arrives while a certificate for the previ
   );
   const listener = await ManagerListener.open(
     address,
-    new Trust(await identityOf("m1", "manager", address)),
+    new Trust(await createIdentity("m1", "manager", address)),
     () => server,
   );
-  const member = new Member(await identityOf("w1", "worker", address), {
+  const member = new Member(await createIdentity("w1", "worker", address), {
     stateDir,
     clock: realClock,
     random: realRandom,

@@ -11,7 +11,7 @@ import type { Addresses } from "../host/address.ts";
 import { Member } from "../member/member.ts";
 import type { Identity } from "../state/identity.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
-import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
+import { type NodeOptions, newId, startMember, toAddressFields } from "./start-member.ts";
 
 const seedMs = 15_000;
 
@@ -28,7 +28,7 @@ export async function createSwarm(request: InitRequest, addresses: Addresses, op
   const identity: Identity = {
     ...subject,
     ...(await signOwnCertificate(subject, { rootCa: root, spec }, options)),
-    ...addressFieldsOf(addresses),
+    ...toAddressFields(addresses),
     managers: [addresses.advertise],
     raft,
     ...(unlockKey !== undefined && { lock: { unlockKeys: [unlockKey], version: 0 } }),

@@ -20,7 +20,7 @@ export function managerLeaveError(manager: Manager | undefined): SkeinError {
   const reachable = voters.filter(
     (member) => member.id === manager.options.raftId || (member.reachable !== false && !isFull(member.id)),
   ).length;
-  return unavailable(leaveWarning(intro, outro, { reachable, unreachable: voters.length - reachable }));
+  return unavailable(formatLeaveWarning(intro, outro, { reachable, unreachable: voters.length - reachable }));
 }
 
 /** Returns Docker's error for a locked manager that leaves without `--force`. */
@@ -33,7 +33,7 @@ interface ManagerCounts {
   readonly unreachable: number;
 }
 
-function leaveWarning(intro: string, outro: string, { reachable, unreachable }: ManagerCounts): string {
+function formatLeaveWarning(intro: string, outro: string, { reachable, unreachable }: ManagerCounts): string {
   const losesQuorum = reachable - 2 <= unreachable;
   if (reachable === 1 && unreachable === 0) {
     return `${intro}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `;

@@ -29,7 +29,7 @@ import { MemoryCredentials } from "../autolock/memory-credentials.ts";
 import { openIdentity, waitForManagersToLock } from "../autolock/unlock.ts";
 import { enroll } from "../certificates/enroll.ts";
 import { type Addresses, type AddressRequest, chooseAddresses, withDefaultPort } from "../host/address.ts";
-import { explainTakenPort } from "../host/port-conflict.ts";
+import { explainPortConflict } from "../host/port-conflict.ts";
 import { Member } from "../member/member.ts";
 import type { KeepContainers, KeptContainers } from "../member/worker-handle.ts";
 import { type Identity, isLocked, type LockedIdentity, readIdentity, removeState } from "../state/identity.ts";
@@ -38,7 +38,7 @@ import { newRaftIdentity } from "../state/raft-identity.ts";
 import { chooseRemote } from "./choose-remote.ts";
 import { lockedLeaveError, managerLeaveError } from "./leave.ts";
 import { reconnect } from "./reconnect.ts";
-import { addressFieldsOf, type NodeOptions, startMember } from "./start-member.ts";
+import { type NodeOptions, startMember, toAddressFields } from "./start-member.ts";
 
 export interface SwarmNodeOptions extends Omit<NodeOptions, "memory"> {
   /** The tmpfs directory for the keys that a manager needs while it is locked. The default is under /run/skein. */
@@ -79,7 +79,7 @@ export class SwarmNode implements NodeBackend {
     };
     this.memory = new MemoryCredentials(options.credentialsDir ?? memoryDirectory(options.stateDir, "credentials"));
     this.#options = { ...options, onCommit, memory: this.memory };
-    this.#settled = this.#settle();
+    this.#settled = this.#waitForFirstLeader();
   }
 
   /** Starts the node from the identity on disk. If there is none, removes any state left by an interrupted join. */
@@ -113,7 +113,7 @@ export class SwarmNode implements NodeBackend {
     return this.#settled;
   }
 
-  async #settle(): Promise<void> {
+  async #waitForFirstLeader(): Promise<void> {
     try {
       // Wait for a leader, because even a single manager must first elect itself.
       await this.access(AbortSignal.timeout(settleMs));
@@ -130,7 +130,7 @@ export class SwarmNode implements NodeBackend {
       return { local: "inactive", ...inactive, ...(membership.error === undefined ? {} : { error: membership.error }) };
     }
     if (membership.kind === "changing") return { local: "pending", ...inactive };
-    if (membership.kind === "locked") return { local: "locked", ...inactive, ...lockedState(membership.identity) };
+    if (membership.kind === "locked") return { local: "locked", ...inactive, ...buildLockedState(membership.identity) };
     const { identity, manager, certificates } = membership.member;
     const { isExpired } = certificates;
     return {
@@ -143,7 +143,7 @@ export class SwarmNode implements NodeBackend {
       controlAvailable: manager?.isReady === true,
       hasLeader: manager?.hasLeader === true,
       ...(manager?.fullDisks !== undefined && { isDiskFull: manager.isDiskFull, fullDisks: manager.fullDisks }),
-      remoteManagers: remoteManagersOf(membership.member),
+      remoteManagers: listRemoteManagers(membership.member),
     };
   }
 
@@ -193,7 +193,7 @@ export class SwarmNode implements NodeBackend {
     if (request.forceNewCluster && this.#membership.kind === "locked") throw new SkeinError("LOCKED", {});
     if (request.forceNewCluster && this.#membership.kind === "member")
       return await this.#recover(this.#membership, request);
-    this.#requireOutside();
+    this.#requireNotInSwarm();
     const member = await this.#changeMembership(signal, async () => {
       const addresses = await this.#chooseAddresses(request, {});
       const { createSwarm } = await import("./create.ts");
@@ -204,7 +204,7 @@ export class SwarmNode implements NodeBackend {
 
   async join(request: JoinRequest, signal: AbortSignal): Promise<void> {
     await this.#resumed.promise;
-    this.#requireOutside();
+    this.#requireNotInSwarm();
     await this.#changeMembership(signal, async (ended) => {
       const remote = await chooseRemote(request.remoteAddresses.map(withDefaultPort), ended);
       const addresses = await this.#chooseAddresses(request, { peer: remote });
@@ -214,10 +214,10 @@ export class SwarmNode implements NodeBackend {
 
   async restore(request: RestoreRequest, signal: AbortSignal): Promise<RestoreResult> {
     await this.#resumed.promise;
-    this.#requireOutside();
+    this.#requireNotInSwarm();
     const { prepareRestore, startRestored } = await import("./restore.ts");
     const prepared = await prepareRestore(request, await this.#chooseAddresses(request, {}), this.#options);
-    this.#requireOutside(); // Check again that the node is not in a swarm, because uploading the backup may have taken a long time.
+    this.#requireNotInSwarm(); // Check again that the node is not in a swarm, because uploading the backup may have taken a long time.
     await this.#changeMembership(signal, () => startRestored(prepared, this.#options));
     await this.access(signal); // Waits for a leader, so that the user's next command succeeds.
     return prepared.result;
@@ -241,7 +241,7 @@ export class SwarmNode implements NodeBackend {
       await membership.done.catch(() => undefined); // The aborted attempt is expected to fail.
       return;
     }
-    if (!force) this.#requireLeavable(membership);
+    if (!force) this.#requireSafeToLeave(membership);
     const abort = new AbortController();
     const done =
       membership.kind === "locked" ? this.#leaveLocked(membership) : this.#leaveSwarm(membership.member, signal);
@@ -254,7 +254,7 @@ export class SwarmNode implements NodeBackend {
     }
   }
 
-  #requireLeavable(membership: Membership & { kind: "locked" | "member" }): void {
+  #requireSafeToLeave(membership: Membership & { kind: "locked" | "member" }): void {
     if (membership.kind === "locked") throw lockedLeaveError();
     const { identity, manager } = membership.member;
     if (identity.role === "manager") throw managerLeaveError(manager);
@@ -386,7 +386,7 @@ export class SwarmNode implements NodeBackend {
       this.#membership = { kind: "member", member, ready: true };
       return member;
     } catch (cause) {
-      const error = await explainTakenPort(cause, this.#options.engineSocket);
+      const error = await explainPortConflict(cause, this.#options.engineSocket);
       this.#options.log.warn("failed to create or join a swarm", { error: getErrorMessage(error) });
       await removeState(this.#options.stateDir);
       this.#membership = { kind: "outside", error: getErrorMessage(error) };
@@ -405,7 +405,7 @@ export class SwarmNode implements NodeBackend {
     const issued = await enroll({ remote, token, availability, dataPathAddress, description, signal: ended });
     const managers = issued.managers.length > 0 ? issued.managers : [remote];
     const raft = issued.role === "manager" ? { raft: newRaftIdentity() } : {};
-    const identity: Identity = { ...issued, ...addressFieldsOf(addresses), managers, ...raft };
+    const identity: Identity = { ...issued, ...toAddressFields(addresses), managers, ...raft };
     const member = new Member(identity, this.#options, managers[0]);
     return await startMember(member, async () => {
       if (identity.role !== "manager") return;
@@ -475,7 +475,7 @@ export class SwarmNode implements NodeBackend {
     });
   }
 
-  #requireOutside(): void {
+  #requireNotInSwarm(): void {
     if (this.#membership.kind !== "outside") throw new SkeinError("ALREADY_IN_SWARM", {});
   }
 
@@ -491,7 +491,7 @@ export class SwarmNode implements NodeBackend {
 const settleMs = 5_000;
 const leaveRaftMs = 5_000;
 
-function lockedState(identity: LockedIdentity): Partial<SwarmState> {
+function buildLockedState(identity: LockedIdentity): Partial<SwarmState> {
   const { role, nodeId, clusterId, advertiseAddress, managers } = identity;
   return {
     error: new SkeinError("LOCKED", {}).message,
@@ -503,7 +503,7 @@ function lockedState(identity: LockedIdentity): Partial<SwarmState> {
   };
 }
 
-function remoteManagersOf(member: Member): SwarmState["remoteManagers"] {
+function listRemoteManagers(member: Member): SwarmState["remoteManagers"] {
   const { manager } = member;
   if (manager === undefined) return member.managerAddresses().map((address) => ({ nodeId: "", address }));
   return [...manager.store.state.nodes()].flatMap(({ id, manager: row }) =>

@@ -13,13 +13,13 @@ import { Member } from "../member/member.ts";
 import { type Identity, type RaftIdentity, writeIdentity } from "../state/identity.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
 import { type applySettings, prepareSettings } from "./recovery-settings.ts";
-import { addressFieldsOf, type NodeOptions } from "./start-member.ts";
+import { type NodeOptions, toAddressFields } from "./start-member.ts";
 
 const recoverMs = 30_000;
 
 /** The changes to a manager's identity when it forces a new cluster. */
 export interface Recovery {
-  readonly addresses: ReturnType<typeof addressFieldsOf> & Pick<Identity, "managers">;
+  readonly addresses: ReturnType<typeof toAddressFields> & Pick<Identity, "managers">;
   readonly raft: Required<Pick<RaftIdentity, "id" | "formerIds">>;
   /** The new certificate. `replaces` is the certificate that it supersedes. */
   readonly signed: Pick<Identity, "certificate" | "key" | "root">;
@@ -51,7 +51,7 @@ export async function prepareRecovery(
   // the private key, because the managers would not recognize a new key if this node later missed a CA rotation.
   const previous = { key, validity: getValidity(certificate) };
   return {
-    addresses: { ...addressFieldsOf(addresses), managers: [addresses.advertise] },
+    addresses: { ...toAddressFields(addresses), managers: [addresses.advertise] },
     raft: { id: newRaftIdentity().id, formerIds },
     // Signs with the new settings, because the external CA may have been lost along with the other managers.
     signed: await signOwnCertificate(

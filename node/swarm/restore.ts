@@ -17,7 +17,7 @@ import { Member } from "../member/member.ts";
 import { type Identity, statePaths } from "../state/identity.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
 import { describeFirstManager } from "./create.ts";
-import { addressFieldsOf, type NodeOptions, newId, startMember } from "./start-member.ts";
+import { type NodeOptions, newId, startMember, toAddressFields } from "./start-member.ts";
 
 /**
  * The restored cluster starts this many Raft indexes after the backup's index. Object versions are Raft indexes, and
@@ -51,7 +51,7 @@ export async function prepareRestore(
   const identity: Identity = {
     ...subject,
     ...(await signOwnCertificate(subject, cluster, options)),
-    ...addressFieldsOf(addresses),
+    ...toAddressFields(addresses),
     managers: [addresses.advertise],
     raft,
     ...(unlockKeys.length > 0 && { lock: { unlockKeys, version: cluster.meta.version } }),

@@ -16,7 +16,7 @@ export interface NodeOptions extends Omit<MemberOptions, "random"> {
 }
 
 /** Converts addresses to the corresponding identity fields. */
-export function addressFieldsOf({ advertise, listen, dataPath }: Addresses): {
+export function toAddressFields({ advertise, listen, dataPath }: Addresses): {
   readonly advertiseAddress: string;
   readonly listenAddress: string;
   readonly dataPathAddress: string;

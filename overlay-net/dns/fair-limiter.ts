@@ -28,9 +28,9 @@ export class FairLimiter {
    * called if the slot is revoked.
    */
   acquire(client: string, onRevoke: () => void): (() => void) | undefined {
-    const held = this.#slots.get(client)?.size ?? 0;
-    if (held >= this.#options.perClientMax) return undefined;
-    if (this.#count >= this.#options.totalMax && !this.#evictFor(held)) return undefined;
+    const clientSlotCount = this.#slots.get(client)?.size ?? 0;
+    if (clientSlotCount >= this.#options.perClientMax) return undefined;
+    if (this.#count >= this.#options.totalMax && !this.#evictFromBusiestClient(clientSlotCount)) return undefined;
     const slots = this.#slots.get(client) ?? new Set();
     this.#slots.set(client, slots);
     const revoke = (): void => onRevoke(); // The callback is wrapped so that each slot is a distinct entry in the set, even if callers pass the same callback.
@@ -48,8 +48,8 @@ export class FairLimiter {
    * Tries to free a slot for the requesting client. This always succeeds if the client has no slots. Otherwise a slot
    * is evicted only if that distributes the slots more evenly.
    */
-  #evictFor(held: number): boolean {
-    let [largest, busiest] = [held === 0 ? 0 : held + 1, ""];
+  #evictFromBusiestClient(clientSlotCount: number): boolean {
+    let [largest, busiest] = [clientSlotCount === 0 ? 0 : clientSlotCount + 1, ""];
     for (const [client, { size }] of this.#slots) if (size > largest) [largest, busiest] = [size, client];
     const [oldest] = this.#slots.get(busiest) ?? [];
     if (oldest === undefined) return false;

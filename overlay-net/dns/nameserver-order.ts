@@ -103,13 +103,17 @@ export class QueryScheduler {
     if (this.#attempts.some(({ outcome }) => outcome === "answer"))
       return { ask: [], wakeInMs: undefined, isOver: true };
     const ask: string[] = [];
-    for (let candidate = this.#findDue(now); candidate !== undefined; candidate = this.#findDue(now)) {
+    for (
+      let candidate = this.#findNextNameserver(now);
+      candidate !== undefined;
+      candidate = this.#findNextNameserver(now)
+    ) {
       candidate.sentAt = now;
       this.#lastSentAt = now;
       ask.push(candidate.server);
     }
     const awaited = this.#attempts.filter(
-      (candidate) => isPending(candidate) && this.#mayOverrideDenial(candidate, now),
+      (candidate) => isPending(candidate) && this.#mayOverrideNxdomain(candidate, now),
     );
     return { ask, wakeInMs: this.#wakeInMs(now), isOver: awaited.length === 0 };
   }
@@ -137,11 +141,13 @@ export class QueryScheduler {
    * Returns the next nameserver to query, or undefined if no query should be sent yet. Slow servers are tried last;
    * otherwise the order in resolv.conf applies.
    */
-  #findDue(now: number): Attempt | undefined {
+  #findNextNameserver(now: number): Attempt | undefined {
     const remaining = this.#attempts.filter((candidate) => candidate.sentAt === undefined);
-    if (this.#denial !== undefined) return remaining.find((candidate) => this.#mayOverrideDenial(candidate, now));
-    const isTime = !this.#attempts.some(isPending) || now - this.#lastSentAt >= hedgeDelayMs;
-    return isTime ? (remaining.find(({ server }) => !this.#health.isSlow(server, now)) ?? remaining[0]) : undefined;
+    if (this.#denial !== undefined) return remaining.find((candidate) => this.#mayOverrideNxdomain(candidate, now));
+    const shouldQueryNext = !this.#attempts.some(isPending) || now - this.#lastSentAt >= hedgeDelayMs;
+    return shouldQueryNext
+      ? (remaining.find(({ server }) => !this.#health.isSlow(server, now)) ?? remaining[0])
+      : undefined;
   }
 
   /**
@@ -149,7 +155,7 @@ export class QueryScheduler {
    * listed earlier in resolv.conf gets the full timeout, because it may be the only server that resolves internal
    * names.
    */
-  #mayOverrideDenial({ server }: Attempt, now: number): boolean {
+  #mayOverrideNxdomain({ server }: Attempt, now: number): boolean {
     if (this.#denial === undefined) return true;
     if (this.#health.isSilent(server, now)) return false;
     const isEarlier = this.#attempts.findIndex((candidate) => candidate.server === server) < this.#denial.index;
@@ -161,8 +167,8 @@ export class QueryScheduler {
       const remaining = this.#denial.at + nxdomainGraceMs - now;
       return remaining > 0 ? remaining : undefined;
     }
-    const isAnyLeft = this.#attempts.some(({ sentAt }) => sentAt === undefined);
-    return isAnyLeft ? this.#lastSentAt + hedgeDelayMs - now : undefined;
+    const hasUnqueriedServer = this.#attempts.some(({ sentAt }) => sentAt === undefined);
+    return hasUnqueriedServer ? this.#lastSentAt + hedgeDelayMs - now : undefined;
   }
 }
 

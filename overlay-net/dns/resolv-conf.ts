@@ -70,13 +70,15 @@ export interface NameserverChoice {
 
 /** Returns the nameservers to query, in order. */
 export function selectNameservers({ host, systemd, isSkeinResolver, fallback }: NameserverChoice): readonly string[] {
-  const usable = ({ nameservers }: ResolvConf): readonly string[] =>
+  const getUsableNameservers = ({ nameservers }: ResolvConf): readonly string[] =>
     [...new Set(nameservers)].filter((address) => !(isIpv4(address) && isSkeinResolver(address))).slice(0, serversMax);
   if (host.nameservers.length === 0) return fallback;
   // As in Docker, the upstream servers of systemd-resolved are queried before its stub resolver. The stub refuses
   // single-label names, and it serves the host's /etc/hosts, where the hostname maps to a loopback address. The stub
   // remains as a last resort, because only the stub can resolve names through a VPN.
-  return systemd === undefined ? usable(host) : [...new Set([...usable(systemd), ...usable(host)])];
+  return systemd === undefined
+    ? getUsableNameservers(host)
+    : [...new Set([...getUsableNameservers(systemd), ...getUsableNameservers(host)])];
 }
 
 /**

@@ -47,7 +47,7 @@ export function lookUpAddresses(
 ): readonly string[] | undefined {
   const name = queryName.toLowerCase().replace(/\.$/, "");
   const visible = getVisibleNetworks(zone, client);
-  const addressesOn = (network: NetworkNames, key: string, version: IpFamily): readonly string[] => {
+  const getNetworkAddresses = (network: NetworkNames, key: string, version: IpFamily): readonly string[] => {
     const listed = (version === 6 ? network.ipv6 : network)?.addresses.get(key) ?? [];
     const record = zone.tasks.get(client)?.ownRecord;
     const entry = record && network.source && findOwnAddress(record, network.source, { name: key, family: version });
@@ -62,8 +62,9 @@ export function lookUpAddresses(
   // IPv4 and IPv6 addresses are taken from the same network, because the name may refer to a different service on
   // another network. As in Docker, a service without running tasks does not hide a service with the same name on
   // another network.
-  const chosen = candidates.find(({ network, key }) => addressesOn(network, key, 4).length > 0) ?? candidates[0];
-  return chosen && addressesOn(chosen.network, chosen.key, family);
+  const chosen =
+    candidates.find(({ network, key }) => getNetworkAddresses(network, key, 4).length > 0) ?? candidates[0];
+  return chosen && getNetworkAddresses(chosen.network, chosen.key, family);
 }
 
 /** Resolves a reverse lookup (in-addr.arpa or ip6.arpa) for `client`. */

@@ -11,7 +11,7 @@ const idle = { afterMs: 30_000, pollMs: 2_000 } as const;
 /** The interval of full checks when no changes are detected. */
 const fullCheckMs = 60_000;
 /** How long repairs may keep failing before the node reports loss of connectivity. */
-const cutOffMs = 20_000;
+const connectivityLossMs = 20_000;
 
 /** The data plane operations that the monitor schedules. */
 export interface DriftTarget {
@@ -112,6 +112,6 @@ export class DriftMonitor {
     // connectivity.
     if (this.#target.assignments() !== this.#lastApplied) return;
     this.#failingSince ??= performance.now();
-    if (performance.now() - this.#failingSince >= cutOffMs) this.#onCutOff(getErrorMessage(error));
+    if (performance.now() - this.#failingSince >= connectivityLossMs) this.#onCutOff(getErrorMessage(error));
   }
 }

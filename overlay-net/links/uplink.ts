@@ -150,12 +150,15 @@ export function diffNatRules(before: readonly AddressMapping[], next: readonly A
     mappings.some((mapping) => mapping.mesh === mesh && mapping.address === address);
   const removed = before.filter((mapping) => !has(next, mapping));
   const added = next.filter((mapping) => !has(before, mapping));
-  const lines = (verb: Script, mappings: readonly AddressMapping[]): readonly Script[] =>
+  const buildElementCommands = (verb: Script, mappings: readonly AddressMapping[]): readonly Script[] =>
     mappings.flatMap((mapping) => [
       script`${verb} element ${getTableName(getFamily(mapping.mesh))} inward { ${formatInboundElement(mapping)} }`,
       script`${verb} element ${getTableName(getFamily(mapping.mesh))} outward { ${formatOutboundElement(mapping)} }`,
     ]);
-  return joinScripts([...lines(script`delete`, removed), ...lines(script`add`, added)], "\n");
+  return joinScripts(
+    [...buildElementCommands(script`delete`, removed), ...buildElementCommands(script`add`, added)],
+    "\n",
+  );
 }
 
 export const dnsRedirectTable = script`ip skein-names`;

@@ -59,25 +59,25 @@ export class LivenessTracker {
   }
 
   answered(slice: number, now: MonotonicTime): void {
-    this.#settle(slice, { misses: 0, dueAt: now + this.#healthyMs });
+    this.#recordResult(slice, { misses: 0, dueAt: now + this.#healthyMs });
   }
 
   /** Records a probe timeout. The node is probed again immediately, or after a delay if it is already unresponsive. */
   missed(slice: number, now: MonotonicTime): void {
     const misses = Math.min((this.#nodes.get(slice)?.misses ?? 0) + 1, missesMax);
-    this.#settle(slice, { misses, dueAt: misses < missesMax ? now : now + times.silentMs });
+    this.#recordResult(slice, { misses, dueAt: misses < missesMax ? now : now + times.silentMs });
   }
 
   /** Records that the probe could not be sent, which says nothing about the node's health. */
   failed(slice: number, now: MonotonicTime): void {
-    this.#settle(slice, { dueAt: now + times.silentMs });
+    this.#recordResult(slice, { dueAt: now + times.silentMs });
   }
 
   get #healthyMs(): number {
     return Math.max(times.healthyMs, this.#nodes.size * times.healthyMsPerNode);
   }
 
-  #settle(slice: number, change: Partial<ProbeState>): void {
+  #recordResult(slice: number, change: Partial<ProbeState>): void {
     const node = this.#nodes.get(slice);
     if (node !== undefined) Object.assign(node, change, { isInFlight: false });
   }

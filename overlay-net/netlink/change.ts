@@ -243,7 +243,7 @@ interface LinkHeader {
 type NewLink = Extract<KernelChange, { readonly do: "addBridge" | "addVeth" | "addVxlan" }>;
 
 function buildNewLink(change: NewLink, handles: KernelHandles): readonly Attribute[] {
-  const common = buildLinkAttributes(change, handles);
+  const linkAttributes = buildLinkAttributes(change, handles);
   if (change.do === "addBridge") {
     // Without these settings, the bridge would drop frames for its first fifteen seconds, expire forwarding entries and
     // snoop on multicast traffic.
@@ -252,14 +252,14 @@ function buildNewLink(change: NewLink, handles: KernelHandles): readonly Attribu
       [bridgeAttribute.ageingTime, encodeUint32(0)],
       [bridgeAttribute.multicastSnooping, byte(0)],
     ];
-    return [...common, [linkAttribute.info, kind("bridge", data)]];
+    return [...linkAttributes, [linkAttribute.info, kind("bridge", data)]];
   }
   if (change.do === "addVeth") {
     const peer = concatBytes([
       encodeLinkHeader(),
       ...buildLinkAttributes(change.peer, handles).map(encodeSingleAttribute),
     ]);
-    return [...common, [linkAttribute.info, kind("veth", [[1, peer]])]];
+    return [...linkAttributes, [linkAttribute.info, kind("veth", [[1, peer]])]];
   }
   const data: Attribute[] = [
     [vxlanAttribute.id, encodeUint32(change.vni)],
@@ -267,7 +267,7 @@ function buildNewLink(change: NewLink, handles: KernelHandles): readonly Attribu
     [vxlanAttribute.learning, byte(0)],
     [vxlanAttribute.port, bigEndian16(change.port)],
   ];
-  return [...common, [linkAttribute.info, kind("vxlan", data)]];
+  return [...linkAttributes, [linkAttribute.info, kind("vxlan", data)]];
 }
 
 function buildLinkAttributes(

@@ -34,27 +34,28 @@ const [jump, userJump] = [`-A FORWARD -j ${chain}`, `-A FORWARD -j ${userChain}`
 export function planForwardRules(rules: readonly string[], family: IpFamily = 4): string | undefined {
   const forward = rules.filter((rule) => rule.startsWith("-A FORWARD "));
   const otherRules = forward.filter((rule) => rule !== jump);
-  const isOpen = rules.includes("-P FORWARD ACCEPT") && otherRules.length === 0;
+  const acceptsEverything = rules.includes("-P FORWARD ACCEPT") && otherRules.length === 0;
   const hasUserChain = rules.includes(`-N ${userChain}`);
   // A flush removes the jump to DOCKER-USER, but that chain may still contain the administrator's drop rules.
-  const isUserSkipped = hasUserChain && !otherRules.includes(userJump);
-  const target = isUserSkipped ? [userJump, ...otherRules] : otherRules;
+  const isUserJumpMissing = hasUserChain && !otherRules.includes(userJump);
+  const target = isUserJumpMissing ? [userJump, ...otherRules] : otherRules;
   // If Docker's chains do not exist, all existing rules belong to the administrator. Skein's chain then goes last, so
   // that it overrides only the default policy.
   const at = hasUserChain ? target.lastIndexOf(userJump) + 1 : target.length;
-  const isPlaced = isOpen || (!isUserSkipped && forward.length === otherRules.length + 1 && forward[at] === jump);
+  const isJumpInPlace =
+    acceptsEverything || (!isUserJumpMissing && forward.length === otherRules.length + 1 && forward[at] === jump);
   const isDockerFlushed =
     family === 4 && hasUserChain && !otherRules.some((rule) => /docker0|DOCKER-FORWARD/.test(rule));
   const content = [...accepts, ...(isDockerFlushed ? bridgeAccepts : [])].map((rule) => `-A ${chain} ${rule}`);
   const current = rules.filter((rule) => rule.startsWith(`-A ${chain} `));
-  const isFilled = isOpen || current.join("\n") === content.join("\n");
+  const hasExpectedRules = acceptsEverything || current.join("\n") === content.join("\n");
   const legacy = findLegacyRules(rules);
-  if (isPlaced && isFilled && legacy.length === 0) return undefined;
+  if (isJumpInPlace && hasExpectedRules && legacy.length === 0) return undefined;
   return toRestoreInput([
     `:${chain} - [0:0]`, // Creates or flushes the chain.
     ...content,
     ...forward.filter((rule) => rule === jump).map(toDeleteRule),
-    ...(isUserSkipped ? [`-I FORWARD 1 -j ${userChain}`] : []),
+    ...(isUserJumpMissing ? [`-I FORWARD 1 -j ${userChain}`] : []),
     `-I FORWARD ${at + 1} -j ${chain}`,
     ...legacy.map(toDeleteRule),
   ]);

@@ -95,10 +95,10 @@ function diffFamily(family: IpFamily, before: VipTable, after: VipTable): readon
       return script`${verb} element ${table} ${set} { ${joinScripts(entries, ", ")} }`;
     });
   };
-  const [previousPickers, nextPickers] = [getPickers(family, before), getPickers(family, after)];
+  const [previousPickers, nextPickers] = [getSelectionChains(family, before), getSelectionChains(family, after)];
   const added = [...nextPickers]
     .filter(([name]) => !previousPickers.has(name))
-    .map(([, entry]) => buildPickerChain(family, entry));
+    .map(([, entry]) => buildSelectionChain(family, entry));
   return [
     ...(added.length > 0 ? defineTable(table, added) : []),
     ...elementLines(script`delete`, before, after),
@@ -129,29 +129,29 @@ function findMissingElements(
       ? []
       : { set: script`backends`, key: script`${key} . ${token.number(slot)}`, value: toAddressToken(backend) },
   );
-  if (other !== undefined && getPickerName(other) === getPickerName(entry)) return slots;
-  return [...slots, { set: script`services`, key, value: script`goto ${getPickerName(entry)}` }];
+  if (other !== undefined && getSelectionChainName(other) === getSelectionChainName(entry)) return slots;
+  return [...slots, { set: script`services`, key, value: script`goto ${getSelectionChainName(entry)}` }];
 }
 
 /**
  * Returns the backend-selection chains that the table needs. Each chain name maps to one of the entries that use the
  * chain.
  */
-function getPickers(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
+function getSelectionChains(family: IpFamily, table: VipTable): ReadonlyMap<Script, VipEntry> {
   const served = [...table].filter(([address, { slots }]) => slots.length > 0 && getFamily(address) === family);
-  return new Map(served.map(([, entry]) => [getPickerName(entry), entry]));
+  return new Map(served.map(([, entry]) => [getSelectionChainName(entry), entry]));
 }
 
-function getPickerName({ isSticky, slots }: VipEntry): Script {
+function getSelectionChainName({ isSticky, slots }: VipEntry): Script {
   return isSticky ? script`sticky` : script`random-${token.number(slots.length)}`;
 }
 
-function buildPickerChain(family: IpFamily, entry: VipEntry): Script {
+function buildSelectionChain(family: IpFamily, entry: VipEntry): Script {
   const { ip } = familyKeywords[family];
   const count = token.number(entry.slots.length);
   const slot = entry.isSticky ? script`jhash ${ip} saddr mod ${count} seed 0x1` : script`numgen random mod ${count}`;
   const dnat = (pick: Script): Script => script`dnat to ${ip} daddr . ${pick} map @backends;`;
   // The second rule falls back to the first backend (slot 0) if an update removes the randomly chosen backend while the
   // packet is being processed.
-  return script`chain ${getPickerName(entry)} { ${dnat(slot)} ${dnat(script`numgen random mod 1`)} }`;
+  return script`chain ${getSelectionChainName(entry)} { ${dnat(slot)} ${dnat(script`numgen random mod 1`)} }`;
 }

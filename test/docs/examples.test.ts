@@ -2,7 +2,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { docker } from "../../cli/test/cluster.ts";
-import { parseFlags, unknownVariables } from "../../daemon/flags.ts";
+import { findUnknownVariables, parseFlags } from "../../daemon/flags.ts";
 import { Prometheus } from "../../deploy/examples/monitoring/test/prometheus.ts";
 import { ScenarioRunner as Scenario } from "../../manager/plan/scenario/runner.ts";
 import type { Labels } from "../../model/cluster/meta.ts";
@@ -55,7 +55,7 @@ async function runDaemonSettings({ text }: CodeBlock, cluster: ExampleCluster): 
     [/^(\w+)=(.*)$/.exec(line)?.slice(1) ?? []].filter(({ length }) => length > 0),
   );
   const environment = Object.fromEntries(assignments);
-  expect(unknownVariables(environment)).toEqual([]);
+  expect(findUnknownVariables(environment)).toEqual([]);
   const parsed = parseFlags(args, environment);
   if (parsed.kind === "say" || !parsed.settings.hosts.some(({ kind }) => kind === "tcp")) return;
   const manager = cluster.machine("m1");

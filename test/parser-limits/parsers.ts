@@ -36,12 +36,12 @@ import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
-import { isTagOf } from "../../model/service/canonical-spec.ts";
+import { isUnpinnedFormOf } from "../../model/service/canonical-spec.ts";
 import { isSameRegistry } from "../../model/service/registry-auth.ts";
 import { expandText } from "../../model/template/expand.ts";
 import { parseConstraints } from "../../scheduler/constraint.ts";
-import { pullQuery } from "../../worker/engine/docker/image-reference.ts";
-import { jsonLines } from "../../worker/engine/docker/json-lines.ts";
+import { buildPullQuery } from "../../worker/engine/docker/image-reference.ts";
+import { parseJsonLines } from "../../worker/engine/docker/json-lines.ts";
 import { LogFrames } from "../../worker/engine/docker/log-frames.ts";
 import type { StressCase } from "./stress-case.ts";
 
@@ -111,8 +111,12 @@ export const stressCases: readonly StressCase[] = [
   },
   { name: "image", length: limits.imageLengthMax, parse: (Image) => service({ Image }) },
   { name: "image's name", length: limits.imageLengthMax, parse: isImageReference },
-  { name: "pinned image", length: limits.imageLengthMax, parse: (text) => [isTagOf(text, "a"), isTagOf("a", text)] },
-  { name: "image to pull", length: limits.imageLengthMax, parse: pullQuery },
+  {
+    name: "pinned image",
+    length: limits.imageLengthMax,
+    parse: (text) => [isUnpinnedFormOf(text, "a"), isUnpinnedFormOf("a", text)],
+  },
+  { name: "image to pull", length: limits.imageLengthMax, parse: buildPullQuery },
   {
     name: "registry",
     length: limits.imageLengthMax,
@@ -274,7 +278,7 @@ async function countLines(text: string): Promise<number> {
   const chunks = getChunks(text);
   const stream = { [Symbol.asyncIterator]: () => ({ next: () => Promise.resolve(chunks.next()) }) };
   let lines = 0;
-  for await (const _ of jsonLines(stream)) lines += 1;
+  for await (const _ of parseJsonLines(stream)) lines += 1;
   return lines;
 }
 

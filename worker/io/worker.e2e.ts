@@ -47,12 +47,12 @@ test("runs ten tasks, keeps them running across a worker restart, and removes th
   const tasks = Array.from({ length: 10 }, (_, index) => task(`ten${index}`, index + 1));
   leader.change(tasks);
   await Promise.all(tasks.map(({ id }) => harness.untilState(id, "running")));
-  const pids = await pidsOf(tasks);
+  const pids = await listPids(tasks);
   await worker.stop();
   leader.reports.length = 0;
   worker = await harness.start();
   await Promise.all(tasks.map(({ id }) => harness.untilState(id, "running")));
-  expect(await pidsOf(tasks)).toEqual(pids);
+  expect(await listPids(tasks)).toEqual(pids);
   leader.change(tasks.map((one) => ({ ...one, desiredState: "remove" })));
   await Promise.all(tasks.map(({ id }) => harness.untilState(id, "shutdown")));
   expect(leader.lastOf("ten0")?.exitCode).toBe(143);
@@ -63,7 +63,7 @@ test("runs ten tasks, keeps them running across a worker restart, and removes th
   await until("all are gone", async () => (await engine.list(label.managed)).length === 0);
 });
 
-async function pidsOf(tasks: readonly TaskItem[]): Promise<readonly (number | undefined)[]> {
+async function listPids(tasks: readonly TaskItem[]): Promise<readonly (number | undefined)[]> {
   return await Promise.all(tasks.map(async ({ slot, id }) => (await engine.inspect(`web.${slot}.${id}`))?.pid));
 }
 

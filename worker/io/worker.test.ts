@@ -8,7 +8,7 @@ import { times } from "../../base/limit.ts";
 import { MemoryEngine } from "../engine/test/memory.ts";
 import { label } from "../naming.ts";
 import { sampleTask, taskWith } from "../test/sample.ts";
-import { listenMs } from "./executor/listening.ts";
+import { listenTimeoutMs } from "./executor/listening.ts";
 import { until, WorkerHarness } from "./test/harness.ts";
 import { RecordingDataPlane, sampleNetwork } from "./test/recording-data-plane.ts";
 
@@ -176,7 +176,7 @@ describe("when a task publishes a port", () => {
 
   test("reports the task as running after a timeout if it never listens on the port", async () => {
     await harness.untilState("t1", "starting");
-    harness.clock.passedMs = listenMs;
+    harness.clock.passedMs = listenTimeoutMs;
     await harness.untilState("t1", "running");
   });
 

@@ -158,9 +158,9 @@ class WorkerImpl implements Worker {
     this.#store = store;
     const { engine, dataplane, clock, random, log, nodeId } = options;
     const { signal } = this.#abort;
-    const common = { engine, dataplane, clock, random, log, nodeId, signal };
+    const sharedOptions = { engine, dataplane, clock, random, log, nodeId, signal };
     this.#dataPlaneSync = new DataPlaneSync({
-      ...common,
+      ...sharedOptions,
       onChange: (version) => {
         this.#executor.advanceNewer(version);
         this.#notify();
@@ -184,10 +184,10 @@ class WorkerImpl implements Worker {
       log,
       pulled: this.#actions.images.pulled,
       limit: () => this.#imageLimit(),
-      neededImages: () => new Set([...this.#items()].map(({ spec }) => spec.ContainerSpec.Image)),
+      neededImages: () => new Set([...this.#listTaskItems()].map(({ spec }) => spec.ContainerSpec.Image)),
     });
     this.#executor = new Executor({
-      ...common,
+      ...sharedOptions,
       actions: this.#actions,
       dataPlaneSync: this.#dataPlaneSync,
       processes: options.processes ?? "/proc",
@@ -200,9 +200,9 @@ class WorkerImpl implements Worker {
       (record) => this.#executor.inspectAndAdvance(record),
       signal,
     );
-    this.#watcher = new ContainerWatcher({ ...common, target: this.#watchTarget() });
+    this.#watcher = new ContainerWatcher({ ...sharedOptions, target: this.#watchTarget() });
     this.#endpointMonitor = new EndpointMonitor({
-      ...common,
+      ...sharedOptions,
       executor: this.#executor,
       actions: this.#actions,
       readSandbox: options.readSandbox,
@@ -211,7 +211,7 @@ class WorkerImpl implements Worker {
     });
     this.#logs = new LogRequestHandler(engine, (task) => this.#executor.records.get(task)?.containerId, signal);
     this.#usage = new UsageRecorder({
-      ...common,
+      ...sharedOptions,
       stateDir: options.stateDir,
       kernel: { proc: options.processes ?? "/proc", sys: "/sys" },
       running: () => listRunningTasks(this.#executor.records.values()),
@@ -225,7 +225,7 @@ class WorkerImpl implements Worker {
     });
     this.#session = new Session({
       ...{
-        ...common,
+        ...sharedOptions,
         managers: union(saved.managers, options.managers()),
         leader: options.leader,
         dataPathAddress: options.dataPathAddress,
@@ -252,7 +252,7 @@ class WorkerImpl implements Worker {
         ...this.#usage.topics,
         ...this.#dataPlaneSync.topics,
         ...doctorTopics(options),
-        ...new VolumeReporter(common).topics,
+        ...new VolumeReporter(sharedOptions).topics,
       },
       tunnels: new TunnelRequestHandler(options.engineSocket, signal),
     });
@@ -315,7 +315,7 @@ class WorkerImpl implements Worker {
   }
 
   async reportContainer(container: StandaloneContainer): Promise<void> {
-    const item = [...this.#items()].find((candidate) => isTaskOf(candidate, container));
+    const item = [...this.#listTaskItems()].find((candidate) => isTaskOf(candidate, container));
     const record = item && this.#executor.records.get(item.id);
     if (record === undefined) return;
     const signal = AbortSignal.timeout(reportWaitMs);
@@ -499,7 +499,7 @@ class WorkerImpl implements Worker {
     return new Map([...this.#assignments].filter(([, item]) => item.kind !== "task" || !hasEnded(item.id)));
   }
 
-  *#items(): Iterable<TaskItem> {
+  *#listTaskItems(): Iterable<TaskItem> {
     for (const item of this.#assignments.values()) if (item.kind === "task") yield item;
   }
 

@@ -2,7 +2,7 @@ import { parseAutoscale } from "../../../model/labels/autoscale.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
-import { hasSameTasks, isSameSpec, isTagOf } from "../../../model/service/canonical-spec.ts";
+import { hasSameTasks, isSameSpec, isUnpinnedFormOf } from "../../../model/service/canonical-spec.ts";
 import { getMode } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges } from "../../../model/service/spec-change.ts";
@@ -66,7 +66,7 @@ function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
 }
 
 function isUnpinned(before: ServiceSpec, after: ServiceSpec): boolean {
-  return isTagOf(after.TaskTemplate.ContainerSpec.Image, before.TaskTemplate.ContainerSpec.Image);
+  return isUnpinnedFormOf(after.TaskTemplate.ContainerSpec.Image, before.TaskTemplate.ContainerSpec.Image);
 }
 
 /** Strips the settings that can change without restarting containers: placement and routing mesh ports. */

@@ -1,6 +1,6 @@
 import { getErrorMessage } from "../../../base/error.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
-import { getAuthForImage, getRepository, withBoundAuth } from "../../../model/service/registry-auth.ts";
+import { getAuthForImage, getRepository, withRegistryBoundAuth } from "../../../model/service/registry-auth.ts";
 import type { Placement } from "../../../model/service/spec.ts";
 import { isVisible } from "../../authz/rbac/visible-view.ts";
 import { type BufferedResponse, bufferResponse, type Call, json } from "../call.ts";
@@ -72,7 +72,7 @@ function findStoredCredentials(
       (left, right) =>
         Number(right.id === serviceId) - Number(left.id === serviceId) || right.meta.version - left.meta.version,
     )
-    .flatMap((service) => getAuthForImage(withBoundAuth(service).registryAuth ?? "", image) ?? []);
+    .flatMap((service) => getAuthForImage(withRegistryBoundAuth(service).registryAuth ?? "", image) ?? []);
   return [...new Set(credentials)].slice(0, storedAttemptsMax);
 }
 

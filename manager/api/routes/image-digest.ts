@@ -4,7 +4,7 @@ import { toPrintable } from "../../../base/printable.ts";
 import type * as answer from "../../../model/api/responses.ts";
 import { isImageReference } from "../../../model/parse/image-reference.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
-import { isSameSpec, isTagOf } from "../../../model/service/canonical-spec.ts";
+import { isSameSpec, isUnpinnedFormOf } from "../../../model/service/canonical-spec.ts";
 import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
 import { type ApiResponse, bufferResponse, type Call, json } from "../call.ts";
 import { adjustSpec } from "../convert/adjust-spec.ts";
@@ -52,7 +52,7 @@ async function updateService(context: LocalContext, call: Call, failures: Failed
   const resolution = await resolveTag(context, asGet(call, `/distribution/${tag}/json`), tag, service.ID);
   if ("failure" in resolution) return updateUnresolved(context, call, { service, tag, reason: resolution.failure });
   // If the tag has not moved, keeps the stored image reference and platforms so that the update is a no-op.
-  const isUnmoved = isTagOf(image, getImage(service)) && getImage(service).endsWith(`@${resolution.digest}`);
+  const isUnmoved = isUnpinnedFormOf(image, getImage(service)) && getImage(service).endsWith(`@${resolution.digest}`);
   return context.cluster(
     isUnmoved
       ? withImage(call, getImage(service), service.Spec.TaskTemplate.Placement?.Platforms)
@@ -112,7 +112,7 @@ async function updateUnresolved(
   if (response.status !== 200) return response;
   // The leader keeps the digest unless the update replaces the tasks anyway.
   const updated = await readUpdated(context, call, service);
-  if (isTagOf(tag, getImage(updated))) return withWarning(response, kept, { KeptImage: getImage(updated) });
+  if (isUnpinnedFormOf(tag, getImage(updated))) return withWarning(response, kept, { KeptImage: getImage(updated) });
   const unpinned = `Service ${service.Spec.Name} is no longer pinned to a digest: each node pulls the tag, or uses its cached image`;
   return withWarning(response, `${failure}. ${unpinned}`);
 }

@@ -8,7 +8,12 @@ import { getStartedAt } from "../../../model/labels/stopped.ts";
 import { isExclusive, lacksLocalNetworks } from "../../../model/network/local.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { hasSameTasks, isSameSpec } from "../../../model/service/canonical-spec.ts";
-import { bindAuth, isSameRegistry, withBoundAuth, withRollbackAuth } from "../../../model/service/registry-auth.ts";
+import {
+  bindAuthToRegistry,
+  isSameRegistry,
+  withRegistryBoundAuth,
+  withRollbackAuth,
+} from "../../../model/service/registry-auth.ts";
 import {
   getRollbackTarget,
   newRevision,
@@ -58,7 +63,7 @@ export function createService(
     ...(by === undefined ? {} : { revision: newRevision(1, { now: context.now, by }) }),
     endpoint: { ports: [], virtualIps: [] },
     ...getNewJobFields(spec, context.now),
-    ...(registryAuth === undefined ? {} : { registryAuth: bindAuth(registryAuth, spec) }),
+    ...(registryAuth === undefined ? {} : { registryAuth: bindAuthToRegistry(registryAuth, spec) }),
   });
   return { id, warnings: getVolumeWarnings(draft, requireRow(draft, "service", id)) };
 }
@@ -111,13 +116,13 @@ type Replacement = Pick<
 >;
 
 function replaceSpec(draft: Draft, stored: Service, command: Replacement, context: Context): CommandResult {
-  const service = withBoundAuth(stored);
+  const service = withRegistryBoundAuth(stored);
   rejectNameOrModeChange(service.spec, command.spec);
   const { spec: requested, ...scale } = applyRequestedReplicas(
     withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service)),
     service,
   );
-  const sent = command.registryAuth && bindAuth(command.registryAuth, requested);
+  const sent = command.registryAuth && bindAuthToRegistry(command.registryAuth, requested);
   const registryAuth = sent ?? selectRegistryAuth(service, command.registryAuthFrom);
   if (compareSafely(isSameSpec, service.spec, requested)) return keepSpec(draft, service, registryAuth);
   const keepsTasks = compareSafely(hasSameTasks, service.spec, requested);

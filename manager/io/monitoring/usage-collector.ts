@@ -4,7 +4,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { parseCurrentUsage, parsePastUsage } from "../../../model/parse/usage-message.ts";
-import { getStepAt, minuteMs, spans, UsageHistory } from "../../../model/usage/history.ts";
+import { getStepNumber, minuteMs, spans, UsageHistory } from "../../../model/usage/history.ts";
 import { buildUsage } from "../../../model/usage/track.ts";
 import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../../model/usage/usage.ts";
 import type { UsageBackend, UsageSubject } from "../../api/backend.ts";
@@ -94,7 +94,7 @@ export class UsageCollector implements UsageBackend {
 
   async chart(subject: UsageSubject, span: Span): Promise<UsageChart> {
     const { stepMs, steps: length } = spans[span];
-    const first = getStepAt(span, this.#port.clock.now() - lagMs) - length;
+    const first = getStepNumber(span, this.#port.clock.now() - lagMs) - length;
     const isSum = "service" in subject;
     await this.#update(isSum ? this.#port.nodes() : [subject.node]);
     const steps = Array.from({ length }, (): Usage | null => null);
@@ -120,7 +120,7 @@ export class UsageCollector implements UsageBackend {
 
   #update(nodes: readonly NodeId[]): Promise<void> {
     return this.#queryEach(nodes, "usage-history", (node, client) => {
-      const minute = getStepAt("hour", this.#port.clock.now() - lagMs);
+      const minute = getStepNumber("hour", this.#port.clock.now() - lagMs);
       const known = this.#lastQuery.get(client);
       if (known !== undefined && (known.minute === minute || this.#copying.has(client))) return known.done;
       this.#copying.add(client);

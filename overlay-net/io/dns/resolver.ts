@@ -71,7 +71,7 @@ export class Resolver {
     this.#host = undefined;
     for (const port of ports) {
       try {
-        this.#host = { address, port, listener: await this.#serveAt({ address, port }, (client) => client) };
+        this.#host = { address, port, listener: await this.#startServers({ address, port }, (client) => client) };
         return port;
       } catch (error) {
         if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
@@ -89,7 +89,7 @@ export class Resolver {
       openBoundSocket("datagram", 53),
       openBoundSocket("stream", 53),
     ]);
-    return await this.#serveAt({ datagrams, streams }, (sender) => getClient(sender) ?? sender);
+    return await this.#startServers({ datagrams, streams }, (sender) => getClient(sender) ?? sender);
   }
 
   async close(): Promise<void> {
@@ -99,7 +99,7 @@ export class Resolver {
     await Promise.all([...this.#listeners].map((listener) => listener.close()));
   }
 
-  async #serveAt(target: BindTarget, getClient: (sender: string) => string): Promise<Listener> {
+  async #startServers(target: BindTarget, getClient: (sender: string) => string): Promise<Listener> {
     const socket = createSocket("udp4");
     const server = createServer({ allowHalfOpen: true }, (stream) => this.#serve(stream, getClient));
     socket.on("message", (message, sender) => {

@@ -94,7 +94,7 @@ export class SandboxResolver {
       socket.on("error", () => {}),
       "listening",
     ); // If a response is lost, the client retries.
-    socket.bind({ fd: this.#socket("datagram") });
+    socket.bind({ fd: this.#openSocket("datagram") });
     await listening;
     return socket.address().port;
   }
@@ -107,7 +107,7 @@ export class SandboxResolver {
     server.maxConnections = limits.dnsConnectionsPerTaskMax;
     server.on("error", () => {}); // If a connection cannot be accepted, the client reconnects.
     this.#closed.signal.addEventListener("abort", () => server.close());
-    await once(server.listen({ fd: this.#socket("stream") }), "listening");
+    await once(server.listen({ fd: this.#openSocket("stream") }), "listening");
     return (server.address() as AddressInfo).port; // A TCP server's address is always an AddressInfo.
   }
 
@@ -137,7 +137,7 @@ export class SandboxResolver {
   async #forwardOverUdp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     const socket = createSocket("udp4");
     try {
-      socket.bind({ fd: this.#socket("datagram") }).send(message, 53, engineAddress);
+      socket.bind({ fd: this.#openSocket("datagram") }).send(message, 53, engineAddress);
       const [reply] = await once(socket, "message", { signal });
       return reply;
     } finally {
@@ -147,7 +147,7 @@ export class SandboxResolver {
 
   async #forwardOverTcp(message: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
     // Without `pauseOnCreate`, Node.js would start reading before the socket is connected.
-    const options = { fd: this.#socket("stream"), signal, pauseOnCreate: true };
+    const options = { fd: this.#openSocket("stream"), signal, pauseOnCreate: true };
     const socket = new Socket(options).connect(53, engineAddress);
     socket.write(frameMessage(message));
     const frames = new FrameReader();
@@ -155,7 +155,7 @@ export class SandboxResolver {
     throw new Error("the engine's resolver closed the connection without a response");
   }
 
-  #socket(kind: "datagram" | "stream"): number {
+  #openSocket(kind: "datagram" | "stream"): number {
     return runInNamespace(this.#sandbox, () => openBoundSocket(kind, 0, resolverAddress.split(".").map(Number)));
   }
 }

@@ -55,20 +55,20 @@ export class SandboxResolvers {
     const needed = new Set(endpoints.flatMap(({ isConnected, sandbox }) => (isConnected && sandbox) || []));
     for (const sandbox of new Set([...this.#open.keys(), ...needed])) {
       try {
-        if (!needed.has(sandbox)) await this.#stopIn(sandbox);
-        else if (!this.#open.has(sandbox) && isNamespace(sandbox)) await this.#startIn(sandbox);
+        if (!needed.has(sandbox)) await this.#stopResolver(sandbox);
+        else if (!this.#open.has(sandbox) && isNamespace(sandbox)) await this.#startResolver(sandbox);
       } catch (error) {
         if (isNamespace(sandbox)) log(`failed to configure DNS in the container at ${sandbox}`, error);
       }
     }
   }
 
-  async #startIn(sandbox: string): Promise<void> {
+  async #startResolver(sandbox: string): Promise<void> {
     const { SandboxResolver } = await import("./sandbox-resolver.ts");
     this.#open.set(sandbox, await SandboxResolver.start(sandbox, (query) => this.#resolve(sandbox, query)));
   }
 
-  async #stopIn(sandbox: string): Promise<void> {
+  async #stopResolver(sandbox: string): Promise<void> {
     const resolver = this.#open.get(sandbox);
     this.#open.delete(sandbox);
     await resolver?.close({ hasLeft: this.#getEndpoints(sandbox).length === 0 });

@@ -3,9 +3,9 @@ import { getEncryption } from "../../../model/network/encryption.ts";
 import type { PeerItem, SelfItem } from "../../../model/task/assignment.ts";
 import { getTunnelAddress, getVxlanSource, type VxlanSender } from "../../wireguard/tunnel.ts";
 import { getPublishedEndpoint } from "./client-path.ts";
-import { checkReachable, connectTo, exchange, runProbe } from "./probes.ts";
+import { checkReachable, connectTo, exchangeDatagram, runProbe } from "./probes.ts";
 import { getTestEndpoint, type TestEndpoint } from "./test-endpoint.ts";
-import { type RequireArrival, sendMarked } from "./udp-ports.ts";
+import { type RequireArrival, sendProbeDatagrams } from "./udp-ports.ts";
 
 /** The combined size of the IPv4 and UDP headers. */
 const headerBytes = 28;
@@ -13,7 +13,7 @@ const headerBytes = 28;
 export function sendToPorts(self: VxlanSender, { nodeId, dataPathAddress }: PeerItem): readonly Promise<ProbeResult>[] {
   return getProbePorts(self).map(([purpose, port]) =>
     runProbe({ kind: `send${purpose}`, peer: nodeId, subject: `${port}` }, () =>
-      sendMarked(getVxlanSource(self, false), { host: dataPathAddress, port }),
+      sendProbeDatagrams(getVxlanSource(self, false), { host: dataPathAddress, port }),
     ),
   );
 }
@@ -63,30 +63,33 @@ export async function probeMesh(
 ): Promise<readonly ProbeResult[]> {
   const endpoint = getTestEndpoint(meshPool, slice);
   const published = getPublishedEndpoint(meshPool, slice);
-  const connectBoth = (to: Destination, from?: string): Promise<unknown> =>
-    Promise.all([connectTo(to, from), exchange(Buffer.alloc(1), { ...to, namespace: from })]);
+  const connectOverTcpAndUdp = (to: Destination, from?: string): Promise<unknown> =>
+    Promise.all([connectTo(to, from), exchangeDatagram(Buffer.alloc(1), { ...to, namespace: from })]);
   const probe = { kind: "mesh", peer, subject: endpoint.host } as const;
   const [direct, forwarded] = await Promise.all([
-    runProbe(probe, () => connectBoth(endpoint)),
-    runProbe(probe, () => connectBoth(published, namespace)),
+    runProbe(probe, () => connectOverTcpAndUdp(endpoint)),
+    runProbe(probe, () => connectOverTcpAndUdp(published, namespace)),
   ]);
   const isClientsOnly = direct.failure === undefined && forwarded.failure !== undefined;
   const mesh = isClientsOnly ? { ...probe, failure: probeFailures.clientsOnly } : direct;
   if (mesh.failure !== undefined) return [mesh];
-  return [mesh, await runProbe({ kind: "fullPacket", peer, subject: `${mtu}` }, () => requireSize(endpoint, mtu))];
+  return [
+    mesh,
+    await runProbe({ kind: "fullPacket", peer, subject: `${mtu}` }, () => requirePacketSize(endpoint, mtu)),
+  ];
 }
 
-async function requireSize(endpoint: Destination, mtu: number): Promise<void> {
-  const passes = (bytes: number, withinMs: number): Promise<boolean> =>
-    exchange(Buffer.alloc(bytes - headerBytes), { ...endpoint, withinMs }).then(
+async function requirePacketSize(endpoint: Destination, mtu: number): Promise<void> {
+  const canSendSize = (bytes: number, withinMs: number): Promise<boolean> =>
+    exchangeDatagram(Buffer.alloc(bytes - headerBytes), { ...endpoint, withinMs }).then(
       () => true,
       () => false,
     );
-  if (await passes(mtu, 2_000)) return;
+  if (await canSendSize(mtu, 2_000)) return;
   let [passed, lost] = [headerBytes + 1, mtu + 1];
   while (lost - passed > 1) {
     const bytes = (passed + lost) >>> 1;
-    if (await passes(bytes, 700)) passed = bytes;
+    if (await canSendSize(bytes, 700)) passed = bytes;
     else lost = bytes;
   }
   // The full size can succeed on a retry, because the kernel may have learned the path MTU from the first packet. A

@@ -69,7 +69,7 @@ interface Exchange extends Destination {
 }
 
 /** Resends the datagram until a response arrives or the probe times out. */
-export async function exchange(
+export async function exchangeDatagram(
   message: Uint8Array,
   { host, port, namespace, withinMs = probeTimeoutMs }: Exchange,
 ): Promise<Buffer> {
@@ -105,5 +105,5 @@ export async function countAddresses(name: string, server: string, namespace?: s
   const header = Buffer.concat([randomBytes(2), Buffer.of(1, 0, 0, 1)], headerBytes); // Sets "recursion desired" and a question count of 1.
   const labels = (name.match(/[^.]+/g) ?? []).flatMap((label) => [Buffer.of(label.length), Buffer.from(label)]);
   const query = Buffer.concat([header, ...labels, Buffer.of(0, 0, recordTypes.A, 0, 1)]);
-  return (await exchange(query, { host: server, port: 53, namespace })).readUInt16BE(6);
+  return (await exchangeDatagram(query, { host: server, port: 53, namespace })).readUInt16BE(6);
 }

@@ -18,7 +18,7 @@ const marker = 0x73646f63;
 const table = script`inet skein-doctor`;
 const [copies, delayMs] = [5, 100];
 
-export async function sendMarked(from: string, { host, port }: Destination): Promise<void> {
+export async function sendProbeDatagrams(from: string, { host, port }: Destination): Promise<void> {
   const message = Buffer.alloc(32);
   message.writeUInt32BE(marker);
   const socket = createSocket(isIpv4(from) ? "udp4" : "udp6");

@@ -23,8 +23,12 @@ async function updateAllBackends(
   planChange: (listRules: readonly string[]) => string | undefined,
 ): Promise<void> {
   const ip = family === 4 ? "ip" : "ip6";
-  const both = isLegacyUsed(ip) ? [await rules(`${ip}tables-legacy`), await rules(`${ip}tables-nft`)] : [];
-  const tables = both.some((table) => table !== undefined) ? both : [await rules(`${ip}tables`)];
+  const backendTables = isLegacyUsed(ip)
+    ? [await readFilterRules(`${ip}tables-legacy`), await readFilterRules(`${ip}tables-nft`)]
+    : [];
+  const tables = backendTables.some((table) => table !== undefined)
+    ? backendTables
+    : [await readFilterRules(`${ip}tables`)];
   for (const table of tables) if (table !== undefined) await updateTable(table, planChange);
 }
 
@@ -37,7 +41,7 @@ async function updateTable(
     const input = planChange(currentLines);
     if (input === undefined) return;
     await run([`${program}-restore`, "-w", "--noflush"], input);
-    currentLines = (await rules(program))?.lines;
+    currentLines = (await readFilterRules(program))?.lines;
   }
 }
 
@@ -47,7 +51,7 @@ interface Table {
 }
 
 /** Returns the rules of the filter table, or undefined if the command or the table does not exist. */
-async function rules(program: string): Promise<Table | undefined> {
+async function readFilterRules(program: string): Promise<Table | undefined> {
   try {
     return { program, lines: (await run([program, "-w", "-S"])).split("\n") };
   } catch (error) {

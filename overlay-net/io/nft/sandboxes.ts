@@ -80,7 +80,7 @@ export class Sandboxes {
   async apply(sandboxes: readonly string[]): Promise<void> {
     this.keepOnly(sandboxes);
     const outdated = sandboxes.filter((sandbox) => !this.#skipIfUnchanged(sandbox));
-    const urgent = outdated.filter((sandbox) => !this.#canWait(sandbox));
+    const urgent = outdated.filter((sandbox) => !this.#canDeferUpdate(sandbox));
     if (urgent.length < outdated.length) this.#scheduleUpdate();
     await runInParallel(urgent, parallelMax, (sandbox) => this.#refresh(sandbox));
   }
@@ -106,7 +106,7 @@ export class Sandboxes {
     return true;
   }
 
-  #canWait(sandbox: string): boolean {
+  #canDeferUpdate(sandbox: string): boolean {
     const before = this.#applied.get(sandbox);
     const services = this.#options.getServices(sandbox);
     if (before === undefined || before.isNew || this.#queues.get(sandbox)?.isIdle === false) return false;

@@ -70,13 +70,13 @@ export class Overlay {
     return this.#serial.run(async () => {
       const links = planOverlayEndpoint(endpoint, this.path);
       await this.#context.host.change(links.host);
-      await this.#open().change(links.namespace);
+      await this.#getStack().change(links.namespace);
     });
   }
 
   async removeEndpoint(port: string): Promise<void> {
     await this.#serial.run(async () => {
-      if (isNamespace(this.path)) await this.#open().applyIgnoringMissing([{ do: "deleteLink", link: port }]);
+      if (isNamespace(this.path)) await this.#getStack().applyIgnoringMissing([{ do: "deleteLink", link: port }]);
     });
   }
 
@@ -94,7 +94,7 @@ export class Overlay {
     return this.#serial.run(async () => {
       const newest = this.#mappings ?? [mappings, network, self];
       if (!isNamespace(this.path) || (newest[0].length === 0 && this.#uplink === undefined)) return;
-      this.#uplink ??= new Uplink({ ...this.#context, own: this.#open(), namespace: this.path });
+      this.#uplink ??= new Uplink({ ...this.#context, own: this.#getStack(), namespace: this.path });
       await this.#uplink.set(...newest);
     });
   }
@@ -103,7 +103,7 @@ export class Overlay {
   enableRouting(gateways: readonly string[]): Promise<void> {
     return this.#serial.run(async () => {
       if (this.#routedGateways === gateways.join()) return;
-      const stack = this.#open();
+      const stack = this.#getStack();
       await stack.nft(buildNotrackRules(gateways));
       await stack.change(gateways.map((address) => ({ do: "addAddress", link: linkNames.bridge, address })));
       setSysctls(forwardingSysctls, this.path);
@@ -133,7 +133,7 @@ export class Overlay {
 
   /** The names of the interfaces in the namespace. */
   async linkNames(): Promise<ReadonlySet<string>> {
-    return new Set(isNamespace(this.path) ? (await this.#open().links()).map((link) => link.name) : []);
+    return new Set(isNamespace(this.path) ? (await this.#getStack().links()).map((link) => link.name) : []);
   }
 
   async #ensure(settings: OverlaySettings, self: SelfItem): Promise<void> {
@@ -150,7 +150,7 @@ export class Overlay {
     if (!isNamespace(this.path)) await this.#close(); // Any open connections belong to a namespace that another process has removed.
     this.#clearCache();
     const namespace = await ensureNamespace(this.#directory, this.#name);
-    const stack = this.#open();
+    const stack = this.#getStack();
     const setup = planOverlaySetup(settings, { ...self, isBehindNat }, { namespace, links: await stack.links() });
     await stack.change(setup.before);
     const underlay = settings.isEncrypted === true ? await this.#context.wireguard() : this.#context.host;
@@ -166,16 +166,16 @@ export class Overlay {
     const peers = getOverlayPeers(remotes);
     const change = diffPeerTable(this.#table ?? (await this.#readTable()), peers, overlayLinks);
     this.#table = undefined; // The kernel state is unknown until the change has succeeded.
-    await this.#open().change(change);
+    await this.#getStack().change(change);
     this.#table = buildPeerTable(peers, overlayLinks);
     this.#remotes = serialized;
   }
 
   async #readTable(): Promise<PeerTable> {
-    return observePeerTable(await this.#open().peers(), overlayLinks);
+    return observePeerTable(await this.#getStack().peers(), overlayLinks);
   }
 
-  #open(): NetworkStack {
+  #getStack(): NetworkStack {
     this.#stack ??= new NetworkStack(this.path);
     return this.#stack;
   }

@@ -289,11 +289,20 @@ export class LabCluster {
       command,
     );
     for (const other of otherAttachments) {
-      const given = Object.entries(other.driverOptions ?? {}).flatMap(([key, value]) => [
+      const driverOptionFlags = Object.entries(other.driverOptions ?? {}).flatMap(([key, value]) => [
         "--driver-opt",
         `${key}=${value}`,
       ]);
-      await this.docker(host, "network", "connect", "--ip", other.address, ...given, other.network.name, name);
+      await this.docker(
+        host,
+        "network",
+        "connect",
+        "--ip",
+        other.address,
+        ...driverOptionFlags,
+        other.network.name,
+        name,
+      );
     }
     await this.docker(host, "start", name);
   }

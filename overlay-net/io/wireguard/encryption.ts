@@ -80,7 +80,7 @@ export class Encryption {
     const failure = this.#failure;
     const isRetry = failure && (failure.count < failuresMax || performance.now() - failure.at >= slowRetryMs);
     if (this.#device.hasChanged() || isRetry) this.#inputs = undefined;
-    return this.#inputs === undefined || this.#rotationEligibleAt !== undefined || this.#isLeftOver(this.#desired);
+    return this.#inputs === undefined || this.#rotationEligibleAt !== undefined || this.#hasUnusedState(this.#desired);
   }
 
   /**
@@ -88,7 +88,7 @@ export class Encryption {
    * removed first.
    */
   async removeIfUnused(): Promise<void> {
-    if (this.#desired !== undefined && this.#isLeftOver(this.#desired)) await this.remove();
+    if (this.#desired !== undefined && this.#hasUnusedState(this.#desired)) await this.remove();
   }
 
   async remove(): Promise<void> {
@@ -112,7 +112,7 @@ export class Encryption {
     return getEncryption(self) !== undefined || isAssigned || this.#options.isAttached();
   }
 
-  #isLeftOver(desired: DesiredDataPlane): boolean {
+  #hasUnusedState(desired: DesiredDataPlane): boolean {
     return (this.#key !== undefined || this.#failure !== undefined) && !this.#isNeeded(desired);
   }
 

@@ -21,7 +21,7 @@ import { buildUsage } from "../../../model/usage/track.ts";
 import { listenAsPlugin } from "../../../overlay-net/io/driver/plugin-server.ts";
 import { fromServiceError } from "../../../proto/grpc-error.ts";
 import { authority } from "../../../proto/rpc.ts";
-import { jsonLines } from "../../../worker/engine/docker/json-lines.ts";
+import { parseJsonLines } from "../../../worker/engine/docker/json-lines.ts";
 import { replyTo } from "../../../worker/io/session/reply.ts";
 import { mixedText, rechunk, startRechunkProxy } from "../harness/rechunk.ts";
 
@@ -58,7 +58,7 @@ test("the engine client reads large documents and JSON lines", async () => {
   onTestFinished(() => client.close());
   const sent = { method: "POST", path: "/echo", body: { note } } as const;
   expect(await client.call(sent)).toEqual({ note });
-  expect(await Array.fromAsync(jsonLines(await client.open(sent)))).toEqual([{ note }]);
+  expect(await Array.fromAsync(parseJsonLines(await client.open(sent)))).toEqual([{ note }]);
 });
 
 test("the network driver reads a large request when the first packet ends inside the HTTP request line", async () => {

@@ -3,7 +3,7 @@ import type { ContainerSpec } from "../../../model/service/spec.ts";
 import { sampleTask, taskWith } from "../../test/sample.ts";
 import { findDiscardedLimit, findUnsupportedField } from "./api-requirements.ts";
 
-const reasonOf = (container: Partial<ContainerSpec>, minor: number): string | undefined =>
+const getReason = (container: Partial<ContainerSpec>, minor: number): string | undefined =>
   findUnsupportedField(taskWith("t1", container).spec, minor);
 
 test.each<[Partial<ContainerSpec>, RegExp]>([
@@ -11,8 +11,8 @@ test.each<[Partial<ContainerSpec>, RegExp]>([
   [{ Privileges: { CredentialSpec: { File: "f" } } }, /^Privileges.CredentialSpec requires a Windows node$/],
   [{ Mounts: [{ Type: "cluster", Source: "v", Target: "/v" }] }, /^mounts of type cluster are not supported$/],
 ])("rejects %j on every engine version", (spec, reason) => {
-  expect(reasonOf(spec, 41)).toMatch(reason);
-  expect(reasonOf(spec, 47)).toMatch(reason);
+  expect(getReason(spec, 41)).toMatch(reason);
+  expect(getReason(spec, 47)).toMatch(reason);
 });
 
 test.each<[string, number, Partial<ContainerSpec>]>([
@@ -33,14 +33,14 @@ test.each<[string, number, Partial<ContainerSpec>]>([
     { Mounts: [{ Type: "bind", Source: "/v", Target: "/v", BindOptions: { ReadOnlyForceRecursive: true } }] },
   ],
 ])("%s requires API 1.%i", (field, minor, spec) => {
-  expect(reasonOf(spec, minor)).toBeUndefined();
-  const reason = reasonOf(spec, minor - 1);
+  expect(getReason(spec, minor)).toBeUndefined();
+  const reason = getReason(spec, minor - 1);
   expect(reason).toContain(`${field} needs engine API 1.${minor} (Docker Engine `);
   expect(reason).toContain(`this node's engine supports 1.${minor - 1}`);
 });
 
 test("supports an ordinary spec", () => {
-  expect(reasonOf({ Isolation: "default", Mounts: [{ Type: "tmpfs", Target: "/t" }] }, 41)).toBeUndefined();
+  expect(getReason({ Isolation: "default", Mounts: [{ Type: "tmpfs", Target: "/t" }] }, 41)).toBeUndefined();
 });
 
 const warnings = [

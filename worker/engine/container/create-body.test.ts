@@ -15,7 +15,7 @@ const network = {
   internal: false,
 };
 
-function planOf(container: Partial<ContainerSpec>, task: Partial<TaskSpec> = {}): ContainerPlan {
+function createPlan(container: Partial<ContainerSpec>, task: Partial<TaskSpec> = {}): ContainerPlan {
   return {
     name: "web.1.t1",
     labels: { a: "b" },
@@ -26,7 +26,7 @@ function planOf(container: Partial<ContainerSpec>, task: Partial<TaskSpec> = {})
 }
 
 test("builds a minimal create request", () => {
-  expect(createBody(planOf({}))).toEqual({
+  expect(createBody(createPlan({}))).toEqual({
     Image: "busybox:latest",
     Labels: { a: "b" },
     HostConfig: { NetworkMode: "none", RestartPolicy: { Name: "no" } },
@@ -34,7 +34,7 @@ test("builds a minimal create request", () => {
 });
 
 test.each([...fieldCases, ...kernelCases, ...unstartedCases])("$what", ({ container = {}, task = {}, body }) => {
-  expect(createBody(planOf(container, task))).toMatchObject(body);
+  expect(createBody(createPlan(container, task))).toMatchObject(body);
 });
 
 test("has a test case for every container spec field", () => {
@@ -48,7 +48,7 @@ test.each([
   ["above the memory limit", 32_000_000, 16_000_000],
 ])("does not pass a reservation %s to the engine", (_, reserved, limit) => {
   const Limits = limit === undefined ? {} : { MemoryBytes: limit };
-  const plan = planOf({}, { Resources: { Limits, Reservations: { MemoryBytes: reserved } } });
+  const plan = createPlan({}, { Resources: { Limits, Reservations: { MemoryBytes: reserved } } });
   expect(createBody(plan)["HostConfig"]).not.toHaveProperty("MemoryReservation");
 });
 
@@ -57,18 +57,18 @@ test.each([
   ["of 64 CPUs are accepted on a smaller host", 64e9, { CpuQuota: 6_400_000, PidsLimit: 4_194_304 }],
   ["of 0.01 CPUs are accepted", 1e7, { CpuQuota: 1_000, PidsLimit: 4_194_304 }],
 ])("limits %s", (_, NanoCPUs, body) => {
-  const plan = planOf({}, { Resources: { Limits: { NanoCPUs, Pids: 2 ** 40 } } });
+  const plan = createPlan({}, { Resources: { Limits: { NanoCPUs, Pids: 2 ** 40 } } });
   expect(createBody(plan)["HostConfig"]).toMatchObject({ CpuPeriod: 100_000, ...body });
 });
 
 test("omits the PID limit when it is unlimited", () => {
-  const plan = planOf({}, { Resources: { Limits: { Pids: -1 } } });
+  const plan = createPlan({}, { Resources: { Limits: { Pids: -1 } } });
   expect(createBody(plan)["HostConfig"]).not.toHaveProperty("PidsLimit");
 });
 
 test("attaches the first network at creation, and lists Skein's DNS server before the user's", () => {
   const plan = {
-    ...planOf({ DNSConfig: { Nameservers: ["9.9.9.9"] } }),
+    ...createPlan({ DNSConfig: { Nameservers: ["9.9.9.9"] } }),
     networking: {
       attachments: [
         { network, address: "10.0.1.5", driverOptions: { a: "b" } },
@@ -87,7 +87,7 @@ test("attaches the first network at creation, and lists Skein's DNS server befor
 
 test("lets the engine assign addresses on its own networks", () => {
   const host = { ...network, name: "host", driver: "host", subnet: "" };
-  const plan = { ...planOf({}), networking: { attachments: [{ network: host, address: "" }], dns: [] } };
+  const plan = { ...createPlan({}), networking: { attachments: [{ network: host, address: "" }], dns: [] } };
   expect(createBody(plan)).toMatchObject({
     HostConfig: { NetworkMode: "host" },
     NetworkingConfig: { EndpointsConfig: { host: {} } },
@@ -95,7 +95,7 @@ test("lets the engine assign addresses on its own networks", () => {
 });
 
 test("mounts secrets and configs as read-only binds", () => {
-  const plan = { ...planOf({}), files: [{ source: "/run/s/1", target: "/run/secrets/key" }] };
+  const plan = { ...createPlan({}), files: [{ source: "/run/s/1", target: "/run/secrets/key" }] };
   expect(createBody(plan)["HostConfig"]).toMatchObject({
     Mounts: [{ Type: "bind", Source: "/run/s/1", Target: "/run/secrets/key", ReadOnly: true }],
   });
@@ -107,10 +107,10 @@ test("passes mount options that only newer engines support", () => {
     { Type: "bind", Source: "/a", Target: "/b", BindOptions: bind } as const,
     { Type: "volume", Source: "v", Target: "/v", VolumeOptions: { Subpath: "p" } } as const,
   ];
-  expect(createBody(planOf({ Mounts: mounts }))["HostConfig"]).toMatchObject({ Mounts: mounts });
+  expect(createBody(createPlan({ Mounts: mounts }))["HostConfig"]).toMatchObject({ Mounts: mounts });
 });
 
 test("omits swappiness -1, which means the host's default", () => {
-  const body = createBody(planOf({}, { Resources: { MemorySwappiness: -1 } }));
+  const body = createBody(createPlan({}, { Resources: { MemorySwappiness: -1 } }));
   expect(body["HostConfig"]).not.toHaveProperty("MemorySwappiness");
 });

@@ -10,7 +10,7 @@ import {
 import type { EngineAttachment } from "../../../model/network/container-networking.ts";
 import type { Mount, Privileges, TaskSpec } from "../../../model/service/spec.ts";
 import type { ContainerPlan } from "../plan.ts";
-import { tmpfsOf, toMountBody } from "./mount-body.ts";
+import { buildTmpfsOptions, toMountBody } from "./mount-body.ts";
 
 /**
  * Builds the Docker API's ContainerCreate body for a planned container. Omitted fields default to the engine's or
@@ -35,8 +35,8 @@ export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown
     // When the engine shuts down, it stops containers itself, with this timeout.
     StopTimeout: spec.StopGracePeriod === undefined ? undefined : Math.ceil(spec.StopGracePeriod / nanosPerSecond),
     Healthcheck: spec.Healthcheck,
-    HostConfig: hostConfig(plan),
-    NetworkingConfig: first && { EndpointsConfig: { [first.network.name]: endpointSettings(first) } },
+    HostConfig: buildHostConfig(plan),
+    NetworkingConfig: first && { EndpointsConfig: { [first.network.name]: buildEndpointSettings(first) } },
   });
 }
 
@@ -44,7 +44,7 @@ export function createBody(plan: ContainerPlan): Readonly<Record<string, unknown
  * Builds the settings of one network endpoint for /networks/…/connect and ContainerCreate. Without an address, the
  * engine assigns one.
  */
-export function endpointSettings({
+export function buildEndpointSettings({
   address,
   ipv6Address,
   driverOptions,
@@ -61,11 +61,11 @@ const nanosPerSecond = 1_000_000_000;
 /** The smallest memory limit or reservation that the Docker Engine accepts. */
 const memoryMin = 6 * 1024 * 1024;
 
-function hostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<Record<string, unknown>> {
+function buildHostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<Record<string, unknown>> {
   const spec = task.ContainerSpec;
   const mounts = spec.Mounts ?? [];
   return compact({
-    ...resources(task),
+    ...buildResourceFields(task),
     ...fieldsFromLabels(spec.Labels ?? {}),
     Init: spec.Init,
     GroupAdd: spec.Groups,
@@ -76,14 +76,14 @@ function hostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<
         return { Type: "bind", Source: source, Target: target, ReadOnly: !isWritable };
       }),
     ]),
-    Tmpfs: tmpfsOf(mounts.filter(needsTmpfsTable)),
+    Tmpfs: buildTmpfsOptions(mounts.filter(needsTmpfsTable)),
     Ulimits: spec.Ulimits,
     Sysctls: spec.Sysctls,
     CapAdd: spec.CapabilityAdd,
     CapDrop: spec.CapabilityDrop,
     OomScoreAdj: spec.OomScoreAdj,
-    SecurityOpt: nonEmpty(securityOptions(spec.Privileges)),
-    ExtraHosts: nonEmpty((spec.Hosts ?? []).flatMap(extraHosts)),
+    SecurityOpt: nonEmpty(buildSecurityOptions(spec.Privileges)),
+    ExtraHosts: nonEmpty((spec.Hosts ?? []).flatMap(toExtraHosts)),
     // Skein's DNS server comes first. It resolves task names, and leaves other names to the service's own DNS servers,
     // if any.
     Dns: nonEmpty([...networking.dns, ...(spec.DNSConfig?.Nameservers ?? [])]),
@@ -115,16 +115,16 @@ function fieldsFromLabels(labels: Labels): Readonly<Record<string, unknown>> {
   };
 }
 
-function resources({ Resources }: TaskSpec): Readonly<Record<string, unknown>> {
+function buildResourceFields({ Resources }: TaskSpec): Readonly<Record<string, unknown>> {
   const limit = Resources?.Limits?.MemoryBytes || undefined;
   const reserved = Resources?.Reservations?.MemoryBytes ?? 0;
   const pids = Resources?.Limits?.Pids ?? 0;
   return {
-    ...cpuQuota(Resources?.Limits?.NanoCPUs ?? 0),
+    ...buildCpuQuota(Resources?.Limits?.NanoCPUs ?? 0),
     Memory: limit,
     MemoryReservation: reserved >= memoryMin && reserved <= (limit ?? reserved) ? reserved : undefined,
     PidsLimit: pids > 0 ? Math.min(pids, pidsMax) : undefined,
-    MemorySwap: swapOf(limit, Resources?.SwapBytes),
+    MemorySwap: getMemorySwap(limit, Resources?.SwapBytes),
     // -1 means the host's default.
     MemorySwappiness: Resources?.MemorySwappiness === -1 ? undefined : Resources?.MemorySwappiness,
   };
@@ -139,25 +139,25 @@ const cpuQuotaMicrosMax = cpuPeriodMicros * 1_000_000;
 /**
  * Expresses the CPU limit as a CFS quota. With `NanoCpus`, the engine would reject a limit above the host's CPU count.
  */
-function cpuQuota(nanoCpus: number): Readonly<Record<string, unknown>> {
+function buildCpuQuota(nanoCpus: number): Readonly<Record<string, unknown>> {
   if (nanoCpus === 0) return {};
   const quota = Math.trunc((nanoCpus * cpuPeriodMicros) / 1e9);
   return { CpuPeriod: cpuPeriodMicros, CpuQuota: Math.min(quota, cpuQuotaMicrosMax) };
 }
 
 /** Returns the API's MemorySwap, which is memory plus swap. -1 means unlimited. */
-function swapOf(memory: number | undefined, swap: number | undefined): number | undefined {
+function getMemorySwap(memory: number | undefined, swap: number | undefined): number | undefined {
   if (memory === undefined || swap === undefined) return undefined;
   return swap < 0 || memory + swap >= 2 ** 63 ? -1 : memory + swap;
 }
 
 /** Converts an /etc/hosts line, "IP name alias…", to one "name:IP" entry per name. */
-function extraHosts(line: string): readonly string[] {
+function toExtraHosts(line: string): readonly string[] {
   const [address = "", ...names] = line.trim().split(/\s+/);
   return names.map((name) => `${name}:${address}`);
 }
 
-function securityOptions(privileges: Privileges | undefined): readonly string[] {
+function buildSecurityOptions(privileges: Privileges | undefined): readonly string[] {
   const { SELinuxContext: selinux, Seccomp, AppArmor, NoNewPrivileges } = privileges ?? {};
   const labels = selinux?.Disable
     ? ["label=disable"]

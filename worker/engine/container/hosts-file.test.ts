@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
-import { hostsFile, needsHostsFile } from "./hosts-file.ts";
+import { formatHostsFile, needsHostsFile } from "./hosts-file.ts";
 
 const network = { driver: "", ipamDriver: "", options: {}, labels: {}, subnet: "", gateway: "", internal: false };
 const attachments = ["back", "app"].map((name, at) => ({ network: { ...network, name }, address: `10.0.${at}.5` }));
-const planOf = (container: object, on = attachments) => ({
+const createPlan = (container: object, on = attachments) => ({
   networking: { attachments: on, dns: [] },
   spec: { ContainerSpec: { Image: "x", ...container }, ForceUpdate: 0, Runtime: "container" } as const,
 });
 
 test("maps the hostname to the first network's address when the container has several networks", () => {
-  const lines = hostsFile(planOf({ Hosts: ["192.0.2.1 db"] }), "0123456789abcdef")
+  const lines = formatHostsFile(createPlan({ Hosts: ["192.0.2.1 db"] }), "0123456789abcdef")
     .trimEnd()
     .split("\n");
   expect(lines.slice(-2)).toEqual(["192.0.2.1 db", "10.0.0.5\t0123456789ab"]);
-  expect(hostsFile(planOf({ Hostname: "a.example" }), "1")).toContain("\n10.0.0.5\ta.example a\n");
+  expect(formatHostsFile(createPlan({ Hostname: "a.example" }), "1")).toContain("\n10.0.0.5\ta.example a\n");
 });
 
 test.each([
@@ -22,5 +22,5 @@ test.each([
   ["a user-mounted /etc/hosts", { Mounts: [{ Type: "bind", Source: "/x", Target: "/etc/hosts" }] }, undefined, false],
   ["a host-gateway entry", { Hosts: ["host-gateway host"] }, undefined, false],
 ])("leaves /etc/hosts to the engine with %s", (_, container, on, expected) => {
-  expect(needsHostsFile(planOf(container, on))).toBe(expected);
+  expect(needsHostsFile(createPlan(container, on))).toBe(expected);
 });

@@ -22,27 +22,27 @@ export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networ
   const hasOnlyAddresses = Hosts.every((line) => isIpAddress(line.trim().split(/\s/, 1)[0] ?? ""));
   return (
     networking.attachments.length > 1 &&
-    ownAddressOf(networking) !== "" &&
+    getOwnAddress(networking) !== "" &&
     hasOnlyAddresses &&
     !Mounts.some((mount) => mount.Target === target)
   );
 }
 
 /** Returns the content of /etc/hosts, which maps the hostname only to the address on the user's first network. */
-export function hostsFile(
+export function formatHostsFile(
   { networking, spec }: Pick<ContainerPlan, "networking" | "spec">,
   containerId: string,
 ): string {
   const { Hostname, Hosts = [] } = spec.ContainerSpec;
   const name = Hostname || containerId.slice(0, 12);
   const short = name.split(".", 1)[0] ?? "";
-  const first = networking.attachments.find(({ address }) => address === ownAddressOf(networking));
-  const addresses = [ownAddressOf(networking), first?.ipv6Address].filter((address) => address !== undefined);
-  const own = addresses.map((address) => `${address}\t${name}${short === name ? "" : ` ${short}`}`);
-  return [...defaultEntries, ...Hosts, ...own, ""].join("\n");
+  const first = networking.attachments.find(({ address }) => address === getOwnAddress(networking));
+  const addresses = [getOwnAddress(networking), first?.ipv6Address].filter((address) => address !== undefined);
+  const hostnameEntries = addresses.map((address) => `${address}\t${name}${short === name ? "" : ` ${short}`}`);
+  return [...defaultEntries, ...Hosts, ...hostnameEntries, ""].join("\n");
 }
 
 /** Returns an empty string if the engine assigns the address. */
-function ownAddressOf({ ownAddress, attachments }: ContainerPlan["networking"]): string {
+function getOwnAddress({ ownAddress, attachments }: ContainerPlan["networking"]): string {
   return ownAddress ?? attachments[0]?.address ?? "";
 }

@@ -15,8 +15,8 @@ export function withInterfaceSysctls(plan: ContainerPlan, minor: number): Contai
   if (minor < endpointSysctlsMinor || moved.length === 0 || first === undefined) return plan;
   const settings = moved.map(([name, value]) => `${name.replace(firstInterfacePattern, "$1.IFNAME.")}=${value}`);
   // The user's per-network sysctls go last so that they take precedence, because they are more specific.
-  const given = first.driverOptions?.[option] ?? "";
-  const combined = [...settings, given].filter((entry) => entry !== "").join(",");
+  const userSysctls = first.driverOptions?.[option] ?? "";
+  const combined = [...settings, userSysctls].filter((entry) => entry !== "").join(",");
   const attachment = { ...first, driverOptions: { ...first.driverOptions, [option]: combined } };
   const Sysctls = Object.fromEntries(all.filter((entry) => !moved.includes(entry)));
   return {

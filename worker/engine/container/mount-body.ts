@@ -35,7 +35,7 @@ export function toMountBody(mount: Mount): Readonly<Record<string, unknown>> {
 }
 
 /** Builds HostConfig.Tmpfs, which maps each target to its mount options. */
-export function tmpfsOf(mounts: readonly Mount[]): Readonly<Record<string, string>> | undefined {
+export function buildTmpfsOptions(mounts: readonly Mount[]): Readonly<Record<string, string>> | undefined {
   if (mounts.length === 0) return undefined;
   return Object.fromEntries(
     mounts.map(({ Target, ReadOnly, TmpfsOptions: options }) => {

@@ -3,7 +3,7 @@ import { DockerHttp, type IdleTimeouts, toUnavailableError } from "../../../base
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
 import type { ContainerStatus } from "../../container.ts";
 import { findDiscardedLimit, findUnsupportedField } from "../container/api-requirements.ts";
-import { createBody, endpointSettings } from "../container/create-body.ts";
+import { buildEndpointSettings, createBody } from "../container/create-body.ts";
 import { withInterfaceSysctls } from "../container/interface-sysctls.ts";
 import type {
   ContainerEvent,
@@ -17,9 +17,9 @@ import type {
   PullRequest,
 } from "../engine.ts";
 import type { ContainerPlan } from "../plan.ts";
-import { type ImageStoreInfo, imageDirectory } from "./image-directory.ts";
+import { getImageDirectory, type ImageStoreInfo } from "./image-directory.ts";
 import { findRegistryDigest, type ImageInspection, pullImage } from "./images.ts";
-import { jsonLines } from "./json-lines.ts";
+import { parseJsonLines } from "./json-lines.ts";
 import { LogFrames } from "./log-frames.ts";
 import { withManagedPlugins } from "./managed-plugins.ts";
 import { ensureDockerNetwork, hasDockerNetwork, removeDockerNetwork } from "./networks.ts";
@@ -37,7 +37,7 @@ import {
   type VolumeResponse,
 } from "./responses.ts";
 import { relabel } from "./selinux.ts";
-import { DockerVolumeStore, storeIdOf } from "./volume-store.ts";
+import { computeStoreId, DockerVolumeStore } from "./volume-store.ts";
 
 /** A client for Docker Engine 20.10 or newer on a Unix socket. Responses are cast to the types in responses.ts. */
 export class DockerEngine implements Engine {
@@ -83,7 +83,7 @@ export class DockerEngine implements Engine {
     const response = (await this.#http.call({ path: "/info" })) as InfoResponse & ImageStoreInfo;
     const info = toEngineInfo(response);
     const plugins = await withManagedPlugins(this.#http, info.plugins);
-    return { ...info, plugins, directory: imageDirectory(response), volumeStoreId: await storeIdOf(response) };
+    return { ...info, plugins, directory: getImageDirectory(response), volumeStoreId: await computeStoreId(response) };
   }
 
   async imageId(image: string): Promise<string | undefined> {
@@ -124,7 +124,7 @@ export class DockerEngine implements Engine {
   }
 
   async connect(containerId: string, attachment: EngineAttachment): Promise<void> {
-    const body = { Container: containerId, EndpointConfig: endpointSettings(attachment) };
+    const body = { Container: containerId, EndpointConfig: buildEndpointSettings(attachment) };
     await this.#http.call({ method: "POST", path: `/networks/${attachment.network.name}/connect`, body });
   }
 
@@ -255,7 +255,7 @@ export class DockerEngine implements Engine {
 }
 
 async function* parseEvents(response: AsyncIterable<Buffer>): AsyncIterable<ContainerEvent> {
-  for await (const line of jsonLines(response)) {
+  for await (const line of parseJsonLines(response)) {
     const event = toContainerEvent(line as EventResponse);
     if (event !== undefined) yield event;
   }

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { imageDirectory } from "./image-directory.ts";
+import { getImageDirectory } from "./image-directory.ts";
 
 let DockerRootDir: string;
 let settings: string;
@@ -20,12 +20,12 @@ test.each([[null], [undefined], [[["Backing Filesystem", "extfs"]] as const]])(
   (status) => {
     mkdirSync(join(DockerRootDir, "containerd/daemon"), { recursive: true });
     const response = { DockerRootDir, ...(status !== undefined && { DriverStatus: status }) };
-    expect(imageDirectory(response, settings)).toBe(DockerRootDir);
+    expect(getImageDirectory(response, settings)).toBe(DockerRootDir);
   },
 );
 
 test("uses the system containerd's configured root, which defaults to /var/lib/containerd", () => {
-  const directory = (): string => imageDirectory({ DockerRootDir, DriverStatus }, settings);
+  const directory = (): string => getImageDirectory({ DockerRootDir, DriverStatus }, settings);
   expect(directory()).toBe("/var/lib/containerd");
   writeFileSync(settings, '#root = "/a"\nversion = 2\n[plugins]\n  root = "/b"\n');
   expect(directory()).toBe("/var/lib/containerd");
@@ -36,5 +36,5 @@ test("uses the system containerd's configured root, which defaults to /var/lib/c
 test("uses the engine's data directory when the engine started containerd itself", () => {
   const own = join(DockerRootDir, "containerd/daemon");
   mkdirSync(own, { recursive: true });
-  expect(imageDirectory({ DockerRootDir, DriverStatus }, settings)).toBe(own);
+  expect(getImageDirectory({ DockerRootDir, DriverStatus }, settings)).toBe(own);
 });

@@ -13,14 +13,14 @@ const defaultDirectory = "/var/lib/containerd";
  * Returns the directory that stores images and container file systems. This is containerd's directory if the engine
  * uses the containerd image store, as is usual since Docker Engine 29. The API does not report that directory.
  */
-export function imageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInfo, settings = settingsFile): string {
+export function getImageDirectory({ DockerRootDir, DriverStatus }: ImageStoreInfo, settings = settingsFile): string {
   const usesContainerdStore = (DriverStatus ?? []).some(
     ([name, value]) => name === "driver-type" && value.startsWith("io.containerd.snapshotter"),
   );
   if (!usesContainerdStore) return DockerRootDir;
   // If the engine finds no system containerd at startup, it starts its own containerd, which uses this directory.
-  const own = `${DockerRootDir}/containerd/daemon`;
-  if (existsSync(own)) return own;
+  const embeddedContainerdRoot = `${DockerRootDir}/containerd/daemon`;
+  if (existsSync(embeddedContainerdRoot)) return embeddedContainerdRoot;
   return existsSync(settings) ? parseContainerdRoot(readFileSync(settings, "utf8")) : defaultDirectory;
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { pullQuery } from "./image-reference.ts";
+import { buildPullQuery } from "./image-reference.ts";
 
 const digest = `sha256:${"a".repeat(64)}`;
 
@@ -11,5 +11,5 @@ test.each([
   [`busybox:1.36@${digest}`, "busybox", digest],
   [`r.io:5000/busybox@${digest}`, "r.io:5000/busybox", digest],
 ])("%s", (image, fromImage, tag) => {
-  expect(pullQuery(image)).toEqual({ fromImage, tag });
+  expect(buildPullQuery(image)).toEqual({ fromImage, tag });
 });

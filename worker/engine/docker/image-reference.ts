@@ -1,5 +1,5 @@
 /** Builds the query for /images/create. It always includes a tag, because the engine would otherwise pull all tags. */
-export function pullQuery(image: string): { readonly fromImage: string; readonly tag: string } {
+export function buildPullQuery(image: string): { readonly fromImage: string; readonly tag: string } {
   const at = image.indexOf("@");
   if (at >= 0) return { fromImage: withoutTag(image.slice(0, at)), tag: image.slice(at + 1) };
   const name = withoutTag(image);

@@ -2,8 +2,8 @@ import { EngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { getRepository } from "../../../model/service/registry-auth.ts";
 import type { PullRequest } from "../engine.ts";
-import { pullQuery } from "./image-reference.ts";
-import { jsonLines } from "./json-lines.ts";
+import { buildPullQuery } from "./image-reference.ts";
+import { parseJsonLines } from "./json-lines.ts";
 
 /** A line of the engine's pull response. `error` is deprecated since API 1.48. */
 interface PullLine {
@@ -19,14 +19,14 @@ export async function pullImage(http: DockerHttp, image: string, request: PullRe
   const response = await http.open({
     method: "POST",
     path: "/images/create",
-    query: pullQuery(image),
+    query: buildPullQuery(image),
     signal,
     timeout: "pullMs",
     isLongLived: true,
     ...(registryAuth !== undefined && { headers: { "X-Registry-Auth": registryAuth } }),
   });
   // The engine reports a failed pull in the body of a response with status 200.
-  for await (const line of jsonLines(response)) {
+  for await (const line of parseJsonLines(response)) {
     const { id = "", status = "", progressDetail, error, errorDetail } = line as PullLine;
     const reason = errorDetail?.message ?? error;
     if (reason !== undefined) throw new EngineError("refused", reason);

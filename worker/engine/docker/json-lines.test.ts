@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { jsonLines } from "./json-lines.ts";
+import { parseJsonLines } from "./json-lines.ts";
 
 async function read(text: string, size: number): Promise<readonly unknown[]> {
   const bytes = Buffer.from(text);
   const count = Math.ceil(bytes.length / size);
   const chunks = Array.from({ length: count }, (_, at) => Promise.resolve(bytes.subarray(at * size, (at + 1) * size)));
   const values: unknown[] = [];
-  for await (const value of jsonLines(ReadableStream.from(chunks))) values.push(value);
+  for await (const value of parseJsonLines(ReadableStream.from(chunks))) values.push(value);
   return values;
 }
 

@@ -6,7 +6,7 @@ import { limits } from "../../../base/limit.ts";
  * Parses a stream of JSON lines, and yields each value when its line is complete. Throws an EngineError of kind "away"
  * (engine unavailable) when the stream breaks.
  */
-export async function* jsonLines(stream: AsyncIterable<unknown>): AsyncIterable<unknown> {
+export async function* parseJsonLines(stream: AsyncIterable<unknown>): AsyncIterable<unknown> {
   const decoder = new TextDecoder();
   let rest = "";
   try {

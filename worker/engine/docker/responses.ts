@@ -114,10 +114,10 @@ export function toContainerStatus(response: InspectResponse): ContainerStatus {
     exitCode: State.ExitCode,
     error: State.Error,
     outOfMemory: State.OOMKilled,
-    health: healthOf(State.Health?.Status),
+    health: parseHealth(State.Health?.Status),
     stopSignal: Config.StopSignal || "SIGTERM",
     tty: Config.Tty ?? false,
-    exposedPorts: Object.keys(Config.ExposedPorts ?? {}).flatMap(tcpPort),
+    exposedPorts: Object.keys(Config.ExposedPorts ?? {}).flatMap(parseTcpPort),
     ...(network !== undefined && { network }),
   };
 }
@@ -141,7 +141,7 @@ export function toContainerListing({ Id, State, Status, Labels }: ListResponse):
   const isRunning = ["running", "paused", "restarting"].includes(State);
   const [, health] = /\((?:health: )?(\w+)\)$/.exec(Status) ?? [];
   const state = toContainerState({ Running: isRunning, Status: State });
-  return { id: Id, labels: Labels ?? {}, state, health: healthOf(health) };
+  return { id: Id, labels: Labels ?? {}, state, health: parseHealth(health) };
 }
 
 export function toEngineInfo(response: InfoResponse): EngineInfo {
@@ -188,12 +188,12 @@ function remappedRoot({ DockerRootDir }: InfoResponse): Pick<EngineInfo, "remapp
 
 /** Returns undefined for an event that is irrelevant to a task's container. */
 export function toContainerEvent(response: EventResponse): ContainerEvent | undefined {
-  const action = actionOf(response.Action);
+  const action = parseEventAction(response.Action);
   if (response.Type !== "container" || action === undefined) return undefined;
   return { containerId: response.Actor.ID, action, labels: response.Actor.Attributes ?? {} };
 }
 
-function actionOf(action: string): ContainerEvent["action"] | undefined {
+function parseEventAction(action: string): ContainerEvent["action"] | undefined {
   if (action.startsWith("health_status")) return "health";
   return action === "start" || action === "die" || action === "destroy" || action === "rename" ? action : undefined;
 }
@@ -203,12 +203,12 @@ function toContainerState(state: Pick<InspectResponse["State"], "Running" | "Sta
   return state.Status === "created" ? "created" : "exited";
 }
 
-function healthOf(status: string | undefined): Health {
+function parseHealth(status: string | undefined): Health {
   return status === "starting" || status === "healthy" || status === "unhealthy" ? status : "none";
 }
 
 /** Returns the port number of a value such as "80/tcp", or nothing for other protocols. */
-function tcpPort(exposed: string): readonly number[] {
+function parseTcpPort(exposed: string): readonly number[] {
   const [port, protocol] = exposed.split("/");
   return protocol === "tcp" ? [Number(port)] : [];
 }

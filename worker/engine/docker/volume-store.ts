@@ -8,7 +8,7 @@ import { isAnonymousName, type ReportedVolume, type VolumeContent } from "../../
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import type { VolumeStore } from "../engine.ts";
-import { jsonLines } from "./json-lines.ts";
+import { parseJsonLines } from "./json-lines.ts";
 import type { EventResponse, VolumeResponse } from "./responses.ts";
 
 interface ListedVolume extends VolumeResponse {
@@ -66,7 +66,8 @@ export class DockerVolumeStore implements VolumeStore {
           );
           if (isDue) listedAt = performance.now();
         }
-        for (const volume of withoutFiles) if (!(await isEmpty(directoryOf(volume)))) withoutFiles.delete(volume);
+        for (const volume of withoutFiles)
+          if (!(await isEmpty(getVolumeDirectory(volume)))) withoutFiles.delete(volume);
         if (withoutFiles.size > 0) mounted ??= await this.#listMounted();
         yield listed.map((volume) => {
           const unwritten = mounted?.has(volume.Name) === true ? "mounted" : "empty";
@@ -95,7 +96,7 @@ export class DockerVolumeStore implements VolumeStore {
   async #list(): Promise<readonly ListedVolume[]> {
     const { Volumes } = (await this.#http.call({ path: "/volumes" })) as { Volumes: readonly ListedVolume[] | null };
     const named = (Volumes ?? []).filter(({ Name }) => !isAnonymousName(Name));
-    this.#directories = new Map(named.map((volume) => [volume.Name, directoryOf(volume)]));
+    this.#directories = new Map(named.map((volume) => [volume.Name, getVolumeDirectory(volume)]));
     return named;
   }
 
@@ -149,7 +150,7 @@ class VolumeEvents {
   }
 
   async #read(stream: AsyncIterable<Buffer>): Promise<void> {
-    for await (const line of jsonLines(stream)) {
+    for await (const line of parseJsonLines(stream)) {
       const { Type, Action, Actor } = line as EventResponse;
       if (Type === "volume" && !isAnonymousName(Actor.ID)) this.#volumes.add(Actor.ID);
       if (Type === "container" && (Action === "start" || Action === "die")) this.#containers = true;
@@ -162,7 +163,7 @@ class VolumeEvents {
  * Returns an identifier for an engine's data directory. The engine ID alone is not enough, because before version 23
  * the ID is stored in /etc/docker and stays the same when the data directory is lost.
  */
-export async function storeIdOf({
+export async function computeStoreId({
   ID,
   DockerRootDir,
 }: {
@@ -184,7 +185,7 @@ function convertVolume({ Name, Driver, Options, Labels }: ListedVolume, content:
  * Returns the host directory with the volume's files. Returns undefined if the files are visible only while a container
  * mounts the volume, or are not on this host.
  */
-function directoryOf({ Driver, Options, Mountpoint }: ListedVolume): string | undefined {
+function getVolumeDirectory({ Driver, Options, Mountpoint }: ListedVolume): string | undefined {
   const { device = "", o = "" } = Options ?? {};
   if (!isLocalVolume(Driver, Options ?? {})) return undefined;
   if (device === "") return Mountpoint;

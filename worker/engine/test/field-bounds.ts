@@ -194,11 +194,11 @@ function fieldCases<Key extends keyof ContainerSpec>(
   field: Key,
   values: readonly ContainerSpec[Key][],
 ): readonly BoundCase[] {
-  return values.map((value) => ({ what: nameOf(field, value), container: { [field]: value } }));
+  return values.map((value) => ({ what: formatCaseName(field, value), container: { [field]: value } }));
 }
 
 function mountCases(mounts: readonly Mount[]): readonly BoundCase[] {
-  return mounts.map((mount) => ({ what: nameOf("Mounts", mount), container: { Mounts: [mount] } }));
+  return mounts.map((mount) => ({ what: formatCaseName("Mounts", mount), container: { Mounts: [mount] } }));
 }
 
 function tmpfs(mount: Partial<Mount>): Mount {
@@ -219,17 +219,17 @@ function seccomp(profile: string): BoundCase {
 }
 
 function resourceCases(resources: readonly NonNullable<TaskSpec["Resources"]>[]): readonly BoundCase[] {
-  return resources.map((Resources) => ({ what: nameOf("Resources", Resources), task: { Resources } }));
+  return resources.map((Resources) => ({ what: formatCaseName("Resources", Resources), task: { Resources } }));
 }
 
 function logDriverCases(drivers: readonly NonNullable<TaskSpec["LogDriver"]>[]): readonly BoundCase[] {
-  return drivers.map((LogDriver) => ({ what: nameOf("LogDriver", LogDriver), task: { LogDriver } }));
+  return drivers.map((LogDriver) => ({ what: formatCaseName("LogDriver", LogDriver), task: { LogDriver } }));
 }
 
 function ulimit(Name: string, Soft: number, Hard: number): NonNullable<ContainerSpec["Ulimits"]>[number] {
   return { Name, Soft, Hard };
 }
 
-function nameOf(field: string, value: unknown): string {
+function formatCaseName(field: string, value: unknown): string {
   return `${field} ${JSON.stringify(value)}`.replaceAll(longName, "aa…");
 }

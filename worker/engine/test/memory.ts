@@ -95,18 +95,18 @@ export class MemoryEngine implements Engine {
 
   /** Makes the container's process exit on its own. */
   exit(name: string, exitCode: number): void {
-    this.#terminate(this.#named(name), exitCode);
+    this.#terminate(this.#getByName(name), exitCode);
   }
 
   setHealth(name: string, health: Health): void {
-    const fake = this.#named(name);
+    const fake = this.#getByName(name);
     fake.status = { ...fake.status, health };
     this.#emit(fake, "health");
   }
 
   /** Makes the container's process write a line. */
   print(name: string, stream: LogLine["stream"], text: string, timestamp: string): void {
-    const fake = this.#named(name);
+    const fake = this.#getByName(name);
     const line = { stream, timestamp, text: new TextEncoder().encode(`${text}\n`) };
     fake.lines.push(line);
     fake.logFeed.push(line);
@@ -145,14 +145,14 @@ export class MemoryEngine implements Engine {
 
   async imageId(image: string): Promise<string | undefined> {
     this.#checkAvailable();
-    return this.images.has(image) ? this.#idOf(image) : undefined;
+    return this.images.has(image) ? this.#getImageId(image) : undefined;
   }
 
   async removeImage(idOrName: string): Promise<void> {
     this.#checkAvailable();
-    const image = [...this.images].find((one) => one === idOrName || this.#idOf(one) === idOrName);
+    const image = [...this.images].find((one) => one === idOrName || this.#getImageId(one) === idOrName);
     if (image === undefined) return;
-    const isUsed = [...this.#containers.values()].some(({ imageId }) => imageId === this.#idOf(image));
+    const isUsed = [...this.#containers.values()].some(({ imageId }) => imageId === this.#getImageId(image));
     if (isUsed) throw new EngineError("conflict", `image ${image} is used by a container`);
     this.images.delete(image);
     this.calls.push(`remove image ${image}`);
@@ -160,7 +160,7 @@ export class MemoryEngine implements Engine {
 
   /** Images that are not in the registry are treated as local builds. */
   async registryDigest(image: string): Promise<string | undefined> {
-    return this.images.has(image) && this.registry.has(image) ? this.#idOf(image) : undefined;
+    return this.images.has(image) && this.registry.has(image) ? this.#getImageId(image) : undefined;
   }
 
   async pull(image: string, { signal }: PullRequest): Promise<void> {
@@ -170,8 +170,8 @@ export class MemoryEngine implements Engine {
     if (!this.registry.has(image)) throw new EngineError("absent", `pull access denied for ${image}`);
     this.calls.push(`pull ${image}`);
     const newer = this.#movedTags.registry.get(image);
-    if (newer !== undefined && newer !== this.#idOf(image)) {
-      if (this.images.has(image)) this.images.add(this.#idOf(image));
+    if (newer !== undefined && newer !== this.#getImageId(image)) {
+      if (this.images.has(image)) this.images.add(this.#getImageId(image));
       this.#movedTags.here.set(image, newer);
     }
     this.images.add(image);
@@ -204,7 +204,7 @@ export class MemoryEngine implements Engine {
     const attachments = plan.networking.attachments.slice(0, 1);
     const fake = {
       plan,
-      imageId: this.#idOf(Image),
+      imageId: this.#getImageId(Image),
       status,
       attachments,
       lines: [],
@@ -300,7 +300,7 @@ export class MemoryEngine implements Engine {
     this.#checkAvailable();
     const found = this.#volumes.get(name);
     if (found === undefined) return undefined;
-    const users = this.#usersOf(name).map(({ status }) => {
+    const users = this.#findVolumeUsers(name).map(({ status }) => {
       const { id, name: container, state, health, labels } = status;
       return { id, name: container, state, health, labels };
     });
@@ -309,7 +309,7 @@ export class MemoryEngine implements Engine {
 
   async removeVolume(name: string): Promise<void> {
     this.#checkAvailable();
-    if (this.#usersOf(name).length > 0) throw new EngineError("conflict", `remove ${name}: volume is in use`);
+    if (this.#findVolumeUsers(name).length > 0) throw new EngineError("conflict", `remove ${name}: volume is in use`);
     this.volumeStore.set(name, undefined);
     if (this.#volumes.delete(name)) this.calls.push(`remove volume ${name}`);
   }
@@ -352,13 +352,15 @@ export class MemoryEngine implements Engine {
     for (const { feed } of this.#feeds) feed.end();
   }
 
-  #usersOf(volume: string): readonly FakeContainer[] {
-    return [...this.#containers.values()].filter(({ plan }) => volumesOf(plan).some(({ Source }) => Source === volume));
+  #findVolumeUsers(volume: string): readonly FakeContainer[] {
+    return [...this.#containers.values()].filter(({ plan }) =>
+      getNamedVolumeMounts(plan).some(({ Source }) => Source === volume),
+    );
   }
 
   /** As with a real engine, an existing volume is not modified. */
   #ensureVolumes(plan: ContainerPlan): void {
-    for (const { Source = "", VolumeOptions } of volumesOf(plan)) {
+    for (const { Source = "", VolumeOptions } of getNamedVolumeMounts(plan)) {
       const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
       if (!this.#volumes.has(Source)) this.volumeStore.set(Source, isLocalVolume(Name, Options) ? "data" : "remote");
       if (!this.#volumes.has(Source)) this.#volumes.set(Source, { driver: Name || "local", options: Options });
@@ -388,7 +390,7 @@ export class MemoryEngine implements Engine {
     if (name !== driver && !this.#networks.has(name)) throw new EngineError("absent", `network ${name} not found`);
   }
 
-  #idOf(image: string): string {
+  #getImageId(image: string): string {
     return this.#movedTags.here.get(image) ?? (image.startsWith("sha256:") ? image : `sha256:${image}`);
   }
 
@@ -402,12 +404,12 @@ export class MemoryEngine implements Engine {
     return fake;
   }
 
-  #named(name: string): FakeContainer {
+  #getByName(name: string): FakeContainer {
     return this.#require(name);
   }
 }
 
-function volumesOf({ spec }: ContainerPlan): readonly Mount[] {
+function getNamedVolumeMounts({ spec }: ContainerPlan): readonly Mount[] {
   return (spec.ContainerSpec.Mounts ?? []).filter(({ Type, Source = "" }) => Type === "volume" && Source !== "");
 }
 

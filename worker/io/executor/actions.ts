@@ -11,11 +11,11 @@ import { expandTemplates } from "../../../model/template/expand.ts";
 import type { ContainerStatus } from "../../container.ts";
 import type { DataPlane } from "../../data-plane.ts";
 import { withDockerSocket } from "../../docker-socket.ts";
-import { hostsFile, needsHostsFile } from "../../engine/container/hosts-file.ts";
+import { formatHostsFile, needsHostsFile } from "../../engine/container/hosts-file.ts";
 import type { Engine, FileOwner } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { containerLabels, containerName, label } from "../../naming.ts";
-import { publishedWithoutNetwork } from "../../task-endpoints.ts";
+import { findPublishedTasksWithoutOverlay } from "../../task-endpoints.ts";
 import { ImageManager, type PullStatus } from "../images/manager.ts";
 import type { Log } from "../log.ts";
 import { NetworkManager } from "../network/manager.ts";
@@ -48,7 +48,7 @@ export class ContainerActions {
    * The tasks whose containers are known to be connected to the gateway network. The set is not saved, so the engine is
    * queried again after a restart.
    */
-  readonly #onMesh = new Set<TaskId>();
+  readonly #tasksOnGatewayNetwork = new Set<TaskId>();
   readonly #options: ContainerActionsOptions;
 
   constructor(options: ContainerActionsOptions) {
@@ -84,8 +84,8 @@ export class ContainerActions {
     try {
       const container = await this.#createOrFind(plan, task, waitSignal);
       const { id } = container;
-      if (plan.networking.gateway === undefined) this.#onMesh.add(task.id);
-      if (needsHostsFile(plan)) await this.taskFiles.writeHosts(task.id, hostsFile(plan, id));
+      if (plan.networking.gateway === undefined) this.#tasksOnGatewayNetwork.add(task.id);
+      if (needsHostsFile(plan)) await this.taskFiles.writeHosts(task.id, formatHostsFile(plan, id));
       const files = plan.files.map(({ source }) => source);
       if (hasSelinux && files.length > 0) await engine.relabel?.(id, files);
       for (const attachment of plan.networking.attachments.slice(1)) await this.#connect(id, attachment);
@@ -111,15 +111,16 @@ export class ContainerActions {
    */
   async openPorts(containerOf: (task: TaskItem) => string | undefined): Promise<void> {
     const { dataplane, engine, assignments } = this.#options;
-    for (const id of this.#onMesh) if (!assignments().has(`task/${id}`)) this.#onMesh.delete(id);
-    for (const task of publishedWithoutNetwork(assignments())) {
-      const id = this.#onMesh.has(task.id) ? undefined : containerOf(task);
+    for (const id of this.#tasksOnGatewayNetwork)
+      if (!assignments().has(`task/${id}`)) this.#tasksOnGatewayNetwork.delete(id);
+    for (const task of findPublishedTasksWithoutOverlay(assignments())) {
+      const id = this.#tasksOnGatewayNetwork.has(task.id) ? undefined : containerOf(task);
       const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
       if (id === undefined || gateway === undefined) continue;
       await this.networks.ensure(gateway.network);
       const attachment = { driverOptions: { [defaultRouteOption]: "override" }, ...gateway };
       await ignoreAlreadyConnected(engine.connect(id, attachment));
-      this.#onMesh.add(task.id);
+      this.#tasksOnGatewayNetwork.add(task.id);
     }
   }
 
@@ -140,7 +141,12 @@ export class ContainerActions {
   async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
     const { dataplane, assignments } = this.#options;
     const { gateway } = dataplane.networkingOf({ ...task, ports: [] }, assignments());
-    if (gateway === undefined || connected.includes(gateway.network.name) || !this.#onMesh.delete(task.id)) return;
+    if (
+      gateway === undefined ||
+      connected.includes(gateway.network.name) ||
+      !this.#tasksOnGatewayNetwork.delete(task.id)
+    )
+      return;
     this.networks.invalidate();
     await this.openPorts(({ id }) => (id === task.id ? containerId : undefined));
   }
@@ -156,7 +162,7 @@ export class ContainerActions {
   }
 
   /** If the engine has no default bridge, containers use the gateway network instead. */
-  async #networkingOf(task: TaskItem, assignments: Assignments): Promise<ContainerNetworking> {
+  async #getNetworking(task: TaskItem, assignments: Assignments): Promise<ContainerNetworking> {
     const networking = this.#options.dataplane.networkingOf(task, assignments);
     const { gateway } = networking;
     if (gateway === undefined || task.attachments.length > 0 || (await this.networks.hasBridge())) return networking;
@@ -172,7 +178,7 @@ export class ContainerActions {
       name: containerName(task, nodeId),
       labels: containerLabels(task, nodeId),
       spec: withDockerSocket(expandTemplates(task, node), socket),
-      networking: await this.#networkingOf(task, now),
+      networking: await this.#getNetworking(task, now),
       files: await this.taskFiles.write(task, node, now, remappedRoot),
     };
   }
@@ -208,9 +214,9 @@ export class ContainerActions {
    */
   neededNetworks(assignments: Assignments): ReadonlySet<string> | undefined {
     const tasks = [...assignments.values()].filter((item) => item.kind === "task");
-    const attachmentsOf = (task: TaskItem) => this.#options.dataplane.networkingOf(task, assignments).attachments;
+    const getAttachments = (task: TaskItem) => this.#options.dataplane.networkingOf(task, assignments).attachments;
     try {
-      return new Set(tasks.flatMap(attachmentsOf).map(({ network }) => network.name));
+      return new Set(tasks.flatMap(getAttachments).map(({ network }) => network.name));
     } catch (error) {
       if (error instanceof SkeinError) return undefined; // The assignments are still incomplete.
       throw error;

@@ -17,7 +17,7 @@ import {
   type Step,
   type TaskContext,
 } from "../../step.ts";
-import { pullReport } from "../images/report.ts";
+import { buildPullReport } from "../images/report.ts";
 import type { Log } from "../log.ts";
 import type { DataPlaneSync } from "../network/data-plane-sync.ts";
 import { VolumeInUseError } from "../volumes/manager.ts";
@@ -115,16 +115,16 @@ export class Executor {
       return;
     }
     record.cancelTimer();
-    let next = this.#next(record);
+    let next = this.#getNextStep(record);
     while (next.do === "report" || next.do === "note") {
       if (next.do === "report") this.report(next.report);
       else record.update({ stop: next.stop });
-      next = this.#next(record);
+      next = this.#getNextStep(record);
     }
     if (next.do === "forget") this.#forget(record);
     else if (next.do === "wait") this.#sleep(record, next.until);
     else if (clock.monotonic() < record.retryAt) this.#sleep(record, record.retryAt);
-    else this.#begin(record, next);
+    else this.#startAction(record, next);
   }
 
   report(newReport: NewReport): void {
@@ -155,11 +155,11 @@ export class Executor {
     while (this.#pendingActions.size > 0) await Promise.all(this.#pendingActions);
   }
 
-  #next(record: TaskRecord): Step {
-    return nextStep(this.#contextOf(record), this.#options.clock.monotonic());
+  #getNextStep(record: TaskRecord): Step {
+    return nextStep(this.#buildContext(record), this.#options.clock.monotonic());
   }
 
-  #contextOf(record: TaskRecord): TaskContext {
+  #buildContext(record: TaskRecord): TaskContext {
     return { ...record.context, path: this.#options.dataPlaneSync.getStatus(record.version) };
   }
 
@@ -172,10 +172,10 @@ export class Executor {
     record.wakeAfter(until - this.#options.clock.monotonic(), () => this.advance(record));
   }
 
-  #begin(record: TaskRecord, action: EngineAction): void {
+  #startAction(record: TaskRecord, action: EngineAction): void {
     const abortController = new AbortController();
     record.abortController = abortController;
-    const work = this.#work(record, action, AbortSignal.any([abortController.signal, this.#options.signal]))
+    const work = this.#runAction(record, action, AbortSignal.any([abortController.signal, this.#options.signal]))
       .catch((error: unknown) => this.#handleFailure(record, action, error))
       .finally(() => {
         record.abortController = undefined;
@@ -185,15 +185,16 @@ export class Executor {
     this.#pendingActions.add(work);
   }
 
-  async #work(record: TaskRecord, action: EngineAction, signal: AbortSignal): Promise<void> {
+  async #runAction(record: TaskRecord, action: EngineAction, signal: AbortSignal): Promise<void> {
     if (action.do === "pull") return await this.#pull(record, signal);
-    if (action.do === "listen") return await this.#listen(record, action.ports, signal);
+    if (action.do === "listen") return await this.#waitForPorts(record, action.ports, signal);
     const isStart = action.do === "create" || action.do === "start";
     await this.#semaphores[isStart ? "starting" : "stopping"].run(async () => {
       // If the task changed while the action waited for the semaphore, the action is skipped and nextStep() decides
       // again.
-      const current = this.#next(record);
-      if (current.do === action.do && !this.#options.signal.aborted) await this.#act(record, current, signal);
+      const current = this.#getNextStep(record);
+      if (current.do === action.do && !this.#options.signal.aborted)
+        await this.#runContainerAction(record, current, signal);
     });
     record.markSucceeded();
   }
@@ -201,7 +202,7 @@ export class Executor {
   async #pull(record: TaskRecord, signal: AbortSignal): Promise<void> {
     try {
       await this.#options.actions.prepare(record.item(), signal, (status) => {
-        const report = pullReport(record.context.report, status);
+        const report = buildPullReport(record.context.report, status);
         if (report !== undefined) this.report(report);
       });
       record.update({ imageReady: true });
@@ -210,7 +211,7 @@ export class Executor {
     }
   }
 
-  async #listen(record: TaskRecord, ports: AwaitedPorts, signal: AbortSignal): Promise<void> {
+  async #waitForPorts(record: TaskRecord, ports: AwaitedPorts, signal: AbortSignal): Promise<void> {
     const { processes, openPorts, clock } = this.#options;
     const directory = `${processes}/${record.context.container?.pid}`;
     const runs = (): boolean => record.context.container?.state === "running";
@@ -222,7 +223,7 @@ export class Executor {
     }
   }
 
-  async #act(record: TaskRecord, action: Step, signal: AbortSignal): Promise<void> {
+  async #runContainerAction(record: TaskRecord, action: Step, signal: AbortSignal): Promise<void> {
     const { engine, actions } = this.#options;
     switch (action.do) {
       case "create":
@@ -264,16 +265,16 @@ export class Executor {
     // container starts.
     if (action.do === "start") this.#options.actions.networks.invalidate();
     log("warn", `${action.do} operation failed`, { task: record.id, reason });
-    const text = action.do === "start" ? `starting container failed: ${withCause(reason)}` : reason;
+    const text = action.do === "start" ? `starting container failed: ${addKernelModuleHint(reason)}` : reason;
     // Inspect the container to get the exit code that the engine sets for a failed start. If the inspection also fails,
     // the report has no exit code.
     if (action.do === "start") await record.refresh().catch(() => undefined);
-    this.report(failureReport(this.#contextOf(record), text));
+    this.report(failureReport(this.#buildContext(record), text));
   }
 
   #recordFailedSignal(record: TaskRecord, now: number): void {
     const { stop } = record.context;
-    if (stop !== undefined) record.update({ stop: afterFailedSignal(this.#contextOf(record), stop, now) });
+    if (stop !== undefined) record.update({ stop: afterFailedSignal(this.#buildContext(record), stop, now) });
   }
 
   /** Returns whether the failed action should be retried. Otherwise the task fails. */
@@ -288,9 +289,9 @@ export class Executor {
     if (isEngineError(error, "conflict")) return known;
     // The assignments are still incomplete, and the missing items will arrive.
     if (error instanceof SkeinError) return known && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
-    const vanished = error instanceof EngineError && error.kind === "absent" && record.failures < 2;
-    if (vanished) record.update({ imageReady: false });
-    return vanished;
+    const isImageMissing = error instanceof EngineError && error.kind === "absent" && record.failures < 2;
+    if (isImageMissing) record.update({ imageReady: false });
+    return isImageMissing;
   }
 
   #hasStoppingContainer(now: number): boolean {
@@ -309,7 +310,7 @@ function isShuttingDown(item: TaskItem | undefined): boolean {
  * Adds a hint about the missing kernel module, because for an unsupported interface type the engine returns only the
  * kernel's error text.
  */
-function withCause(reason: string): string {
+function addKernelModuleHint(reason: string): string {
   const [, driver] = /(ipvlan|macvlan) port: operation not supported/.exec(reason) ?? [];
   return driver === undefined ? reason : `${reason} (the ${driver} kernel module is missing on this node)`;
 }

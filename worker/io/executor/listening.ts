@@ -4,7 +4,7 @@ import { wait } from "../../../base/io/wait.ts";
 import { type AwaitedPorts, isListening, parseListeningPorts } from "../../awaited-ports.ts";
 
 /** After this time a task receives traffic even if it is not listening, because it may never open the port. */
-export const listenMs = 5_000;
+export const listenTimeoutMs = 5_000;
 const pollMs = { first: 10, most: 100 } as const;
 
 /**
@@ -25,7 +25,7 @@ export interface ListeningOptions {
 }
 
 /**
- * Resolves when the container listens on the ports, when it exits, or after `listenMs`. Reads the kernel's socket list
+ * Resolves when the container listens on the ports, when it exits, or after `listenTimeoutMs`. Reads the kernel's socket list
  * instead of connecting, because the application might log or count a connection. Rejects when the signal aborts.
  */
 export async function untilListening(options: ListeningOptions): Promise<void> {
@@ -33,8 +33,8 @@ export async function untilListening(options: ListeningOptions): Promise<void> {
   const started = clock.monotonic();
   while (isRunning()) {
     const elapsedMs = clock.monotonic() - started;
-    const open = openPorts?.(`${directory}/ns/net`) ?? socketTables(directory).flatMap(parseListeningPorts);
-    if (elapsedMs >= listenMs || isListening(ports, open)) return;
+    const open = openPorts?.(`${directory}/ns/net`) ?? readSocketTables(directory).flatMap(parseListeningPorts);
+    if (elapsedMs >= listenTimeoutMs || isListening(ports, open)) return;
     // The polling interval grows the longer the container takes to start, because many containers may be starting at
     // once.
     await wait(Math.min(pollMs.first + elapsedMs / 4, pollMs.most), signal);
@@ -42,7 +42,7 @@ export async function untilListening(options: ListeningOptions): Promise<void> {
 }
 
 /** Reads synchronously, because procfs is in memory and a new container has few sockets. */
-function socketTables(directory: string): readonly string[] {
+function readSocketTables(directory: string): readonly string[] {
   return ["tcp", "tcp6"].flatMap((name) => {
     try {
       return [readFileSync(`${directory}/net/${name}`, "latin1")];

@@ -55,7 +55,7 @@ export class TaskFiles {
     // Reads everything before writing the first file, so that an error leaves no files behind.
     const referenced: (FileReference & FileContent)[] = [];
     for (const reference of listReferences(task)) {
-      referenced.push({ ...reference, ...dataOf(reference, task, node, assignments) });
+      referenced.push({ ...reference, ...getFileContent(reference, task, node, assignments) });
       await setImmediate(); // Yield to the event loop, because decoding a hundred large configs at once would delay heartbeats.
     }
     const files: MountedFile[] = [];
@@ -122,7 +122,12 @@ function listReferences(task: TaskItem): readonly FileReference[] {
   return [...secrets, ...configs];
 }
 
-function dataOf(referenced: FileReference, task: TaskItem, node: TemplateNode, assignments: Assignments): FileContent {
+function getFileContent(
+  referenced: FileReference,
+  task: TaskItem,
+  node: TemplateNode,
+  assignments: Assignments,
+): FileContent {
   const item = assignments.get(`${referenced.kind}/${referenced.id}`);
   if (item?.kind !== "secret" && item?.kind !== "config") {
     throw new SkeinError("NOT_FOUND", { kind: referenced.kind, name: referenced.name });

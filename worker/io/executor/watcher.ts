@@ -145,7 +145,7 @@ export class ContainerWatcher {
       for await (const { containerId, action, labels } of events) {
         this.#quietChecks = 0;
         // A destroyed container needs no new record.
-        const record = this.#recordFor(labels, action === "destroy");
+        const record = this.#findRecordByLabels(labels, action === "destroy");
         if (record === undefined || (record.containerId ?? containerId) !== containerId) continue;
         if (record.isExpected(action)) continue;
         record.containerId = containerId;
@@ -170,7 +170,7 @@ export class ContainerWatcher {
     const seen = new Set<TaskRecord>();
     const changed = new Set<TaskRecord>();
     for (const listed of await engine.list(label.managed)) {
-      const record = this.#recordFor(listed.labels);
+      const record = this.#findRecordByLabels(listed.labels);
       if (record === undefined) continue;
       seen.add(record);
       const { container } = record.context;
@@ -188,7 +188,7 @@ export class ContainerWatcher {
     target.onSynced();
   }
 
-  #recordFor(labels: Labels, isGone = false): TaskRecord | undefined {
+  #findRecordByLabels(labels: Labels, isGone = false): TaskRecord | undefined {
     const attachment = getAttachmentTaskId(labels);
     if (attachment !== undefined) return this.#options.target.findRecord(asId(attachment));
     const taskId = labels[label.taskId];

@@ -4,7 +4,7 @@ import { getErrorMessage } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Log } from "../log.ts";
-import { diskSpaceOf } from "../usage/disk-space.ts";
+import { getDiskSpace } from "../usage/disk-space.ts";
 
 export interface ImageCleanerOptions {
   readonly engine: Pick<Engine, "info" | "imageId" | "removeImage">;
@@ -54,7 +54,7 @@ export class ImageCleaner {
   }
 
   async clean(): Promise<void> {
-    const { engine, pulled, neededImages, limit, usageOf = diskUsageOf, log } = this.#options;
+    const { engine, pulled, neededImages, limit, usageOf = getDiskUsage, log } = this.#options;
     if (pulled.size === 0) return;
     const { directory } = await engine.info();
     const before = await usageOf(directory);
@@ -81,7 +81,7 @@ export class ImageCleaner {
   }
 }
 
-async function diskUsageOf(directory: string): Promise<number> {
-  const { used, size } = await diskSpaceOf(directory);
+async function getDiskUsage(directory: string): Promise<number> {
+  const { used, size } = await getDiskSpace(directory);
   return used / size;
 }

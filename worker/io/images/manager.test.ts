@@ -16,7 +16,7 @@ beforeEach(() => {
 });
 
 /** Ensures that each task's image is present, in order, and returns the number of pulls. */
-async function pullsFor(...tasks: readonly TaskItem[]): Promise<number> {
+async function countPulls(...tasks: readonly TaskItem[]): Promise<number> {
   for (const task of tasks) await images.ensure(task, new AbortController().signal);
   return engine.calls.length;
 }
@@ -31,7 +31,7 @@ test.each([
   ["skein.pull=missing", 0, [app(), app()].map((task) => labelled(task, "missing"))],
   ["an image pinned by digest", 0, [taskWith("t1", { Image: "app@sha256:1" })]],
 ])("pulls an already cached tag only as often as required with %s", async (_, pulls, tasks) => {
-  expect(await pullsFor(...tasks)).toBe(pulls);
+  expect(await countPulls(...tasks)).toBe(pulls);
 });
 
 function labelled(task: TaskItem, rule: string): TaskItem {
@@ -40,9 +40,9 @@ function labelled(task: TaskItem, rule: string): TaskItem {
 
 test("keeps tracking an image that was pulled for a task after its tag has moved, but does not track an image that a user pulled", async () => {
   engine.registry.add("remote:1");
-  await pullsFor(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
+  await countPulls(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
   for (const image of ["remote:1", "app:1"]) engine.moveTag(image, `sha256:${image} moved`);
-  await pullsFor(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
+  await countPulls(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
   expect([...engine.images]).toEqual(["app:1", "app@sha256:1", "remote:1", "sha256:remote:1", "sha256:app:1"]);
   expect([...images.pulled.keys()]).toEqual(["sha256:remote:1", "sha256:remote:1 moved", "sha256:app:1 moved"]);
 });

@@ -179,15 +179,15 @@ export class ImageManager {
 
 /** Starts with Docker's own message, which clients match on. */
 function describeMissing(task: TaskItem, error: unknown): string {
-  return `No such image: ${task.spec.ContainerSpec.Image} (pull: ${getErrorMessage(error)})${hintFor(task, error)}`;
+  return `No such image: ${task.spec.ContainerSpec.Image} (pull: ${getErrorMessage(error)})${formatCredentialsHint(task, error)}`;
 }
 
 /** The message starts with the outcome, because the docker CLI truncates a task's error. */
 function describeFallback(task: TaskItem, cached: string, error: unknown): string {
-  return `pull failed, using cached image ${cached}: ${getErrorMessage(error)}${hintFor(task, error)}`;
+  return `pull failed, using cached image ${cached}: ${getErrorMessage(error)}${formatCredentialsHint(task, error)}`;
 }
 
-function hintFor({ registryAuth }: TaskItem, error: unknown): string {
+function formatCredentialsHint({ registryAuth }: TaskItem, error: unknown): string {
   const hint = getCredentialsHint(getErrorMessage(error));
   return registryAuth === undefined && hint !== undefined ? ` - ${hint}` : "";
 }

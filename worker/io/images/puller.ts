@@ -24,7 +24,7 @@ export class Puller {
 
   /** Returns the active rate limit backoff for the task's registry, or undefined if the registry may be contacted. */
   backoffFor(task: TaskItem): Backoff | undefined {
-    return this.#rateLimits.active(accountOf(task));
+    return this.#rateLimits.active(getRateLimitKey(task));
   }
 
   /**
@@ -52,10 +52,10 @@ export class Puller {
         try {
           await this.#engine.pull(image, { ...request, registryAuth });
         } catch (error) {
-          this.#rateLimits.recordFailure(accountOf(task), error);
+          this.#rateLimits.recordFailure(getRateLimitKey(task), error);
           throw error;
         }
-        this.#rateLimits.recordSuccess(accountOf(task));
+        this.#rateLimits.recordSuccess(getRateLimitKey(task));
         const id = await this.#engine.imageId(image);
         if (id !== undefined && id !== localId) this.#onNewImage(id);
       },
@@ -68,6 +68,6 @@ export class Puller {
   }
 }
 
-function accountOf({ spec, registryAuth = "" }: TaskItem): string {
+function getRateLimitKey({ spec, registryAuth = "" }: TaskItem): string {
   return `${getRegistry(spec.ContainerSpec.Image)} ${registryAuth}`;
 }

@@ -3,7 +3,10 @@ import type { NewReport } from "../../step.ts";
 import type { PullStatus } from "./manager.ts";
 
 /** Returns the task's last report updated with the pull status, or undefined if the report would not change. */
-export function pullReport(last: TaskReport | undefined, { progress, warning }: PullStatus): NewReport | undefined {
+export function buildPullReport(
+  last: TaskReport | undefined,
+  { progress, warning }: PullStatus,
+): NewReport | undefined {
   if (last === undefined) return undefined;
   const { imageWarning, ...unchanged } = last;
   // Without pull progress, restore the usual message. In the "preparing" and "starting" states, where pulls happen,

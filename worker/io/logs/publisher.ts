@@ -11,7 +11,7 @@ import { respondsToPing } from "../../engine/engine.ts";
 import { splitLogLines } from "./split-lines.ts";
 
 /** Returns the ID of the task's container, or undefined if there is none. */
-export type ContainerOf = (task: TaskId) => string | undefined;
+export type ContainerLookup = (task: TaskId) => string | undefined;
 
 const chunkBytesMax = 256 * 1024;
 /**
@@ -24,7 +24,7 @@ const lineOverheadBytes = 48;
  * Serves one LogRequest with a PublishLog call, which sends lines as fast as the manager accepts them. Never rejects.
  */
 export async function publishLog(
-  { client, engine, containerOf }: { client: grpc.Client; engine: Engine; containerOf: ContainerOf },
+  { client, engine, containerOf }: { client: grpc.Client; engine: Engine; containerOf: ContainerLookup },
   request: skein.v1.LogRequest.$Properties,
   signal: AbortSignal,
 ): Promise<void> {

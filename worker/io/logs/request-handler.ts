@@ -2,17 +2,17 @@ import type * as grpc from "@grpc/grpc-js";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { Engine } from "../../engine/engine.ts";
 import type { LeaderListener } from "../session/leader-stream.ts";
-import { type ContainerOf, publishLog } from "./publisher.ts";
+import { type ContainerLookup, publishLog } from "./publisher.ts";
 
 /** Handles the leader's log requests, which the leader can cancel by ID. */
 export class LogRequestHandler implements Pick<LeaderListener, "onLogRequest" | "onLogCancel"> {
   readonly #engine: Engine;
-  readonly #containerOf: ContainerOf;
+  readonly #containerOf: ContainerLookup;
   readonly #signal: AbortSignal;
   readonly #requests = new Map<string, AbortController>();
   readonly #running = new Set<Promise<void>>();
 
-  constructor(engine: Engine, containerOf: ContainerOf, signal: AbortSignal) {
+  constructor(engine: Engine, containerOf: ContainerLookup, signal: AbortSignal) {
     this.#engine = engine;
     this.#containerOf = containerOf;
     this.#signal = signal;

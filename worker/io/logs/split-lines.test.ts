@@ -7,7 +7,7 @@ import { splitLogLines } from "./split-lines.ts";
 
 const line = (text: Uint8Array, stream: LogLine["stream"] = "stdout"): LogLine => ({ stream, timestamp: "", text });
 const split = (...lines: LogLine[]): Promise<LogLine[]> => Array.fromAsync(splitLogLines(Readable.from(lines)));
-const bytesOf = (lines: readonly LogLine[], stream: string): Buffer =>
+const toBytes = (lines: readonly LogLine[], stream: string): Buffer =>
   Buffer.concat(lines.filter((one) => one.stream === stream).map(({ text }) => text));
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
@@ -16,7 +16,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
     const bytes = Buffer.from("aé€😀\n");
     const lines = await split(line(bytes.subarray(0, at)), line(bytes, "stderr"), line(bytes.subarray(at)));
     expect(lines.filter(({ text }) => !isUtf8(text))).toEqual([]);
-    expect([bytesOf(lines, "stdout"), bytesOf(lines, "stderr")]).toEqual([bytes, bytes]);
+    expect([toBytes(lines, "stdout"), toBytes(lines, "stderr")]).toEqual([bytes, bytes]);
   },
 );
 
@@ -24,5 +24,5 @@ test("splits a long line, and loses no byte when the line is not UTF-8", async (
   const bytes = Buffer.alloc(2 * limits.logLineBytesMax + 1, 0xf0);
   const lines = await split(line(bytes));
   expect(Math.max(...lines.map(({ text }) => text.length))).toBeLessThanOrEqual(limits.logLineBytesMax);
-  expect(bytesOf(lines, "stdout").equals(bytes)).toBe(true);
+  expect(toBytes(lines, "stdout").equals(bytes)).toBe(true);
 });

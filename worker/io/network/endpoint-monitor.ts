@@ -6,7 +6,7 @@ import type { ContainerNetworking, SandboxState } from "../../../model/network/c
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import type { ContainerNetwork } from "../../container.ts";
 import type { DataPlane } from "../../data-plane.ts";
-import { findInterfaceFault, reconnectionsOf, requiredNetworks } from "../../task-endpoints.ts";
+import { findInterfaceFault, getRequiredNetworks, planReconnections } from "../../task-endpoints.ts";
 import type { ContainerActions } from "../executor/actions.ts";
 import type { Executor } from "../executor/executor.ts";
 import type { TaskRecord } from "../executor/task-record.ts";
@@ -94,7 +94,7 @@ export class EndpointMonitor {
 
   async #checkTask(record: TaskRecord): Promise<void> {
     const { executor, actions, dataplane, assignments, processes, clock } = this.#options;
-    const before = runningTaskOf(record);
+    const before = getRunningTask(record);
     if (before === undefined) return;
     const routes = readKernelFile(`${processes}/${before.pid}/net/route`);
     const verified = this.#verified.get(record);
@@ -104,22 +104,23 @@ export class EndpointMonitor {
       await record.refresh();
       executor.advance(record);
     }
-    const running = runningTaskOf(record);
+    const running = getRunningTask(record);
     if (running === undefined) return;
     const { task, network } = running;
     const networking = dataplane.networkingOf(task, assignments());
-    const required = requiredNetworks(task, networking, network);
+    const required = getRequiredNetworks(task, networking, network);
     const connected = network.endpoints.map((endpoint) => endpoint.network);
     const disconnected = required.filter((name) => !connected.includes(name));
     if (disconnected.length > 0) return await this.#reconnect(record, running, { networking, disconnected });
     await actions.restoreLatePorts(task, running.id, connected);
 
-    const own = [
+    const managedNetworks = [
       ...required,
       ...networking.attachments.map((entry) => entry.network.name),
       networking.gateway?.network.name,
     ];
-    const endpoints = required.length === 0 ? [] : network.endpoints.filter((entry) => own.includes(entry.network));
+    const endpoints =
+      required.length === 0 ? [] : network.endpoints.filter((entry) => managedNetworks.includes(entry.network));
     const sandbox = endpoints.length === 0 ? undefined : await this.#options.readSandbox?.(network.namespace);
     const fault = sandbox && findInterfaceFault(endpoints, sandbox, network.isSelfManaged);
     if (fault !== undefined) return this.#recordFailure(record, fault.reason, fault.isOutside ? "outside" : "inside");
@@ -140,7 +141,7 @@ export class EndpointMonitor {
   ): Promise<void> {
     const { actions, log } = this.#options;
     const reason = `the container was disconnected from network ${disconnected.join(", ")}`;
-    const attachments = reconnectionsOf(task, networking, disconnected);
+    const attachments = planReconnections(task, networking, disconnected);
     if (attachments === undefined) return this.#replace(record, reason);
     if ((this.#failures.get(record) ?? 0) >= failuresMax.reconnect) return this.#replace(record, reason);
     try {
@@ -167,7 +168,7 @@ export class EndpointMonitor {
    */
   #replace(record: TaskRecord, reason: string): void {
     const { executor, actions, clock, log } = this.#options;
-    if (runningTaskOf(record) === undefined) return;
+    if (getRunningTask(record) === undefined) return;
     log("warn", "stopping a task that has lost a network endpoint", { task: record.id, reason });
     actions.networks.invalidate(); // The network itself may have been removed, so the replacement task must check it again.
     record.update({
@@ -181,7 +182,7 @@ export class EndpointMonitor {
  * Returns undefined unless the task's container is running and should keep running. Users manage the networks of
  * standalone containers themselves.
  */
-function runningTaskOf({
+function getRunningTask({
   context: { item, container, report, isUnassigned, stop },
 }: TaskRecord): RunningTask | undefined {
   // The tasks of jobs have the desired state "complete".

@@ -17,8 +17,8 @@ export function digestSharedBuckets(assignments: Assignments): readonly Assignme
  * `inventoryLengthMax` entries, and the leader resends the omitted items.
  */
 export function buildInventory(assignments: Assignments): readonly AssignmentBucket[] {
-  const own = [...assignments].filter(([, item]) => hasDedicatedBucket(item));
-  const buckets = own.map(([name, item]) => ({ name, digest: digestJson(item) }));
+  const dedicatedItems = [...assignments].filter(([, item]) => hasDedicatedBucket(item));
+  const buckets = dedicatedItems.map(([name, item]) => ({ name, digest: digestJson(item) }));
   return [...buckets, ...digestSharedBuckets(assignments)].slice(0, inventoryLengthMax);
 }
 

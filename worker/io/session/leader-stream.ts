@@ -53,7 +53,7 @@ export interface StreamOptions {
  * The number of missed heartbeats after which the worker starts searching for a new leader (`doubt`), and after which
  * it closes the session (`lost`).
  */
-const missed = { doubt: 2, lost: 3 } as const;
+const missedHeartbeatLimits = { doubt: 2, lost: 3 } as const;
 type WorkerMessage = skein.v1.WorkerMessage.$Properties;
 type ManagerMessage = skein.v1.ManagerMessage.$Properties;
 
@@ -79,7 +79,7 @@ export class LeaderStream {
   #inventory: readonly AssignmentBucket[] | undefined;
   #welcomed = false;
   #periodMs: number | undefined;
-  #missed = 0;
+  #missedHeartbeats = 0;
   #spreadMs = 0;
   #timer: NodeJS.Timeout;
   #closed: Pick<StreamEnd, "kind" | "reason"> | undefined;
@@ -103,7 +103,7 @@ export class LeaderStream {
 
   /** Whether two heartbeats have been missed. The leader may still be alive. */
   get isLeaderSuspect(): boolean {
-    return this.#missed >= missed.doubt;
+    return this.#missedHeartbeats >= missedHeartbeatLimits.doubt;
   }
 
   /**
@@ -123,9 +123,9 @@ export class LeaderStream {
     const bytes = buckets.reduce((sum, { name, digest }) => sum + name.length + digest.length, 0);
     const inventoryFollows = bytes > fragmentBytes;
     if (inventoryFollows) this.#inventory = buckets;
-    const held = inventoryFollows ? { inventoryFollows } : { shelves: [...buckets] };
+    const inventoryFields = inventoryFollows ? { inventoryFollows } : { shelves: [...buckets] };
     this.#send({
-      hello: { description: encodeJson(description), dataPathAddress, topics, incremental: true, ...held },
+      hello: { description: encodeJson(description), dataPathAddress, topics, incremental: true, ...inventoryFields },
     });
   }
 
@@ -194,7 +194,7 @@ export class LeaderStream {
 
   #receive(message: ManagerMessage): void {
     if (this.#closed !== undefined) return;
-    this.#missed = 0;
+    this.#missedHeartbeats = 0;
     try {
       if (message.fragment == null) this.#dispatch(message);
       else {
@@ -246,8 +246,8 @@ export class LeaderStream {
   }
 
   #tick(periodMs: number): void {
-    this.#missed += 1;
-    if (this.#missed >= missed.lost) {
+    this.#missedHeartbeats += 1;
+    if (this.#missedHeartbeats >= missedHeartbeatLimits.lost) {
       this.close("the leader stopped responding");
       return;
     }

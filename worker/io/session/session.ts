@@ -229,15 +229,15 @@ export class Session {
     const { credentials, dataPathAddress, assignments, bucketDigests } = this.#options;
     const client = this.#idleClients.get(address) ?? createLeaderClient(address, credentials());
     this.#idleClients.delete(address);
-    const held = this.#reader?.withPartialSet(assignments()) ?? assignments();
-    const listener = this.#listener(() => attempt, new AssignmentReader(held));
+    const localAssignments = this.#reader?.withPartialSet(assignments()) ?? assignments();
+    const listener = this.#createListener(() => attempt, new AssignmentReader(localAssignments));
     const stream = new LeaderStream({ address, client, timeoutMs, listener });
     const description = this.#suspension === undefined ? this.#lastDescription?.description : undefined;
     const attempt: Attempt = { address, client, stream, description, abortController: new AbortController() };
     this.#attempts.set(address, attempt);
     if (description === undefined)
       stream.helloNotReady(assertPresent(this.#suspension, "the reason why the node cannot run tasks").reason);
-    else stream.hello(description, dataPathAddress, bucketDigests(held));
+    else stream.hello(description, dataPathAddress, bucketDigests(localAssignments));
     void stream.ended.then((end) => this.#onAttemptEnded(attempt, end));
   }
 
@@ -274,7 +274,7 @@ export class Session {
     if (this.#current !== undefined && attempts.includes(this.#current)) this.#current = undefined;
   }
 
-  #listener(attempt: () => Attempt, reader: AssignmentReader): LeaderListener {
+  #createListener(attempt: () => Attempt, reader: AssignmentReader): LeaderListener {
     const { logs, tunnels, topics = {}, onManagers, onAssignments, assignments } = this.#options;
     return {
       ...logs,

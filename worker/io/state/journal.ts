@@ -35,7 +35,7 @@ export class Journal {
   async load(): Promise<Entries> {
     const content = (await unlessMissing(readFile(this.#path))) ?? Buffer.alloc(0);
     let changes: Changes[number][] = [];
-    for (const { text, start, end } of linesOf(content)) {
+    for (const { text, start, end } of splitLines(content)) {
       if (text === commitLine) {
         this.#apply(changes);
         this.#length = end;
@@ -61,7 +61,7 @@ export class Journal {
     const length = this.#length;
     const size = (await unlessMissing(stat(this.#path)))?.size ?? 0;
     if (length === undefined || size < length) return await this.#rewrite(entries);
-    const { lines, changes } = difference(this.#stored, entries);
+    const { lines, changes } = diffEntries(this.#stored, entries);
     if (lines.length === 0) return;
     const appended = await this.#append(lines, length);
     this.#apply(changes);
@@ -77,7 +77,7 @@ export class Journal {
   }
 
   async #append(lines: readonly string[], at: number): Promise<number> {
-    const content = contentOf(lines);
+    const content = formatSave(lines);
     const file = await open(this.#path, "a");
     try {
       await file.truncate(at); // Removes leftovers from a crash or a failed write.
@@ -90,8 +90,8 @@ export class Journal {
   }
 
   async #rewrite(entries: Entries): Promise<void> {
-    const { lines, changes } = difference(new Map(), entries);
-    const content = contentOf(lines);
+    const { lines, changes } = diffEntries(new Map(), entries);
+    const content = formatSave(lines);
     // Forget the file's content first, because after a failure the path may refer to either the old or the new file.
     this.#reset();
     await replaceFile(this.#path, content);
@@ -114,7 +114,7 @@ export class Journal {
 
 type Changes = readonly (readonly [string, StoredEntry | undefined])[];
 
-function difference(
+function diffEntries(
   before: ReadonlyMap<string, StoredEntry>,
   after: Entries,
 ): { readonly lines: readonly string[]; readonly changes: Changes } {
@@ -135,12 +135,14 @@ function difference(
   return { lines, changes };
 }
 
-function contentOf(lines: readonly string[]): string {
+function formatSave(lines: readonly string[]): string {
   return [...lines, commitLine, ""].join("\n");
 }
 
 /** Yields the complete lines. `end` is the offset after the newline. */
-function* linesOf(content: Buffer): Iterable<{ readonly text: string; readonly start: number; readonly end: number }> {
+function* splitLines(
+  content: Buffer,
+): Iterable<{ readonly text: string; readonly start: number; readonly end: number }> {
   for (let start = 0, at = content.indexOf("\n"); at >= 0; start = at + 1, at = content.indexOf("\n", start)) {
     yield { text: content.toString("utf8", start, at), start, end: at + 1 };
   }

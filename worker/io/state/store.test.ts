@@ -25,7 +25,7 @@ const config = (id: string, bytes: number): AssignmentItem => ({
   data: "A".repeat(bytes),
 });
 
-function stateOf(items: readonly AssignmentItem[], message = "started"): SavedState {
+function createState(items: readonly AssignmentItem[], message = "started"): SavedState {
   const report: TaskReport = { taskId: asId("t1"), state: "running", timestamp: 1, message };
   const assignments = new Map(items.map((item) => [getItemKey(item), item]));
   return { assignments, reports: [report], managers, images: [["sha256:a", 1]] };
@@ -45,22 +45,22 @@ async function openDisk(): Promise<{ readonly disk: StateStore; save(state: Save
 
 test("writes only the changes on each save, even after a crash", async () => {
   const items = [config("c1", 2_000_000), sampleTask("t1")];
-  await (await openDisk()).save(stateOf(items));
+  await (await openDisk()).save(createState(items));
   const before = statSync(journal);
   const { save } = await openDisk();
-  for (let change = 0; change < 10; change += 1) await save(stateOf(items, `change ${change}`));
+  for (let change = 0; change < 10; change += 1) await save(createState(items, `change ${change}`));
   expect(statSync(journal).ino).toBe(before.ino);
   expect(statSync(journal).size - before.size).toBeLessThan(2_000);
   expect(statSync(file).size).toBeLessThan(200);
-  expect(await load()).toEqual(stateOf(items, "change 9"));
+  expect(await load()).toEqual(createState(items, "change 9"));
 });
 
 test("recovers the previous save when the last save is truncated at any byte", async () => {
   const { save } = await openDisk();
-  const [first, third] = [stateOf([sampleTask("t1"), config("c1", 5)]), stateOf([sampleTask("t3")])];
+  const [first, third] = [createState([sampleTask("t1"), config("c1", 5)]), createState([sampleTask("t3")])];
   await save(first);
   const { size } = statSync(journal);
-  await save(stateOf([sampleTask("t1"), config("c2", 5)], "größer"));
+  await save(createState([sampleTask("t1"), config("c2", 5)], "größer"));
   const whole = readFileSync(journal);
   for (let length = size; length < whole.length; length += 1) {
     writeFileSync(journal, whole.subarray(0, length));
@@ -74,31 +74,31 @@ test("recovers the previous save when the last save is truncated at any byte", a
 
 test("loads no assignments when an earlier save is corrupt", async () => {
   const { save } = await openDisk();
-  await save(stateOf([sampleTask("t1")]));
+  await save(createState([sampleTask("t1")]));
   const { size } = statSync(journal);
-  for (const id of ["t2", "t3"]) await save(stateOf([sampleTask(id)]));
+  for (const id of ["t2", "t3"]) await save(createState([sampleTask(id)]));
   writeFileSync(journal, readFileSync(journal).fill(0, size, size + 10));
   expect(await load()).toEqual({ assignments: new Map(), reports: [], images: [], managers });
 });
 
 test("keeps the journal size proportional to the state when configs are added and removed", async () => {
   const { save } = await openDisk();
-  for (let at = 0; at < 20; at += 1) await save(stateOf([config(`c${at}`, 500_000)]));
+  for (let at = 0; at < 20; at += 1) await save(createState([config(`c${at}`, 500_000)]));
   expect(statSync(journal).size).toBeLessThan(2_100_000);
-  expect(await load()).toEqual(stateOf([config("c19", 500_000)]));
+  expect(await load()).toEqual(createState([config("c19", 500_000)]));
 });
 
 test("recreates a deleted journal on the next save", async () => {
   const { save } = await openDisk();
-  await save(stateOf([sampleTask("t1")]));
+  await save(createState([sampleTask("t1")]));
   rmSync(journal);
-  await save(stateOf([sampleTask("t1"), sampleTask("t2")]));
-  expect(await load()).toEqual(stateOf([sampleTask("t1"), sampleTask("t2")]));
+  await save(createState([sampleTask("t1"), sampleTask("t2")]));
+  expect(await load()).toEqual(createState([sampleTask("t1"), sampleTask("t2")]));
 });
 
 test("never writes a secret", async () => {
   const { disk, save } = await openDisk();
-  await save(stateOf([sampleTask("t1"), { kind: "secret", id: "s1", name: "key", data: "opensesame" }]));
+  await save(createState([sampleTask("t1"), { kind: "secret", id: "s1", name: "key", data: "opensesame" }]));
   expect(readFileSync(journal, "utf8")).not.toContain("opensesame");
   await disk.close();
   expect(readFileSync(file, "utf8")).not.toContain("opensesame");
@@ -107,18 +107,18 @@ test("never writes a secret", async () => {
 test("writes the full state to worker.json for older versions on a clean stop, but only the manager addresses while running", async () => {
   const { disk, save } = await openDisk();
   const items = [sampleTask("t1"), config("c1", 5)];
-  await save(stateOf(items));
+  await save(createState(items));
   const read = (): unknown => JSON.parse(readFileSync(file, "utf8"));
   expect(read()).toMatchObject({ version: 1, nodeId, assignments: [], reports: [], managers });
   await disk.close();
-  expect(read()).toEqual({ ...stateOf(items), version: 1, nodeId, assignments: items });
+  expect(read()).toEqual({ ...createState(items), version: 1, nodeId, assignments: items });
   expect(existsSync(journal)).toBe(false);
 });
 
 test("ignores the journal when an older version has rewritten worker.json in the meantime", async () => {
-  await (await openDisk()).save(stateOf([sampleTask("t1")]));
+  await (await openDisk()).save(createState([sampleTask("t1")]));
   writeFileSync(file, JSON.stringify({ version: 1, nodeId, assignments: [sampleTask("t2")], reports: [], managers }));
-  expect(await load()).toEqual({ ...stateOf([sampleTask("t2")]), reports: [], images: [] });
-  await (await openDisk()).save(stateOf([sampleTask("t3")]));
-  expect(await load()).toEqual(stateOf([sampleTask("t3")]));
+  expect(await load()).toEqual({ ...createState([sampleTask("t2")]), reports: [], images: [] });
+  await (await openDisk()).save(createState([sampleTask("t3")]));
+  expect(await load()).toEqual(createState([sampleTask("t3")]));
 });

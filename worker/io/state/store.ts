@@ -72,7 +72,11 @@ export class StateStore {
     if (text === undefined) return emptyState;
     const file = parseStateFile(text);
     if (file?.version !== 1 || file.nodeId !== this.#nodeId) return emptyState;
-    const { assignments, reports, images = [] } = file.hasJournal ? stateOf(await this.#journal.load()) : file;
+    const {
+      assignments,
+      reports,
+      images = [],
+    } = file.hasJournal ? fromJournalEntries(await this.#journal.load()) : file;
     const byKey = new Map(assignments.map((item) => [getItemKey(item), item]));
     return { assignments: byKey, reports, images, managers: file.managers };
   }
@@ -102,7 +106,7 @@ export class StateStore {
 
   async #write(): Promise<void> {
     const { assignments, reports, images, managers } = this.#collect();
-    const state = { assignments: [...assignments.values()].flatMap(storedItem), reports, images };
+    const state = { assignments: [...assignments.values()].flatMap(toStoredItem), reports, images };
     const header = { version: 1, nodeId: this.#nodeId, managers } as const;
     if (this.#isClosing && configBytes(state.assignments) <= fileBytesMax) {
       await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
@@ -111,7 +115,7 @@ export class StateStore {
     }
     // Write the journal first. The state in worker.json remains valid until that file is changed to refer to the
     // journal.
-    await this.#journal.save(entriesOf(state));
+    await this.#journal.save(toJournalEntries(state));
     const reference = JSON.stringify({ ...header, assignments: [], reports: [], hasJournal: true } satisfies StateFile);
     if (reference !== this.#reference) await replaceFile(this.#path, reference);
     this.#reference = reference;
@@ -122,7 +126,7 @@ const emptyState: SavedState = { assignments: new Map(), reports: [], managers: 
 
 type JournalState = Required<Pick<StateFile, "assignments" | "reports" | "images">>;
 
-function storedItem(item: AssignmentItem): readonly AssignmentItem[] {
+function toStoredItem(item: AssignmentItem): readonly AssignmentItem[] {
   if (item.kind === "secret") return [];
   return [item.kind === "self" ? withoutSecret(item) : item];
 }
@@ -131,7 +135,7 @@ function configBytes(items: readonly AssignmentItem[]): number {
   return items.reduce((sum, item) => sum + (item.kind === "config" ? item.data.length : 0), 0);
 }
 
-function entriesOf({ assignments, reports, images }: JournalState): ReadonlyMap<string, unknown> {
+function toJournalEntries({ assignments, reports, images }: JournalState): ReadonlyMap<string, unknown> {
   const entries = new Map<string, unknown>();
   for (const item of assignments) entries.set(`item:${getItemKey(item)}`, item);
   for (const report of reports) entries.set(`report:${report.taskId}`, report);
@@ -139,7 +143,7 @@ function entriesOf({ assignments, reports, images }: JournalState): ReadonlyMap<
   return entries;
 }
 
-function stateOf(entries: ReadonlyMap<string, unknown>): JournalState {
+function fromJournalEntries(entries: ReadonlyMap<string, unknown>): JournalState {
   // The cast is safe because entriesOf stored values of this type under the prefix.
   const values = <Value>(prefix: string): Value[] =>
     [...entries].filter(([key]) => key.startsWith(prefix)).map(([, value]) => value as Value);

@@ -139,9 +139,11 @@ export class FakeLeader {
     }
   }
 
-  #sendAll(call: Call, held: readonly skein.v1.Shelf.$Properties[] = []): void {
+  #sendAll(call: Call, workerBuckets: readonly skein.v1.Shelf.$Properties[] = []): void {
     const buckets = digestSharedBuckets(new Map(this.#items.map((item) => [getItemKey(item), item])));
-    const kept = buckets.flatMap(({ name, digest }) => (held.some((one) => one.digest === digest) ? [name] : []));
+    const kept = buckets.flatMap(({ name, digest }) =>
+      workerBuckets.some((one) => one.digest === digest) ? [name] : [],
+    );
     this.kept.push(...kept);
     const left = this.#items.filter((item) => !kept.includes(getSharedBucket(item) ?? ""));
     // Sends the assignments in two messages, as a real leader does for a large set.

@@ -40,11 +40,12 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
   if (groups.size === 0) return undefined;
   const isUnified = !groups.has("cpuacct");
   const { cpu, memory, cache, oom, io } = versions[isUnified ? 2 : 1];
-  const directoryOf = (controller: string): string =>
+  const getCgroupDirectory = (controller: string): string =>
     `${sys}/fs/cgroup${isUnified ? groups.get("") : `/${controller}${groups.get(controller)}`}`;
-  const text = (controller: string, file: string): string => readKernelFile(`${directoryOf(controller)}/${file}`);
+  const text = (controller: string, file: string): string =>
+    readKernelFile(`${getCgroupDirectory(controller)}/${file}`);
   // A container on the host network would otherwise be charged with all of the host's traffic.
-  const hasOwnNetwork = networkOf(`${proc}/${pid}`) !== networkOf(`${proc}/self`);
+  const hasOwnNetwork = readNetworkNamespace(`${proc}/${pid}`) !== readNetworkNamespace(`${proc}/self`);
   const readProcessIo = createProcessIoCounter(proc);
   return {
     startedAt: matchNumber(readKernelFile(`${proc}/${pid}/stat`), /^.*\)(?: \S+){19} (\d+)/s) / ticksPerSecond,
@@ -62,7 +63,7 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
       const charged = text("memory", memory);
       const bytes =
         charged === ""
-          ? residentBytes(proc, directoryOf("cpuacct"))
+          ? sumResidentBytes(proc, getCgroupDirectory("cpuacct"))
           : Number(charged) - matchNumber(text("memory", "memory.stat"), cache);
       // Read the CPU time last. If the cgroup still exists at this point, the earlier reads were also valid.
       const time = text("cpuacct", cpu.file);
@@ -96,14 +97,14 @@ function createProcessIoCounter(proc: string): (pids: string) => { readonly read
  * controller. Shared pages are counted once per process, because the exact value in smaps_rollup requires walking all
  * page tables.
  */
-function residentBytes(proc: string, group: string): number {
+function sumResidentBytes(proc: string, group: string): number {
   const pids = readKernelFile(`${group}/cgroup.procs`).match(/\d+/g) ?? [];
   const own =
     sumMatches(pids.map((pid) => readKernelFile(`${proc}/${pid}/status`)).join(""), /^VmRSS:\s+(\d+) kB/gm) * 1024;
-  return subgroupsOf(group).reduce((sum, name) => sum + residentBytes(proc, `${group}/${name}`), own);
+  return listChildCgroups(group).reduce((sum, name) => sum + sumResidentBytes(proc, `${group}/${name}`), own);
 }
 
-function subgroupsOf(group: string): readonly string[] {
+function listChildCgroups(group: string): readonly string[] {
   try {
     return readdirSync(group, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
   } catch {
@@ -125,7 +126,7 @@ function parseCgroups(text: string, id: string): ReadonlyMap<string, string> {
   return groups;
 }
 
-function networkOf(process: string): string | undefined {
+function readNetworkNamespace(process: string): string | undefined {
   try {
     return readlinkSync(`${process}/ns/net`);
   } catch {

@@ -2,14 +2,14 @@ import { getErrorMessage } from "../../../base/error.ts";
 import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import type { Log } from "../log.ts";
-import { diskSpaceOf, isExhausted } from "./disk-space.ts";
+import { getDiskSpace, isExhausted } from "./disk-space.ts";
 
 export interface DiskMonitorOptions {
   /** skeind's state directory. */
   readonly stateDir: string;
   /** Returns the directory where the engine stores images and containers. */
   readonly engineDirectory: () => Promise<string>;
-  readonly spaceOf?: typeof diskSpaceOf;
+  readonly spaceOf?: typeof getDiskSpace;
   /** Called when a disk has become full, or has space again. */
   readonly onChange: (exhaustedDisks: readonly string[]) => void;
   readonly log: Log;
@@ -66,7 +66,7 @@ export class DiskMonitor {
   }
 
   async #isExhausted(directory: string): Promise<boolean> {
-    const { spaceOf = diskSpaceOf, log } = this.#options;
+    const { spaceOf = getDiskSpace, log } = this.#options;
     try {
       return isExhausted(await spaceOf(directory), this.#exhausted.includes(directory));
     } catch (error) {

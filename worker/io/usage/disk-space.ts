@@ -11,7 +11,7 @@ export interface DiskSpace {
 }
 
 /** Returns the usage of the file system that contains the directory. */
-export async function diskSpaceOf(directory: string): Promise<DiskSpace> {
+export async function getDiskSpace(directory: string): Promise<DiskSpace> {
   const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(directory);
   const used = (blocks - bfree) * bsize;
   return {

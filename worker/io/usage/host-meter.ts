@@ -15,7 +15,7 @@ export function readHostUsage(directories: KernelMounts): Reading {
       cpu: (user + nice + system + irq + softIrq) / ticksPerSecond,
       read: matchNumber(pages, /^pgpgin (\d+)/m) * 1_024,
       written: matchNumber(pages, /^pgpgout (\d+)/m) * 1_024,
-      ...trafficOf(directories),
+      ...readHostTraffic(directories),
     },
   };
 }
@@ -24,7 +24,7 @@ export function readHostUsage(directories: KernelMounts): Reading {
  * Counts only physical NICs, because bridges, bonds and tunnels carry the same bytes again. If the host is itself a
  * container and has no NIC, counts the default route's interface.
  */
-function trafficOf({ proc, sys }: KernelMounts): ReturnType<typeof sumTraffic> {
+function readHostTraffic({ proc, sys }: KernelMounts): ReturnType<typeof sumTraffic> {
   const interfaces = readKernelFile(`${proc}/net/dev`);
   const nicTraffic = sumTraffic(
     interfaces,

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { parsePastUsage } from "../../../model/parse/usage-message.ts";
-import { getStepAt, minuteMs, UsageHistory } from "../../../model/usage/history.ts";
+import { getStepNumber, minuteMs, UsageHistory } from "../../../model/usage/history.ts";
 import { buildUsage } from "../../../model/usage/track.ts";
 import type { Usage } from "../../../model/usage/usage.ts";
 import { UsageRecorder } from "./recorder.ts";
@@ -95,7 +95,7 @@ async function recordSamples(
 async function lastMinute(recorder: UsageRecorder, task: string): Promise<Usage | undefined> {
   const history = new UsageHistory();
   history.merge(now, parsePastUsage(await recorder.topics["usage-history"]?.(0)).series);
-  const sample = [...history.series()].find((series) => series.task === task)?.hour.get(getStepAt("hour", now) - 1);
+  const sample = [...history.series()].find((series) => series.task === task)?.hour.get(getStepNumber("hour", now) - 1);
   return sample && buildUsage((measure) => Number(sample.usage[measure].toPrecision(3)));
 }
 

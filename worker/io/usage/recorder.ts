@@ -10,8 +10,8 @@ import type { CurrentUsage, HistoricalUsage, MachineUsage, PackedSeries, Usage }
 import type { Log } from "../log.ts";
 import type { Topics } from "../session/reply.ts";
 import type { KernelMounts } from "./container-meter.ts";
-import { type DiskSpace, diskSpaceOf, isFull } from "./disk-space.ts";
-import { type RunningTask, type Snapshot, takeSnapshot, usageBetween } from "./sampler.ts";
+import { type DiskSpace, getDiskSpace, isFull } from "./disk-space.ts";
+import { computeIntervalUsage, type RunningTask, type Snapshot, takeSnapshot } from "./sampler.ts";
 
 export interface RecorderOptions {
   readonly stateDir: string;
@@ -19,7 +19,7 @@ export interface RecorderOptions {
   readonly running: () => readonly RunningTask[];
   /** Returns the directory where the engine stores images and containers. */
   readonly engineDirectory: () => Promise<string>;
-  readonly spaceOf?: typeof diskSpaceOf;
+  readonly spaceOf?: typeof getDiskSpace;
   readonly clock: Clock;
   readonly log: Log;
   readonly signal: AbortSignal;
@@ -84,7 +84,7 @@ export class UsageRecorder {
     // Not awaited, because a hanging engine or disk must not block shutdown.
     void this.#checkDisks();
     if (before === undefined) return;
-    const { machine, tasks } = usageBetween(before, this.#snapshot);
+    const { machine, tasks } = computeIntervalUsage(before, this.#snapshot);
     this.#lastMinute = this.#hostUsage(machine, this.#snapshot);
     this.#history.record(this.#options.clock.now(), [
       { task: "", service: "", usage: this.#lastMinute.usage },
@@ -116,7 +116,7 @@ export class UsageRecorder {
       await wait(currentMs.least, signal);
     }
     const snapshot = await this.#takeSnapshot();
-    const { machine, tasks } = usageBetween(before, snapshot);
+    const { machine, tasks } = computeIntervalUsage(before, snapshot);
     const reply = {
       machine: this.#hostUsage(machine, snapshot),
       tasks: tasks.map(({ task, usage, counters, meter }) => ({
@@ -140,7 +140,7 @@ export class UsageRecorder {
   }
 
   #checkDisks(): Promise<void> {
-    const { engineDirectory, stateDir, spaceOf = diskSpaceOf, log } = this.#options;
+    const { engineDirectory, stateDir, spaceOf = getDiskSpace, log } = this.#options;
     const check = async (): Promise<void> => {
       const directories = [await engineDirectory(), stateDir];
       const disks = await Promise.all(

@@ -67,20 +67,20 @@ interface IntervalUsage {
  * Returns the usage between two snapshots. A task that is only in the second snapshot is omitted, unless it has just
  * started.
  */
-export function usageBetween(before: Snapshot, after: Snapshot): IntervalUsage {
+export function computeIntervalUsage(before: Snapshot, after: Snapshot): IntervalUsage {
   const seconds = after.uptime - before.uptime;
   const tasks = [...after.tasks.values()].flatMap((task) => {
     const known = before.tasks.get(task.task);
-    if (known?.pid === task.pid) return { ...task, usage: usageOf(known.counters, task, seconds) };
+    if (known?.pid === task.pid) return { ...task, usage: computeUsage(known.counters, task, seconds) };
     // A new container may have started before the previous snapshot, because it runs briefly before the worker detects
     // it.
     const age = after.uptime - task.meter.startedAt;
-    return age <= 2 * seconds ? { ...task, usage: usageOf(zero, task, Math.max(age, 1)) } : [];
+    return age <= 2 * seconds ? { ...task, usage: computeUsage(zero, task, Math.max(age, 1)) } : [];
   });
-  return { machine: usageOf(before.machine.counters, after.machine, seconds), tasks };
+  return { machine: computeUsage(before.machine.counters, after.machine, seconds), tasks };
 }
 
-function usageOf(before: Counters, { counters, memory }: Reading, seconds: number): Usage {
+function computeUsage(before: Counters, { counters, memory }: Reading, seconds: number): Usage {
   // Negative differences are treated as 0. A counter decreases when an interface or a disk is removed.
   const rate = (name: keyof Counters): number =>
     seconds > 0 ? Math.max(0, counters[name] - before[name]) / seconds : 0;

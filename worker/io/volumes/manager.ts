@@ -5,7 +5,7 @@ import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine, EngineVolume, VolumeUser } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { label } from "../../naming.ts";
-import { formatVolume, isDeviceReference, matchesRequest, requestedVolume } from "../../volume-options.ts";
+import { formatVolume, getRequestedVolume, isDeviceReference, matchesRequest } from "../../volume-options.ts";
 import type { Log } from "../log.ts";
 import { isMounted } from "./mount-point.ts";
 
@@ -43,7 +43,7 @@ export class VolumeManager {
     if (task.volumeStoreId !== undefined) await this.#checkStore({ plan, task, hostname });
     for (const mount of plan.spec.ContainerSpec.Mounts ?? []) {
       const { Source: name = "" } = mount;
-      const requested = requestedVolume(mount);
+      const requested = getRequestedVolume(mount);
       const found = requested === undefined ? undefined : await this.#engine.volume(name);
       if (requested === undefined || found === undefined || matchesRequest(found, requested)) continue;
       const mismatch = `volume ${name} on node ${hostname} has ${formatVolume(found)}, but the service requests ${formatVolume(requested)}`;

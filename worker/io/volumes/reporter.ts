@@ -63,7 +63,7 @@ export class VolumeReporter {
     while (!signal.aborted) {
       try {
         for await (const volumes of engine.volumeStore.watch(signal)) {
-          this.#update(inventoryOf(await engine.volumeStore.id(), volumes));
+          this.#update(buildInventory(await engine.volumeStore.id(), volumes));
           logged = undefined;
         }
       } catch (error) {
@@ -116,7 +116,7 @@ interface UsageRequest {
 }
 
 /** If there are too many volumes, the volumes with data are reported first. */
-function inventoryOf(storeId: string, all: readonly ReportedVolume[]): VolumeInventory {
+function buildInventory(storeId: string, all: readonly ReportedVolume[]): VolumeInventory {
   const rank = ({ content }: ReportedVolume): number => Number(content === "empty" || content === "remote");
   const byName = all.toSorted((left, right) => (left.name < right.name ? -1 : 1));
   if (all.length <= volumesPerNodeMax) return { storeId, volumes: byName };
