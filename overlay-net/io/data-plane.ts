@@ -234,7 +234,11 @@ class KernelDataPlane implements DataPlane {
 
   apply(assignments: Assignments): Promise<void> {
     this.#assignments = withKnownEncryption(assignments, this.#store.self);
-    return this.#reconciler.request();
+    return this.#reconciler.request().catch((error: unknown) => {
+      // The caller relies on the drift monitor to retry, even if the failure came before any change to the kernel.
+      this.#drift.markApplying();
+      throw error;
+    });
   }
 
   networkingOf(task: TaskItem, assignments: Assignments): ContainerNetworking {

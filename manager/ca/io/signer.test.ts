@@ -113,7 +113,7 @@ test("signs through an external CA when the managers do not have the key", async
 test("reports an error when an external CA rejects the request or returns a wrong certificate", async () => {
   external.error = "Policy violation request";
   await expect(externalSigner().signServer(server)).rejects.toThrow(
-    /failed to sign the certificate: Policy violation request/,
+    /failed to sign the request: Policy violation request/,
   );
   external.error = undefined;
   const ExternalCAs = [{ Protocol: "cfssl", URL: external.url, CACert: first.certificate }] as const;

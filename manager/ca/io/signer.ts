@@ -43,7 +43,8 @@ export function createSigner(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spe
   const hint =
     "add an external CA with `docker swarm update --external-ca`, or replace the root with `docker swarm ca --rotate`";
   throw new SkeinError("UNAVAILABLE", {
-    reason: `no external CA is configured for this swarm's root certificate: ${hint}`,
+    // Must not contain the word "certificate", or nodes treat the failure as a TLS error and stop retrying.
+    reason: `no external CA is configured for this swarm's root CA: ${hint}`,
   });
 }
 
