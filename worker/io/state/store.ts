@@ -144,7 +144,7 @@ function toJournalEntries({ assignments, reports, images }: JournalState): Reado
 }
 
 function fromJournalEntries(entries: ReadonlyMap<string, unknown>): JournalState {
-  // The cast is safe because entriesOf stored values of this type under the prefix.
+  // The cast is safe because toJournalEntries stored values of this type under the prefix.
   const values = <Value>(prefix: string): Value[] =>
     [...entries].filter(([key]) => key.startsWith(prefix)).map(([, value]) => value as Value);
   return { assignments: values("item:"), reports: values("report:"), images: values("image:") };
