@@ -35,7 +35,10 @@ export interface NodeBackend {
    * UNAUTHENTICATED if the key is wrong.
    */
   unlock(unlockKey: string, signal: AbortSignal): Promise<void>;
-  /** Resolves when this manager's disk is encrypted with the given current unlock key. Throws UNAVAILABLE. */
+  /**
+   * Resolves once this manager's disk is encrypted with `unlockKey`, which is the current unlock key. Throws
+   * UNAVAILABLE.
+   */
   waitUntilLockedWith(unlockKey: string, signal: AbortSignal): Promise<void>;
   /**
    * Resolves when `state` reliably reports this node's role and leader. That takes a second or two after startup, and
@@ -166,7 +169,7 @@ export interface SwarmState {
   readonly controlAvailable: boolean;
   /** Whether this node is a manager with a known leader. */
   readonly hasLeader: boolean;
-  /** Whether this node is a manager without space for the Raft log, so that `appliedRows` are out of date. */
+  /** Whether this node is a manager that has no disk space for the Raft log. If so, `appliedRows` is out of date. */
   readonly isDiskFull?: boolean;
   /** A message that names the known managers without disk space for the Raft log. */
   readonly fullDisks?: string | undefined;
@@ -252,8 +255,9 @@ export interface ManagerBackend extends ReadBackend {
   /** Generates an autolock unlock key. */
   mintUnlockKey(): string;
   /**
-   * Streams the log lines of the requested tasks. Ends when all their logs have ended, except when following a service.
-   * Problems are reported as `error` records, or as `warning` records with `follow`.
+   * Streams the log lines of the requested tasks. The stream ends when every task's log has ended, unless the client is
+   * following a service. Problems are reported as `warning` records if `follow` is set, and as `error` records
+   * otherwise.
    */
   logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord>;
   /** Streams future committed changes, each with the previous row. Fails if the reader is too slow. */
@@ -278,7 +282,7 @@ export interface LogsRequest {
   readonly resume?: LogResume;
 }
 
-/** How far a client has read the logs that it follows, so that the stream can resume after a leader change. */
+/** The client's position in the logs that it is following. Used to resume the stream after a leader change. */
 export interface LogResume {
   readonly startedAt: Instant;
   /** False in the client's first request. */

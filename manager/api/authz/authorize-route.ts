@@ -46,9 +46,9 @@ function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
 }
 
 /**
- * Redacts the names of other stacks' objects from the leader's errors, such as the service that already publishes a
- * port. Such names can appear because the leader validates against the full cluster state. Errors without such names
- * are not rewritten, because a changed error would itself reveal that something is hidden.
+ * Redacts the names of other stacks' objects from the leader's errors, such as the name of the service that already
+ * publishes a port. Such names can appear because the leader validates against the full cluster state. All other errors
+ * are left unchanged, because a rewritten error would reveal that something is hidden.
  */
 async function withRedactedErrors<Result>(caller: Caller, all: View, work: () => Promise<Result>): Promise<Result> {
   try {

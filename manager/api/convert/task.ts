@@ -56,9 +56,9 @@ export function convertTaskSpec(spec: TaskSpec): TaskSpec {
 }
 
 /**
- * Returns the desired state to report. Clients assume that a task with the desired state "running" can serve traffic. A
- * task on a down node is therefore reported as "shutdown" while it is being replaced, even though it is kept if the
- * node returns.
+ * Returns the desired state to report. While a task on a down node is being replaced, it is reported as "shutdown",
+ * because clients assume that "running" means that the task can serve traffic. The task is still kept if the node
+ * returns.
  */
 export function getReportedDesiredState(
   { desiredState, away, status, serviceLabels }: Task,
@@ -122,7 +122,7 @@ function describeWait(
 function convertAttachedNetwork(network: Network): answer.AttachedNetwork {
   const { spec } = network;
   const configs = getPools(network).map(({ subnet, gateway }) => ({ Subnet: subnet, Gateway: gateway }));
-  // Like Swarm, the spec shows the allocated gateway for a subnet that was requested without a gateway.
+  // If the user requested a subnet without a gateway, the spec shows the allocated gateway, as in Swarm.
   const requested = spec.IPAM.Config.flatMap(({ Subnet, IPRange }) =>
     configs.filter((pool) => pool.Subnet === Subnet).map((pool) => ({ ...pool, ...(IPRange && { Range: IPRange }) })),
   );

@@ -154,8 +154,9 @@ function sendRequest(
 }
 
 /**
- * Requests keep-alive, and Skein then closes the connection itself. With "Connection: close", the engine may close the
- * socket between the last two writes of Node.js, which fails a call that has already received its response.
+ * Skein requests keep-alive and then closes the connection itself. With "Connection: close", the engine may close the
+ * socket before Node.js has made its last write. That write would fail the call, even though the response has already
+ * arrived.
  */
 export const keepAliveHeader = { Connection: "keep-alive" } as const;
 

@@ -6,8 +6,8 @@ import { asArray, asObject, asString, getField } from "../json.ts";
 import { type Document, type Endpoint, getRequestedEndpoints } from "./container-endpoints.ts";
 
 /*
- * Clients negotiate the API version with Skein, so they may use a newer version than the local engine supports.
- * Parameters that an older engine would silently ignore are rejected here, just as the docker CLI would reject them.
+ * Clients negotiate the API version with Skein, so they may use a newer version than the local engine supports. An
+ * older engine would silently ignore the newer parameters, so Skein rejects them, as the docker CLI would.
  */
 
 interface Parameter {

@@ -150,7 +150,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("with Upgrade, are closed after an error so that the client cannot reuse the connection to bypass Skein", async () => {
+  test("with Upgrade, are closed after an error so that the client cannot reuse them to bypass Skein", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.41/exec/missing/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,

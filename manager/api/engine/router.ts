@@ -10,8 +10,8 @@ import { type EngineTarget, normalizeUrl, targetUrlPattern } from "./target.ts";
 import { VisibleObjects } from "./visible-objects.ts";
 
 /**
- * The number of exec sessions whose node is remembered. A session is normally used three or four times in quick
- * succession, unless it is an interactive shell.
+ * The maximum number of exec sessions in the session-to-node cache. Except for interactive shells, a session is
+ * normally used three or four times in quick succession.
  */
 const sessionsMax = 1_000;
 

@@ -50,7 +50,7 @@ export class VisibleObjects {
     if (task !== undefined) return isVisible(this.caller, "task", task);
     const service = this.#rows()?.service(asId(labels[serviceLabel] ?? ""));
     if (service !== undefined) return isVisible(this.caller, "service", service);
-    // The service has been removed, so use the container's labels. This happens for its final events.
+    // The service has been removed, so use the container's labels. This applies to the container's final events.
     return isOfOwnStack(this.caller, labels);
   }
 

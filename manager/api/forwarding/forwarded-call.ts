@@ -7,8 +7,8 @@ import { checkVersion, splitUrl, splitVersion } from "../http/api-version.ts";
 export const callerHeader = "skein-caller";
 
 /**
- * The URL prefix for forwarding the requests of non-admin clients. A leader with an older version has no access control
- * and would run these requests as root. With the prefix, it returns 404 instead.
+ * The URL prefix for forwarded requests from non-admin clients. An older leader has no access control and would run
+ * these requests as root. The prefix makes such a leader return 404 instead.
  */
 const nonAdminPrefix = "/skein/v1/as/";
 

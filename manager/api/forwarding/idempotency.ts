@@ -8,8 +8,8 @@ import { withSubmit } from "./presumed-leader.ts";
 /** A client that repeats a write with the same value in this header gets the response to the first attempt. */
 const keyHeader = "idempotency-key";
 /**
- * Sent between managers. Holds the digest of the client's original request, because some requests are rewritten on the
- * way, for example to resolve a name.
+ * A header between managers that holds the digest of the client's original request. It is needed because some requests
+ * are rewritten before they reach the leader, for example to resolve a name.
  */
 const digestHeader = "skein-change-digest";
 

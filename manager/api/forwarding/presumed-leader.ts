@@ -2,10 +2,11 @@ import type { ManagerBackend, NodeBackend, PresumedLeader } from "../backend.ts"
 import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
 
 /**
- * Runs a write on this node if it considers itself the leader, without first confirming leadership with a quorum. This
- * is safe because, if the write's Raft entry commits in this leader's term, no other leader had committed anything when
- * the state was read (docs/adr/0007). If no entry is submitted, as with a validation error, leadership is confirmed
- * before responding. Returns undefined if nothing was done, and the call must then take the normal path.
+ * Runs a write on this node if it considers itself the leader, without first confirming leadership with a quorum. The
+ * commit serves as the confirmation: if the write's Raft entry commits in this leader's term, no other leader had
+ * committed anything when the state was read (docs/adr/0007). If no entry is submitted, for example after a validation
+ * error, leadership is confirmed before responding. Returns undefined if nothing was done, and the call must then take
+ * the normal path.
  */
 export async function writeOnPresumedLeader(
   node: NodeBackend,

@@ -119,8 +119,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     servers.set(server, listenerOptions);
     server.on("clientError", (error, socket) => {
       const plain = isPlaintextRequestError(error) ? listenerOptions.unauthenticated?.getTcpSocket(socket) : undefined;
-      // Destroy the socket once the response is sent. Incoming bytes go to the TLS layer, so a close by the client
-      // would not be detected.
+      // Destroy the socket once the response is sent. Incoming bytes go to the TLS layer, so the server would not
+      // detect that the client has closed the connection.
       plain?.once("finish", () => plain.destroy());
       if (plain === undefined) inner.emit("clientError", error, socket);
       else writeRawError(plain, tlsRequiredResponse);

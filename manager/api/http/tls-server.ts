@@ -16,8 +16,8 @@ const handshakeMs = 30_000;
 
 /**
  * Creates an HTTPS server whose certificate can change at run time. Client certificates are requested but not verified
- * here. Verification would need a CA list, which the server would advertise, and Go clients would then not send
- * certificates from other CAs.
+ * here. To verify them, the server would need a CA list and would advertise that list. Go clients would then withhold
+ * certificates from any other CA.
  */
 export function createTlsServer(options: ServerOptions, certificate: CertificateSource): Server {
   const server = createServer({

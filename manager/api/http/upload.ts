@@ -10,6 +10,7 @@ export function acceptUploads(app: FastifyInstance): void {
 }
 
 export function getUpload({ body }: FastifyRequest): Pick<Call, "upload"> {
-  // A route that stops reading must not destroy the connection, because the client would never receive its error.
+  // The connection must stay open when a route stops reading the upload. Otherwise the client would never receive the
+  // route's error.
   return body instanceof Readable ? { upload: body.iterator({ destroyOnReturn: false }) } : {};
 }

@@ -5,7 +5,7 @@ const sizeMax = 100;
 
 /**
  * Remembers recent failures of `GET /distribution`. After such a failure, clients discard the registry's error and send
- * the service update with only the image tag, so this is the only record of why the update has no digest.
+ * the service update with only the image tag. This cache is then the only record of why the update has no digest.
  */
 export class FailedLookups {
   readonly #failures = new Map<string, { readonly reason: string; readonly until: number }>();

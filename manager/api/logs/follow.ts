@@ -90,8 +90,8 @@ class FollowedLog {
   readonly #positions = new Map<TaskId, LogPosition>();
   readonly #finished = new Set<TaskId>();
   /**
-   * The node, service and task of the last line, which are reused for warnings. The docker CLI has cached their names,
-   * and could not look up any other names without a leader.
+   * The node, service and task of the last log line. Warnings are attributed to them because the docker CLI has already
+   * cached their names. Without a leader, the CLI could not look up other names.
    */
   #origin: LogOrigin | undefined;
 

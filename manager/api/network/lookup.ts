@@ -79,7 +79,8 @@ export async function resolveNetwork(context: LocalContext, call: Call): Promise
     const named = getRank(local.value, key) === ranks.start ? await requestSwarmNetwork(context, call, key) : undefined;
     if (named?.status === 200) return toFoundNetwork(named, key);
     const swarm = await requestSwarmNetwork(context, call, getSwarmId(local.value));
-    // The engine removes a network slightly later than the swarm does, so a new network may already have its name.
+    // The engine's copy may be outdated: the engine removes a network slightly later than the swarm does, so a new
+    // swarm network may already have the same name.
     return toFoundNetwork(swarm.status === 404 ? await requestSwarmNetwork(context, call, key) : swarm, key);
   }
   const swarm = await requestSwarmNetwork(context, call, key);

@@ -9,7 +9,8 @@ import { gatewayLabel, isPrivateGateway, isSwarmNetwork, predefinedNetworks } fr
 
 /**
  * Removes unused swarm networks and local engine networks. The engine's own prune cannot be used, because it would also
- * remove networks that Skein manages. They have several different labels, and its filters can exclude only one.
+ * remove networks that Skein manages. Those networks have several different labels, and a prune filter can exclude only
+ * one label.
  */
 export async function pruneNetworks(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {
   const filters = readFilters(call.query, ["label", "label!", "until"]);

@@ -64,7 +64,7 @@ function checkGrantExpiry(
 
 let expiryCache = { certificate: "", end: Number.POSITIVE_INFINITY };
 
-/** Caches the parsed expiry, because it is checked on every node change but the root CA changes only once in years. */
+/** Caches the parsed expiry. It is checked on every node change, whereas the root CA stays the same for years. */
 function getExpiry(certificate: string): Instant {
   if (certificate === expiryCache.certificate) return expiryCache.end;
   try {

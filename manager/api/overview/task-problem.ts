@@ -119,10 +119,7 @@ function findExhaustedTasks(view: View, { spec }: Service, tasks: readonly Task[
     .filter((task) => task.desiredState !== "remove" && isExpected(task));
 }
 
-/**
- * Reports an update or rebalance that is stuck because its next task is unschedulable, although all current tasks are
- * running.
- */
+/** Reports an update or rebalance that is stuck: all current tasks are running, but the next task is unschedulable. */
 function checkPendingSuccessors(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const stuck = tasks.find(
     (task) => task.status.state === "pending" && isDesiredAlive(task) && now - task.meta.createdAt > startTimeoutMs,

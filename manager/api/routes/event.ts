@@ -18,7 +18,7 @@ async function watchEvents(clock: Clock, manager: ManagerBackend, { query, signa
   // Subscribes before the response headers are sent, so that the client receives events for changes that it makes right
   // after the headers arrive.
   const first = changes.next();
-  first.catch(() => undefined); // The body stream rethrows this error. Without a reader, it must not become an unhandled rejection.
+  first.catch(() => undefined); // The body stream rethrows this error. This handler prevents an unhandled rejection if the body is never read.
   // Everything committed from here on arrives through `changes`.
   const past = getPastEvents(manager, parseTimestamp(query, "since"), until);
   const body = streamEventLines({ past, changes, first, filters });

@@ -58,7 +58,7 @@ test.each([
   ["shop", 2],
   ["blog", 1],
 ])(
-  "retries a failed registry lookup by a caller limited to stack %s only with the credentials of that stack",
+  "when the caller is limited to stack %s, retries a failed registry lookup only with that stack's credentials",
   async (stack, requests) => {
     const spec = {
       ...sample.spec("web", work("registry.example/app:1")),

@@ -35,9 +35,9 @@ async function getDistribution(context: LocalContext, call: Call, failures: Fail
 }
 
 /**
- * Resolves an image tag to a digest when a client updates a pinned service with only a tag, as docker 29 always does.
- * The leader treats the same tag as no change, so without this step, the old image would keep running after the tag has
- * moved.
+ * Resolves an image tag to a digest when a client updates a pinned service and sends only the tag, as docker 29 always
+ * does. The leader treats an unchanged tag as no change. Without this step, the old image would keep running even
+ * though the tag points to a new image.
  */
 async function updateService(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
   const container = asObject(asObject(asObject(readJson(call))["TaskTemplate"])["ContainerSpec"]);
@@ -139,8 +139,8 @@ function isUnchanged(call: Call, { Spec, UpdateStatus, JobStatus }: answer.Servi
 }
 
 /**
- * Fetches the service. Returns undefined if it does not exist, and the leader then reports that for the update. Waits
- * for a leader as long as the update itself would.
+ * Fetches the service, waiting for a leader as long as the update itself would. Returns undefined if the service does
+ * not exist, and the update then fails with the leader's error.
  */
 async function readService(context: LocalContext, call: Call): Promise<answer.Service | undefined> {
   const path = `/services/${encodeURIComponent(call.params["id"] ?? "")}`;

@@ -247,7 +247,7 @@ describe("network create", () => {
     }
     expect(endpoint.manager.commands).toEqual([]);
     expect(endpoint.engine.bodies).toEqual([]);
-    // A name is allowed to be a prefix of another network's ID.
+    // A network name may be a prefix of another network's ID.
     expect((await endpoint.post("/networks/create", { Name: "neto" })).status).toBe(200);
   });
 

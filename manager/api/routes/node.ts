@@ -66,8 +66,8 @@ async function removeNode(manager: ManagerBackend, { params, query, signal }: Ca
 }
 
 /**
- * Rejects removing a rejoined host by hostname. The user usually means the host's old node entry, but the hostname
- * refers to the current node.
+ * Rejects removal by hostname if the host has left and joined again. The user usually means the host's old node entry,
+ * but the hostname refers to the current node.
  */
 function rejectRejoined(
   view: View,

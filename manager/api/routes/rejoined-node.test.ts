@@ -37,7 +37,7 @@ test("rejects a hostname as ambiguous when two live nodes have it", async () => 
   expect(await endpoint.get("/nodes/w1")).toMatchObject({ status: 400, text: expect.stringContaining("ambiguous") });
 });
 
-test("resolves a hostname to the live node in node update and the task filter, while the old entry stays available by ID", async () => {
+test("resolves a hostname to the live node in node update and the task filter, and still finds the old node entry by ID", async () => {
   const service = sample.service("web", sample.spec("web"));
   endpoint.manager.put("service", service);
   for (const id of ["old", "new"]) endpoint.manager.put("task", sample.task(`on-${id}`, service, { nodeId: asId(id) }));

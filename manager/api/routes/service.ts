@@ -139,8 +139,8 @@ function parseOverwrite({ query }: Call): { readonly overwrite?: false } {
 
 /**
  * Whether an update with an unchanged spec must rerun the job. Docker clients expect a rerun on every update, as in
- * Swarm. The `skein` CLI, which is recognized by its idempotency key, expects a rerun only if it sends the `rerun`
- * parameter.
+ * Swarm. The `skein` CLI expects a rerun only if it sends the `rerun` parameter. Requests from the `skein` CLI are
+ * recognized by their idempotency key.
  */
 function rerunsJob(call: Call): boolean {
   return call.query.has("rerun") ? parseStrictBoolean(call.query, "rerun") : !hasIdempotencyKey(call);

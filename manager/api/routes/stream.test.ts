@@ -119,7 +119,7 @@ describe("events", () => {
     engine.end();
   });
 
-  test("are no longer subscribed to after the client disconnects", async () => {
+  test("are unsubscribed from when the client disconnects", async () => {
     const reply = await endpoint.open("GET", "/events");
     expect(endpoint.manager.watchers).toBe(1);
     reply.destroy();

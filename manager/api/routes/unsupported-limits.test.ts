@@ -38,7 +38,7 @@ test("does not warn about limits that all nodes enforce", async () => {
   expect(value).not.toHaveProperty("Warnings.0");
 });
 
-test("reports a disabled controller as a problem of its node, but not cgroup v2", () => {
+test("reports a node problem for a disabled cgroup controller, but not for cgroup v2", () => {
   addNode("old", ["pids"]);
   const problems = findNodeProblems(endpoint.manager.view(), sample.at).filter(({ id }) => id.startsWith("cgroup"));
   expect(problems).toMatchObject([

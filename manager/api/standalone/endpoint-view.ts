@@ -4,9 +4,9 @@ import { asArray, asObject, getField } from "../json.ts";
 import { parseLabel } from "./port-bindings.ts";
 
 /**
- * Shows the aliases and static addresses that the user requested for a standalone container. Aliases are not passed to
- * the engine, because its resolver would return only local containers. Tools such as Watchtower recreate containers
- * from these fields.
+ * Shows the aliases and static addresses that the user requested for a standalone container. Tools such as Watchtower
+ * recreate containers from these fields. The engine does not have the aliases, because its resolver would resolve them
+ * to local containers only.
  */
 export function withRequestedEndpoints(container: Document): Document {
   const settings = asObject(container["NetworkSettings"]);

@@ -171,8 +171,8 @@ function findConnection({ connections }: Container, target: string): Container["
 }
 
 /**
- * Returns the attachment requests for the container's current swarm networks. If the managers have no record of a
- * network, the request asks for the container's current address on it.
+ * Returns the attachment requests for the container's current swarm networks. If the managers have no record of one of
+ * these networks, the container's current address on that network is requested.
  */
 function getSwarmNetworks({ container, attachedTask }: NetworkChange): readonly NetworkAttachmentConfig[] {
   const swarmConnections = container.connections.filter(({ swarmId }) => swarmId !== "");

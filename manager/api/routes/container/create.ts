@@ -101,7 +101,7 @@ export async function findSwarmTargets(
       if (!isName && network.length < shortIdLength) return [[network, network]];
       if (!isSwarmNetwork(local.value)) return [];
       // If the user gave a name, look up that name in the swarm. The engine removes a network slightly later than the
-      // swarm does, so a new network may already have the name.
+      // swarm does, so the name may already belong to a new swarm network.
       return [[network, isName ? network : getSwarmId(local.value)]];
     }),
   );
@@ -166,8 +166,8 @@ async function createOnSwarm(
       ...asObject(body["Labels"]),
       [managedLabel]: "",
       [attachmentLabel]: attachment.taskId,
-      // Always set the label. An image created by `docker commit` from a container with ports would otherwise pass on
-      // that container's label.
+      // Always set the label, to override the image's label. An image created by `docker commit` inherits the ports
+      // label of the original container.
       [portsLabel]: ports ?? "",
     },
     HostConfig: {

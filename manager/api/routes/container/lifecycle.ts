@@ -16,15 +16,15 @@ import { parseBindings, parsePortsLabel } from "../../standalone/port-bindings.t
 import { inspectContainer, reconcileConnections } from "./connect.ts";
 
 /**
- * How long `docker start` waits for the leader when the container still has its addresses, and can therefore also start
- * without a leader.
+ * How long `docker start` waits for the leader if the container still has its addresses. Such a container can also
+ * start without a leader.
  */
 const optionalReservationMs = 5_000;
 
 /**
  * Routes that change a container's state. For a standalone container on a swarm network, the response is delayed until
- * the managers have the new state, so that a following command such as `docker network rm` finds the ports and the
- * network free.
+ * the managers have the new state. This way, the container's ports and network are already free for the next command,
+ * such as `docker network rm`.
  */
 export function lifecycleRoutes(): readonly LocalRoute[] {
   const starting = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserve));
@@ -97,8 +97,8 @@ async function reserve(context: LocalContext, call: Call, container: Container):
 const leaderErrorCodes: ReadonlySet<string> = new Set(["NOT_FOUND", "UNKNOWN", "BAD_REQUEST", "INVALID", "CONFLICT"]);
 
 /**
- * Whether the container has not received its requested static address yet, because another container held that address
- * when it was created.
+ * Whether the container is still waiting for its requested static address. This happens if another container held the
+ * address when this container was created.
  */
 function lacksStaticAddress({ task }: AttachedTask): boolean {
   return (task.spec.Networks ?? []).some(({ Address, DriverOpts }) => {

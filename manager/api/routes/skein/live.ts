@@ -28,7 +28,8 @@ const batchDelayMs = 250;
 /** The keepalive interval. Keepalives confirm to clients that their data is current. */
 const keepaliveMs = 10_000;
 /**
- * If more changed rows of one table than this are waiting for a slow client, the client gets a full snapshot instead.
+ * The maximum number of changed rows per table to queue for a slow client. Beyond this limit, the client gets a full
+ * snapshot instead.
  */
 const pendingRowsMax = 20_000;
 
@@ -182,8 +183,8 @@ async function fetchManagerStatus(context: LocalContext, call: Call): Promise<ob
 }
 
 /**
- * Returns why this manager's data is stale: with a full disk, it cannot apply changes. Without a leader there are no
- * changes to miss, and clients get a separate warning.
+ * Returns why this manager's data is stale, which happens when a full disk prevents it from applying changes. A missing
+ * leader does not make the data stale, because nothing can change then. Clients get a separate warning for that case.
  */
 function getStaleReason(context: LocalContext): string | undefined {
   const { isDiskFull, fullDisks, hasLeader } = context.node.state();
