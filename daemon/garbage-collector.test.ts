@@ -20,6 +20,6 @@ function countFullCollections(setup: string): number {
   return output.slice(output.indexOf("start\n")).split("Mark-Compact").length - 1;
 }
 
-test("triggers fewer than half as many full garbage collections as V8's defaults when allocating large buffers", () => {
+test("with large buffer allocations, runs fewer than half as many full garbage collections as with V8's default settings", () => {
   expect(countFullCollections("configureGarbageCollector();")).toBeLessThan(countFullCollections("") / 2);
 }, 120_000);

@@ -1,8 +1,9 @@
 import { setFlagsFromString } from "node:v8";
 
 /**
- * By default, V8 marks the whole heap after every 64 MiB of allocated buffers, whatever the size of the heap. The CPU time of a large write,
- * a snapshot or a log stream would then grow with the size of the cluster state. With this flag, the threshold grows with the heap.
+ * By default, V8's garbage collector marks the whole heap each time 64 MiB of buffers have been allocated. Large
+ * writes, snapshots and log streams allocate many buffers, so their CPU time would grow with the size of the cluster
+ * state in the heap. With this flag, a larger heap is marked less often.
  */
 export function configureGarbageCollector(): void {
   setFlagsFromString("--external-memory-accounted-in-global-limit");

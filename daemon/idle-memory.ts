@@ -26,10 +26,10 @@ const idleLoadMax = 0.05;
 const growthMax = 1.05;
 
 /**
- * Returns a periodic check that releases memory once the process is idle. V8 never considers a process that sends
- * heartbeats to be idle, so its memory reducer runs only in memory saver mode. The check enables that mode only
- * temporarily, because the mode would slow down a busy leader. A forced garbage collection is not used, because it
- * would pause the process.
+ * Returns a periodic check that releases memory once the process is idle. V8's memory reducer normally runs in an idle
+ * process, but heartbeats keep V8 from ever considering skeind idle. The check therefore enables V8's memory saver
+ * mode, which also lets the reducer run. The mode is enabled only temporarily, because it would slow down a busy
+ * leader. Forcing a garbage collection instead would pause the process.
  */
 export function createIdleMemoryCheck(memory: MemoryControl): () => void {
   let reducedBytes = 0;

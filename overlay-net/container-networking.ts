@@ -198,8 +198,8 @@ function toLocalAttachment(
   };
   const { id, name, local, options, subnet, gateway, internal } = network;
   if (local === undefined) return { ...baseAttachment, network: toPredefinedNetwork(name) };
-  // The engine's DNS server responds before Skein's resolver does. Names that should resolve to a virtual IP must
-  // therefore not be registered as aliases with the engine.
+  // Do not register a name as an alias with the engine if the name should resolve to a virtual IP. The engine's DNS
+  // server would respond to queries for that name before they reached Skein's resolver.
   const vipNames = overlays.flatMap((entry) => [task.serviceName, ...entry.attachment.aliases]);
   const labels = { ...network.labels, [networkOption.network]: id };
   return {

@@ -294,7 +294,7 @@ describe("mesh", () => {
     expect(planMeshSetup(desired, 1_450, left)).toEqual([up, ...peerRoutes, ...replyRouting]);
   });
 
-  test("removes the route to a node that left, and configuration left over from this node's previous index", () => {
+  test("removes the route to a node that has left, and removes configuration for this node's previous node index", () => {
     const observed = {
       ...built,
       routes: [...built.routes, { ...route, to: "10.200.9.0/24", via: "10.200.9.1" }],
@@ -408,7 +408,7 @@ describe("container network configuration", () => {
     });
   });
 
-  test("gives a standalone container its own gateway network so that its name does not leak to other networks", () => {
+  test("gives a standalone container a dedicated gateway network so that containers on other networks cannot resolve its name", () => {
     const standalone = { ...job, spec: { ...job.spec, Runtime: "attachment" as const } };
     const getGateway = (task: typeof job) => getContainerNetworking(task, assignments).attachments.at(-1);
     const [shared, dedicated] = [getGateway(job), getGateway(standalone)];

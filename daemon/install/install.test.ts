@@ -25,7 +25,7 @@ describe("renderUnit", () => {
   });
 });
 
-test("rejects --install-systemd together with other flags, because the units would not store them", () => {
+test("rejects --install-systemd together with other flags, because those flags would not be saved in the systemd units", () => {
   expect(parseFlags(["--install-systemd"], {})).toEqual({ kind: "install-systemd" });
   expect(() => parseFlags(["--install-systemd", "--log-level", "debug"], {})).toThrow("/etc/default/skeind");
 });

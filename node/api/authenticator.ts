@@ -28,8 +28,8 @@ interface Session {
   readonly grant: Grant;
   readonly caller: Caller;
   /**
-   * Every grant used on the connection, because a client may send a request while an earlier response is still in
-   * progress.
+   * Every access grant used on the connection. Several can be in use at once, because a client may send a request while
+   * an earlier response is still in progress.
    */
   readonly grants: ReadonlyMap<string, Grant>;
   /** The value of `#epoch` when the grant was last verified against the cluster state. */
@@ -57,8 +57,8 @@ export class ApiAuthenticator {
   readonly #admins = new WeakMap<Socket, Caller | undefined>();
   #checkTimer: NodeJS.Timeout | undefined;
   /**
-   * Incremented whenever there is no leader, which forces grants to be verified again, because this manager may have
-   * missed changes in the meantime.
+   * Incrementing this counter forces all grants to be verified again. It is incremented whenever there is no leader,
+   * because this manager may then miss changes to grants.
    */
   #epoch = 0;
   #leaderlessSince: number | undefined;

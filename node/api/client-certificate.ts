@@ -6,9 +6,9 @@ const anyUsageOid = "2.5.29.37.0";
 const clientAuthOid = "1.3.6.1.5.5.7.3.2";
 
 /**
- * Returns the common name of a client certificate that one of these CAs has signed for client authentication.
- * Intermediate CAs must be listed in `authorities`. Node certificates are rejected, because every worker has one and
- * the swarm's root CA may be listed by mistake.
+ * Returns the common name of the client certificate if one of these CAs has signed it for client authentication.
+ * Intermediate CAs must be listed in `authorities`. Node certificates are always rejected, so that workers do not gain
+ * access if the swarm's root CA is listed by mistake.
  */
 export function verifyClientCertificate(
   leaf: X509Certificate,

@@ -243,7 +243,7 @@ describe("when a grant becomes invalid", () => {
     },
   );
 
-  test("closes a connection that the revoked caller shared with another caller", async () => {
+  test("closes a connection used by two callers when the first caller's grant is revoked", async () => {
     const port = await endpoint.listen();
     const [first] = ["skein_1", "skein_2"].map((token) =>
       endpoint.grant(token, { kind: "token", digest: sha256(token) }),
@@ -277,7 +277,7 @@ describe("when a grant becomes invalid", () => {
     await cut;
   });
 
-  test("closes a caller's connections when the grant expires or when there is no leader for longer than an election takes", async () => {
+  test("closes a caller's connections when the caller's grant expires, or when the cluster has no leader for longer than a normal election", async () => {
     vi.useFakeTimers({ toFake: ["setInterval"] });
     const expiring = await openConnection("GET /slow", { expiresAt: Date.now() + 60_000 });
     endpoint.clock.now = () => Date.now() + 60_001;

@@ -79,7 +79,7 @@ test("reuses the certificate, and renews it well before it expires", async () =>
   expect(await serial(80)).toBe(second);
 });
 
-test("serves a certificate that clients still accept after a CA rotation if they trust only the previous root CA", async () => {
+test("after a CA rotation, serves a certificate that is still accepted by clients that trust only the previous root CA", async () => {
   const port = await endpoint.listen({});
   const first = await openConnection(port);
   const next = createRoot(realClock.now(), realRandom);
@@ -103,7 +103,7 @@ test("keeps the previous certificate while a new certificate cannot be signed", 
   expect(endpoint.logged.join("")).toContain("failed to renew the API certificate; keeping the current certificate");
 });
 
-test("serves clients that skip certificate verification when the node has no cluster state and cannot reach a manager", async () => {
+test("when the node has no cluster state and cannot reach a manager, responds with 401 to clients that skip certificate verification", async () => {
   endpoint.node.rows = undefined;
   const port = await endpoint.listen({});
   await expect(openConnection(port)).rejects.toThrow();

@@ -81,8 +81,8 @@ export class ApiCertificate {
 
   /**
    * Returns the server certificate for a new connection. If this node has no certificate, returns a relay connection to
-   * a manager, which explains the problem to the client. If no manager is reachable either, returns an untrusted
-   * certificate that contains the explanation.
+   * a manager instead, so that the manager can explain the problem to the client. If no manager is reachable either,
+   * returns an untrusted certificate that contains the explanation.
    */
   async current(): Promise<ServerCertificate | Duplex> {
     const { clock, node, hasClientCa } = this.#options;
@@ -120,8 +120,8 @@ export class ApiCertificate {
     } catch (error) {
       return { subject, reason: `failed to issue a certificate for the API: ${getErrorMessage(error)}` };
     }
-    // Fall back to the last issued certificate. Clients still trust it after the manager was locked, was demoted or
-    // left the swarm.
+    // Fall back to the last issued certificate. Clients still trust that certificate even if this manager has since
+    // been locked or demoted, or has left the swarm.
     const last = this.#issued;
     if (last !== undefined && (clusterId ?? last.clusterId) === last.clusterId && this.#isValid(last)) {
       return { subject, certificate: last };

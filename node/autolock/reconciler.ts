@@ -13,8 +13,8 @@ import type { DiskLock, Identity } from "../state/identity.ts";
 export interface LockedMember {
   readonly identity: Identity;
   /**
-   * Encrypts the manager's state with the given keys. `managers` is stored so that the locked manager can later request
-   * a previous unlock key from those addresses.
+   * Encrypts the manager's state with the given keys. Also stores the addresses in `managers`, so that this manager can
+   * request a previous unlock key from the other managers while it is locked.
    */
   lockWith(lock: DiskLock, managers: readonly string[]): Promise<void>;
 }

@@ -26,9 +26,9 @@ export interface SessionCertificateOptions {
 }
 
 /**
- * While autolock is on, keeps a session certificate in memory. After a restart, the worker on this node uses the
- * certificate to open its session before the manager is unlocked. The certificate cannot be used for anything else.
- * Runs until the signal aborts.
+ * While autolock is on, keeps a session certificate in memory. After a restart, this node's worker uses that
+ * certificate to open a session with the leader while the manager is still locked. The certificate cannot be used for
+ * anything else. Runs until the signal aborts.
  */
 export async function maintainSessionCertificate(
   options: SessionCertificateOptions,

@@ -101,8 +101,8 @@ async function fetchPreviousKey(
 
 /**
  * Waits a few seconds for the other managers to encrypt their state with a new unlock key. Otherwise, after a power
- * failure, some managers would not accept the key that the user was just shown. To check a manager, this function sends
- * it proof of knowing the new key, which the manager accepts only once it uses that key.
+ * failure, some managers would not accept the key that the user was just shown. Each manager is polled with a request
+ * that proves knowledge of the new key. A manager accepts that request only after it has switched to the new key.
  */
 export async function waitForManagersToLock(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
   const { nodeId, root, managers, advertiseAddress } = identity;

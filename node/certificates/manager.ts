@@ -58,7 +58,9 @@ export class CertificateManager {
     });
   }
 
-  /** Whether the certificate is outside its validity period, which a wrong clock on this host can also cause. */
+  /**
+   * Whether the certificate is expired or not yet valid according to this host's clock. The clock itself may be wrong.
+   */
   get isExpired(): boolean {
     const { notBefore, notAfter } = this.#currentValidity();
     const now = this.#options.clock.now();
@@ -77,8 +79,9 @@ export class CertificateManager {
 
   /**
    * Runs an operation that requests and stores a certificate, after all earlier operations have finished. The order
-   * matters because the managers record only a node's last two keys. If the node stored an older certificate last, the
-   * managers would not recognize its key once that certificate expired or the root CA was rotated.
+   * matters because the managers record only a node's last two keys. If operations overlapped, the node could end up
+   * with an older key. The managers would then not recognize the node after its certificate expired or the root CA was
+   * rotated.
    */
   async runExclusive(operation: () => Promise<void>): Promise<void> {
     const done = this.#queue.then(operation);

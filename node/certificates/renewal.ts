@@ -21,8 +21,8 @@ export interface RenewalOptions {
 
 const hourMs = 3_600_000;
 /**
- * The minimum time between renewals. It protects the leader from a renewal loop if certificates are so short-lived that
- * they are immediately due for renewal again.
+ * The minimum time between renewals. Without it, a node would flood the leader with requests if certificates were so
+ * short-lived that each new certificate was already due for renewal.
  */
 const renewalIntervalMsMin = 1_000;
 /** Caps the retry delay, because a node without a valid certificate can do nothing else. */
@@ -62,8 +62,8 @@ export class RenewalScheduler {
 
   /** Called when a manager rejects this node's certificate. */
   onCertificateRejected(): void {
-    // Do not renew a newly issued certificate. A manager that rejects such a certificate has a wrong clock, and would
-    // also reject the next certificate.
+    // Do not renew a newly issued certificate. If a manager rejects a new certificate, that manager's clock is wrong,
+    // and it would reject the next certificate too.
     const isNew = this.#options.clock.monotonic() - this.#renewedAt < freshCertificateMs;
     if (this.#isRejected || isNew) return;
     this.#isRejected = true;

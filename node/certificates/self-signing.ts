@@ -25,8 +25,8 @@ export async function signOwnCertificate(
     ]);
   const key = previous?.key ?? generateKey();
   const fresh = getNodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
-  // Keep the start time of the old certificate. Otherwise a manager that was demoted while offline would appear to have
-  // been promoted again after the demotion.
+  // Keep the start time of the old certificate. If this manager was demoted while offline, a certificate that starts
+  // after the demotion would make it look as if the node had been promoted again.
   const notBefore = Math.min(fresh.notBefore, previous?.validity.notBefore ?? fresh.notBefore);
   const validity = { ...fresh, notBefore };
   const signer = signerOf(cluster, { clock, random, credentials: () => ({}) });

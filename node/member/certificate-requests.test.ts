@@ -130,7 +130,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
   return await promise;
 }
 
-test("sends the certificate requests for a role change and a CA rotation one after the other, each authenticated with the latest certificate", async () => {
+test("when a role change and a CA rotation each need a certificate, sends the requests one at a time and authenticates each with the latest certificate", async () => {
   const context = await startMember(await createIdentity("w1", "worker"));
   const other = new Trust(await createIdentity("w2", "worker"));
   const presented: string[] = [];
@@ -141,8 +141,8 @@ test("sends the certificate requests for a role change and a CA rotation one aft
     if (presented.length === 2) both.resolve();
     if (presented.length > 1) return;
     context.onDesiredRole("manager");
-    // Issue two certificates to another node as a delay. That takes long enough for this node to send a second request,
-    // if it were going to.
+    // Wait by issuing two certificates to another node. If this node wrongly sent its second request early, the request
+    // would arrive during that time.
     for (let times = 0; times < 2; times += 1) await renew(other, [address], AbortSignal.timeout(5_000));
     expect(presented).toHaveLength(1);
   };

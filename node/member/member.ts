@@ -245,7 +245,7 @@ export class Member {
     await this.#identity.update((identity) => {
       isEnabling = lock.unlockKeys.length > 0 && !hasUnlockKey(identity);
       // When autolock is enabled, replace the keys that were stored unencrypted, because they may have been copied. The
-      // Raft log key is replaced now, and the node's private key is replaced with the next certificate.
+      // Raft log key is replaced now. The node's private key is replaced when the next certificate is issued.
       const raft = isEnabling && identity.raft ? { raft: withNewRaftKey(identity.raft) } : {};
       const exposedCertificate = isEnabling ? identity.certificate : identity.lock?.exposedCertificate;
       const exposed = exposedCertificate === undefined ? {} : { exposedCertificate };

@@ -41,8 +41,9 @@ export function applyRoleEvent(state: RoleState, event: RoleEvent): RoleState {
     case "certificateRequested":
       return { ...state, assignedSinceRequest: undefined };
     case "certificateIssued":
-      // A role that was assigned during the certificate request takes precedence, because it may be newer than the
-      // certificate. If it is actually older, the next certificate corrects the role.
+      // If the leader assigned a role while the certificate request was in flight, prefer that role, because it may be
+      // newer than the role in the certificate. If the assigned role turns out to be outdated, the next certificate
+      // corrects it.
       return { ...state, desired: state.assignedSinceRequest ?? event.role };
     case "joinedRaft":
       return { ...state, hasJoined: true };

@@ -47,7 +47,7 @@ test("leaves no key on disk after an interrupted or failed write", async () => {
   expect(readdirSync(directory)).toEqual(["identity.json"]);
 });
 
-test("rejects an invalid identity file instead of treating the node as outside a swarm", async () => {
+test("fails on an invalid identity file instead of assuming that the node is not in a swarm", async () => {
   writeFileSync(join(directory, "identity.json"), '{"nodeId":"n1"}');
   await expect(readIdentity(directory)).rejects.toThrow("identity.json: a required field is missing");
   writeFileSync(join(directory, "identity.json"), "{");

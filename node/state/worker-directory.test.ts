@@ -50,8 +50,8 @@ test("moves the directory to memory and back, keeping its path and file modes", 
 test.each(["disk", "memory"] as const)("completes a move to %s that was interrupted at any step", async (storage) => {
   const other = storage === "disk" ? "memory" : "disk";
   const [former, next] = [`${worker}.former`, `${worker}.former.next`];
-  // Simulates three interruption points: during the copy, after the old directory was renamed, and after the new
-  // directory was put in place next to the old directory.
+  // Simulates an interruption at three points: during the copy, after the old directory was renamed, and when both the
+  // new and the old directory exist.
   await place(other);
   mkdirSync(next);
   await place(storage);

@@ -414,8 +414,8 @@ export class SwarmNode implements NodeBackend {
       // identity could cause loss of quorum.
       await member.save();
       await member.joinManagers(ended).catch(async (error: unknown) => {
-        // Leave Raft after a failed join, because the leader may already have added this manager. A swarm with only one
-        // other manager would otherwise lose quorum.
+        // Leave Raft after a failed join, because the leader may already have added this manager as a member. If the
+        // swarm has only one other manager, an absent second member would cause loss of quorum.
         await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftMs));
         throw error;
       });

@@ -48,7 +48,8 @@ export async function prepareRecovery(
   const members = manager?.raft.status().members ?? [];
   const formerIds = [...new Set([...(raft.formerIds ?? []), raft.id, ...members.map(({ id }) => id)])];
   // Sign a new certificate, because the old certificate may have expired while there was no quorum to renew it. Keep
-  // the private key, because the managers would not recognize a new key if this node later missed a CA rotation.
+  // the existing private key. If this node later misses a CA rotation, the managers must recognize it by its key, and
+  // they would have no record of a new key.
   const previous = { key, validity: getValidity(certificate) };
   return {
     addresses: { ...toAddressFields(addresses), managers: [addresses.advertise] },

@@ -69,7 +69,7 @@ describe("DNS responses", () => {
   });
 
   test.each([1, 2])(
-    "returns varying subsets of the addresses to a client that sends one in every %d queries",
+    "returns every address over repeated truncated responses, even if the client sends only one in every %d queries",
     (stride) => {
       const answers = Array.from({ length: 50 }, (_, at) =>
         respond("many", "A", { protocol: "udp", rotation: at * stride }),

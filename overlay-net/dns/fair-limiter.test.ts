@@ -12,7 +12,7 @@ test("enforces the per-client slot limit", () => {
   expect(acquire(limiter, "a")).toBeDefined();
 });
 
-test("evicts the oldest slot of the busiest client when the limiter is full, but only if that evens out the slots per client", () => {
+test("when the limiter is full, evicts the busiest client's oldest slot only if that distributes the slots more evenly", () => {
   const limiter = new FairLimiter({ perClientMax: 10, totalMax: 4 });
   const greedy = ["a", "a", "a", "b"].map((client) => acquire(limiter, client));
   const lost = (): (boolean | undefined)[] => greedy.map((slot) => slot?.isLost);

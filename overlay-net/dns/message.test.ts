@@ -40,7 +40,7 @@ test("parses queries encoded by dns-packet", () => {
   expect(parseQuery(encodeQuery({ name: ".", type: "A" }))).toMatchObject({ name: "" });
 });
 
-test("responds to arbitrary input with a matching response, with a FORMERR that has the same id, or not at all", () => {
+test("for arbitrary input, returns a matching response, a FORMERR with the same id, or no response", () => {
   fc.assert(
     fc.property(arbitraryBytes, fc.nat(200), (message, count) => {
       const question = parseQuery(message);
@@ -119,7 +119,7 @@ describe("upstream response matching", () => {
     expect(isResponseTo(question, answer(change as Partial<Packet>))).toBe(matches);
   });
 
-  test('compares only names case-insensitively, so record types 65 ("A") and 97 ("a") do not match', () => {
+  test('ignores case only in names, so record types 65 and 97 (ASCII "A" and "a") do not match', () => {
     const [sent, other] = [encodeQuery({ name: "web.example", type: "TXT" }), answer({})];
     sent.writeUInt16BE(65, sent.length - 4);
     expect(isResponseTo(parseOrThrow(sent), other)).toBe(false);

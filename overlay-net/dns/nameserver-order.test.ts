@@ -119,7 +119,7 @@ describe("nameserver health", () => {
     }
   });
 
-  test("waits only once for an unresponsive nameserver before returning another nameserver's NXDOMAIN", () => {
+  test("when one nameserver is unresponsive and another returns NXDOMAIN, waits for the timeout only on the first query", () => {
     const health = new NameserverHealth();
     const denied: Servers = { a: undefined, b: [5, "denial"] };
     expect([0, 5_000, 10_000].map((start) => simulateQuery(denied, health, start).tookMs)).toEqual([timeoutMs, 5, 5]);

@@ -6,9 +6,9 @@ import type { DesiredNetwork } from "../desired-state.ts";
 import { createIpv6Mapper } from "../ipam/dual-stack.ts";
 
 /*
- * A task's DNS record is distributed by the leader, so it arrives shortly after the container starts. Applications that
- * resolve `tasks.NAME` at startup would find no address, and many would exit. A query from a task proves that the task
- * has started, so the resolver adds the task's own address to the response.
+ * The leader distributes a task's DNS record, so the record arrives only after the container has started. An
+ * application that resolves `tasks.NAME` at startup would find no address, and might exit. A query from a task proves
+ * that the task has started, so the resolver adds the task's own address to the response.
  */
 
 export interface SelfRecord {
@@ -26,7 +26,8 @@ export function getSelfRecord({ serviceId, spec, desiredState, attachments }: Ta
 }
 
 /**
- * Returns the task's own address on the network if `name` resolves to the tasks of the task's service on that network.
+ * If `name` is a DNS name for the tasks of this task's service on the network, returns this task's own address on that
+ * network.
  */
 export function findOwnAddress(
   { serviceId, addresses }: SelfRecord,

@@ -45,7 +45,7 @@ describe("truncating an oversized upstream response", () => {
     });
   });
 
-  test("handles arbitrary content", () => {
+  test("never exceeds 512 bytes, whatever the upstream response contains", () => {
     const head = reply({}).subarray(0, query.head.length);
     fc.assert(
       fc.property(

@@ -234,7 +234,7 @@ test("updates every load balancer when a task becomes ready or unready", async (
   });
 });
 
-test("sends all requests from a client of a sticky service to the same task through any node, and spreads different clients across tasks", async () => {
+test("for a sticky service, sends each client to the same task through any node, and spreads different clients across tasks", async () => {
   const services = base.services.map((service) => ({ ...service, isSticky: true as const }));
   await cluster.apply({ ...base, services });
   const servers = await Promise.all(
@@ -247,7 +247,7 @@ test("sends all requests from a client of a sticky service to the same task thro
   await cluster.apply(base);
 });
 
-test("redirects a continuously sending UDP client when its task exits, even if the new task starts only later", async () => {
+test("when a task exits, moves a continuously sending UDP client to the replacement task, even if the replacement starts later", async () => {
   const outside = startUdpClient(cluster, { address: hostAddresses.w3, port: udp });
   const clients = await Promise.all([
     outside,

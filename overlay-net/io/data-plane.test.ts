@@ -59,7 +59,7 @@ const items: readonly AssignmentItem[] = [
   },
 ];
 
-test.runIf(isRoot)("responds to DNS queries after a restart before reconciling the kernel", async () => {
+test.runIf(isRoot)("after a restart, responds to DNS queries even before the kernel state is reconciled", async () => {
   await new AttachmentStore(directory).setSelf(self);
   writeFileSync(join(directory, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails before changing the kernel.
   const dataPlane = createDataPlane({ stateDir: directory, pluginDir: join(directory, "plugins"), log: () => {} });

@@ -72,7 +72,7 @@ describe.runIf(isRoot).each([
     expect(await cluster.request("client", "10.99.2.2", 53)).toBe("host");
   });
 
-  test("resolves names when the firewall allows only port 53 and a container publishes that port", async () => {
+  test("resolves names when the firewall allows only port 53 and a container also publishes port 53", async () => {
     await cluster.at.node1.sh(`nft 'table ip firewall {
       chain input { type filter hook input priority 0; iifname "skg*" meta l4proto { tcp, udp } th dport != 53 drop; }
       chain docker { type nat hook prerouting priority -100; iifname "skg*" udp dport 53 dnat to 172.17.0.2; }

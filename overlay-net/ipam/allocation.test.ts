@@ -33,7 +33,7 @@ describe("node indexes", () => {
     expect(lookups).toBeLessThan(30);
   });
 
-  test("reuses a freed index no later than when all other indexes are taken", () => {
+  test("reuses a freed index when all other indexes are taken, if not sooner", () => {
     expect(allocate(new Set([1, 2, 4]))).toBe(3);
     const nearlyAll = upTo(8_191);
     nearlyAll.delete(77);

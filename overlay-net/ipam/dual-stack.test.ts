@@ -84,7 +84,7 @@ test("keeps an MTU of 1280 on IPv6 interfaces when the path MTU is smaller", () 
   ]);
 });
 
-test("sends IPv6 clients only to the updated tasks while a service moves to a dual-stack network", () => {
+test("while a service is being moved to a dual-stack network, sends IPv6 clients only to tasks that have already moved", () => {
   const backends = [backend, { ...backend, address: "10.200.2.3", hasIpv6: true } as const];
   expect(buildHostRules6(desired([{ ...port, ipv6: "direct", backends }]))).toContain(
     "dnat to [fd73:6b65:696e::ac8:203]:80;",

@@ -20,9 +20,9 @@ export function chooseMeshPool(networks: readonly string[]): string {
 }
 
 /**
- * Allocates a node index. Indexes are grouped into blocks of 256, which are filled in order. Within a block, a binary
- * search finds a free index just above a used index, so that large clusters need few lookups. If no node has ever left,
- * the result is the lowest free index. Throws PRECONDITION if no index is free.
+ * Allocates a node index. Indexes are grouped into blocks of 256, and the blocks are filled in order. Within a block, a
+ * binary search finds a free index just above a used index, so that large clusters need few lookups. If no node has
+ * ever left, the result is the lowest free index. Throws PRECONDITION if no index is free.
  */
 export function allocateNodeIndex(taken: (nodeIndex: number) => boolean): number {
   for (let block = 0; block < blocks; block += 1) {

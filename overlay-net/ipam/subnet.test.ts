@@ -31,7 +31,7 @@ describe("allocateSubnet", () => {
     expect(() => request("128.0.0.0/1")).toThrow("too large");
   });
 
-  test("avoids the hosts' own subnets while other subnets are free", () => {
+  test("avoids the hosts' own subnets as long as other subnets are free", () => {
     const pick = (pool: string, ...avoided: string[]) =>
       allocateSubnet({ pools: [pool], size: 24, taken: [], avoided });
     expect(pick("10.0.0.0/8", "10.0.5.0/24", "10.1.0.9/32", "192.168.0.0/24")).toBe("10.2.0.0/24");

@@ -10,8 +10,8 @@ import { gatewayGroup, getGatewayMac, getUplinkMac, linkNames } from "./names.ts
 import { planMtuChange } from "./vxlan.ts";
 
 /*
- * A task has one interface per network. The overlay network that provides the task's default route has its namespace
- * connected to the host by a veth pair, called the uplink. That namespace applies NAT between the task's overlay
+ * A task has one interface per network, and one overlay network provides the task's default route. A veth pair, called
+ * the uplink, connects that overlay's namespace to the host. The namespace applies NAT between the task's overlay
  * address and its mesh address. The host's rules refer only to mesh addresses.
  */
 
@@ -165,8 +165,8 @@ export const dnsRedirectTable = script`ip skein-names`;
 
 /**
  * Builds the chain that redirects the tasks' DNS queries to a resolver in the overlay's namespace. The chain's table is
- * removed when the process exits. Queries then go to the resolver on the host again, which works with any Skein version
- * that starts next.
+ * removed when the process exits. Queries then go to the resolver on the host again, so DNS works regardless of which
+ * Skein version starts next.
  */
 export function buildDnsRedirect(self: Pick<SelfItem, "meshPool" | "slice">): readonly Script[] {
   const resolverAddress = token.address(getNodeGateway(self.meshPool, self.slice));

@@ -7,7 +7,7 @@ import { type Script, script, token } from "../nft/script.ts";
  */
 const tag = 0x40000000;
 /**
- * The value of the upper five node index bits for the first 256 nodes. It is chosen so that marks start with 0x5c in
+ * The value of the mark's upper five node index bits for the first 256 nodes. With this value, marks start with 0x5c in
  * most clusters.
  */
 const firstBlock = 0x1c;

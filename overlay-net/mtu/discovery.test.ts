@@ -34,7 +34,7 @@ test("does not mistake an unresponsive peer or 33% packet loss for a low MTU", (
   expect(new Set(results)).toEqual(new Set([1_500]));
 });
 
-test("uses the cluster's smallest path MTU on every node, unless a node runs an older version that does not report one", () => {
+test("uses the cluster's smallest path MTU on every node, unless a node runs an older version that does not report its path MTU", () => {
   expect(getClusterMtu(9_000, [{ pathMtu: 1_500 }, { pathMtu: 1_420 }])).toBe(1_420);
   expect(getClusterMtu(1_400, [{ pathMtu: 1_500 }, { pathMtu: Number.NaN }])).toBe(1_400);
   expect(getClusterMtu(1_500, [{ pathMtu: 1 }])).toBe(576);

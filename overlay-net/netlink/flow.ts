@@ -21,8 +21,8 @@ export function buildFlowsRequest(family: IpFamily, sequence: number): Uint8Arra
 }
 
 /**
- * Builds the request for the number of conntrack entries in the namespace. The request asks for an acknowledgement,
- * which marks the end of the response, because the kernel flags the response as multipart.
+ * Builds the request for the number of conntrack entries in the namespace. The kernel flags the response as multipart,
+ * so the request asks for an acknowledgement to mark the end of the response.
  */
 export function buildFlowCountRequest(sequence: number): Uint8Array {
   return encodeMessage({ type: statistics, flags: 0x5, sequence }, inet, []);

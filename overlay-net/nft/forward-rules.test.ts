@@ -23,7 +23,7 @@ function forwardAfter(rules: readonly string[]): readonly string[] {
   return forward;
 }
 
-test("accepts Skein's packets right after the administrator's rules", () => {
+test("puts the rules that accept Skein's packets directly after the administrator's rules", () => {
   const rules = [...docker, dockerJump, "-A FORWARD -j REJECT"];
   expect(forwardAfter(rules)).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD", "-j DOCKER-FORWARD", "-j REJECT"]);
   expect(planForwardRules(rules)).toContain([":SKEIN-FORWARD - [0:0]", ...accepts].join("\n"));
@@ -33,7 +33,7 @@ test("changes nothing when the rules are already correct", () => {
   expect(planForwardRules([...docker, skeinJump, dockerJump, ...skeinChain])).toBeUndefined();
 });
 
-test("moves the jump to Skein's chain back to right after DOCKER-USER when Docker inserts its own rules before it", () => {
+test("when Docker inserts rules ahead of the jump to Skein's chain, moves that jump back to directly after DOCKER-USER", () => {
   const [policy = "", chain = "", jump = ""] = docker;
   expect(forwardAfter([policy, chain, skeinJump, jump, ...skeinChain])).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD"]);
   const far = [policy, chain, jump, "-A FORWARD -j REJECT", skeinJump, skeinJump, ...skeinChain];

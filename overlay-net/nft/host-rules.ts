@@ -161,8 +161,9 @@ function buildSets(desired: DesiredDataPlane): readonly Script[] {
   return [
     buildNodeMacMap(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
-    // Pairs each node's host address with its mesh subnet. Requests from a node's host address to a task on that same
-    // node are masqueraded, because the node would otherwise receive its own address from the mesh.
+    // Pairs each node's host address with that node's mesh subnet. A request from a node to one of its own tasks is
+    // masqueraded here, because otherwise that node would receive a packet from the mesh with its own address as the
+    // source.
     script`set own { type ipv4_addr . ipv4_addr; flags interval; ${formatElements(nodeSubnets)} }`,
   ];
 }
@@ -232,8 +233,8 @@ export function buildConnectionChains(
     script`  type filter hook postrouting priority 300;`,
     script`  meta mark and ${replyMarkMask} == ${replyMarkTag} oifname "${linkNames.mesh}" rt ${ip} nexthop != ${toAddressToken(getLegacyHop(meshPool, family))} meta mark set meta mark and ${replyMarkRest}`,
     script`}`,
-    // Another node may still send requests to a task that has exited. Reject them, with the rejection routed back
-    // through the ingress node, so that the client does not have to wait for a timeout.
+    // Another node may still send requests to a task that has exited. Reject these requests so that the client does not
+    // wait for a timeout. The rejection is routed back through the ingress node.
     script`chain dead {`,
     script`  type filter hook prerouting priority -90;`,
     script`  ${ip} daddr ${slice} ${ip} daddr != ${gateway} fib daddr oif missing goto refuse`,

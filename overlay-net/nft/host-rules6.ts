@@ -47,10 +47,10 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
     script`set itself { type ipv6_addr . ipv6_addr; ${formatElements(addresses.map((address) => script`${address} . ${address}`))} }`,
     script`chain guard { type filter hook prerouting priority -300; iifgroup ${group} fib saddr . iif oif missing drop; }`,
     ...buildConnectionChains(6, { slice, gateway, meshPool: self.meshPool }),
-    // Handles requests that this host sent to another node, which forwarded them back to a task on this host. Other
-    // nodes do not know this host's IPv6 addresses, so they cannot masquerade such requests. The reply must return
-    // through the other node to reverse the NAT. The kernel never forwards a packet that is addressed to the host
-    // itself, so the rule sends a duplicate and drops the original.
+    // Handles the case where this host sent a request to another node, and that node forwarded the request back to a
+    // task on this host. Other nodes do not know this host's IPv6 addresses, so they cannot masquerade such requests.
+    // The reply must return through the other node to reverse the NAT. The kernel never forwards a packet that is
+    // addressed to the host itself, so the rule sends a duplicate and drops the original.
     script`map address_by_node { type mark : ipv6_addr; ${formatElements(peerAddresses)} }`,
     script`chain own_replies {`,
     script`  type filter hook input priority -300;`,

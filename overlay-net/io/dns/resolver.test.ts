@@ -150,7 +150,7 @@ describe.runIf(isRoot)("over TCP", () => {
       const sizes: number[] = [];
       for await (const chunk of stream as AsyncIterable<Buffer>) sizes.push(chunk.length);
       const sum = sizes.reduce((total, size) => total + size);
-      expect(sum).toBeGreaterThan(limits.dnsConnectionBytesMax); // Every response that was sent is received.
+      expect(sum).toBeGreaterThan(limits.dnsConnectionBytesMax); // The client receives every response that the resolver sent.
       expect(sum).toBeLessThan(limits.dnsConnectionBytesMax + 20_000);
     }
   });

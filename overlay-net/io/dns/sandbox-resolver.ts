@@ -25,8 +25,8 @@ type Lookup = (query: DnsQuery) => Promise<DnsAnswer | undefined>;
 
 /**
  * Resolves the cluster's DNS names inside a single container. A container's DNS servers cannot be changed after
- * creation, so this resolver intercepts queries to Docker's embedded DNS server and forwards the queries for all other
- * names to that server.
+ * creation, so this resolver intercepts the queries that are sent to Docker's embedded DNS server. Queries for names
+ * outside the cluster are passed on to the embedded server.
  */
 export class SandboxResolver {
   readonly #sandbox: string;

@@ -29,8 +29,9 @@ export class SandboxResolvers {
   }
 
   /**
-   * Starts the container's resolver after `ready` resolves. Waits for the start only if the network namespace already
-   * exists, because the engine creates the namespace of a starting container later.
+   * Starts the container's resolver after `ready` resolves. If the container's network namespace already exists, waits
+   * until the resolver has started. Otherwise does not wait, because the engine creates the namespace of a starting
+   * container later.
    */
   async expect(sandbox: string, ready: Promise<void>): Promise<void> {
     const applied = ready.then(() => this.apply());

@@ -10,16 +10,19 @@ test.each<[Pick<DesiredNetwork, "mtu" | "ipv6">, number]>([
   [{ mtu: 1_280 }, 1],
   [{ mtu: 1_280, ipv6 }, 0],
   [{ mtu: 1_300, ipv6 }, 1],
-])("with a path MTU of 1400, reports an encrypted network with %j as oversized %i times", (overrides, count) => {
-  const network = {
-    id: asId<"network">("n"),
-    name: "n",
-    vni: 1,
-    isEncrypted: true,
-    remotes: [],
-    services: [],
-    ...overrides,
-  };
-  const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as DesiredDataPlane; // The function under test reads no other fields, so a partial object is enough.
-  expect(findOversizedNetworks(desired, 1_350)).toHaveLength(count);
-});
+])(
+  "when the path MTU is 1400, an encrypted network with %j produces %i warnings about an oversized MTU",
+  (overrides, count) => {
+    const network = {
+      id: asId<"network">("n"),
+      name: "n",
+      vni: 1,
+      isEncrypted: true,
+      remotes: [],
+      services: [],
+      ...overrides,
+    };
+    const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as DesiredDataPlane; // The function under test reads no other fields, so a partial object is enough.
+    expect(findOversizedNetworks(desired, 1_350)).toHaveLength(count);
+  },
+);

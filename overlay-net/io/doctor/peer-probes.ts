@@ -92,7 +92,7 @@ async function requirePacketSize(endpoint: Destination, mtu: number): Promise<vo
     if (await canSendSize(bytes, 700)) passed = bytes;
     else lost = bytes;
   }
-  // The full size can succeed on a retry, because the kernel may have learned the path MTU from the first packet. A
-  // task's traffic would behave the same way.
+  // A full-size packet can get through on a retry, because the kernel may have learned the path MTU from the first
+  // packet. A task's traffic would behave the same way.
   if (passed < mtu) throw new Error(`only packets of up to ${passed} bytes arrive`);
 }

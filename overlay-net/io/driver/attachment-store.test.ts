@@ -36,7 +36,7 @@ test("keeps network records after a power loss even if endpoint records are lost
   expect([after.self, after.network("engine-app"), after.endpoints.size]).toEqual([self, app, 0]);
 });
 
-test("stores all records in the file that older versions read, and picks up their changes to that file", async () => {
+test("stores all records in a file that older Skein versions can read, and loads changes that those versions made to the file", async () => {
   const file = join(directory, "attachments.json");
   const store = new AttachmentStore(directory);
   await store.setSelf(self);
@@ -51,7 +51,7 @@ test("stores all records in the file that older versions read, and picks up thei
   expect([after.self, after.network("engine-other"), [...after.endpoints.keys()]]).toEqual([later.self, other, ["e2"]]);
 });
 
-test("does not write the file just to remove an endpoint, because stale endpoints are detected after a crash", async () => {
+test("does not rewrite the file when an endpoint is removed, because stale endpoint records are detected after a crash anyway", async () => {
   const file = join(directory, "attachments.json");
   const written = (): unknown => JSON.parse(readFileSync(file, "utf8")).endpoints;
   const store = new AttachmentStore(directory);
@@ -65,7 +65,7 @@ test("does not write the file just to remove an endpoint, because stale endpoint
   expect(written()).toEqual({});
 });
 
-test("stores that the mesh is encrypted without storing the swarm's secret", async () => {
+test("records that the mesh is encrypted, but does not store the swarm's secret", async () => {
   const encryption = { covers: "mesh", port: 4_790, generation: 0, secret: "open sesame" } as const;
   await new AttachmentStore(directory).setSelf({ ...self, encryption });
   expect(new AttachmentStore(directory).self?.encryption?.covers).toBe("mesh");

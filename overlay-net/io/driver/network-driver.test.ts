@@ -142,7 +142,7 @@ test("sets up egress for every container when several join concurrently", async 
   expect(recorded.at(-1)).toEqual(expect.arrayContaining(sandboxes));
 });
 
-test("prevents user options from turning an overlay into an unencrypted gateway network", () => {
+test("does not let a user's driver options turn an overlay into an unencrypted gateway network", () => {
   const options = { "skein.slice": "1", encrypted: "", "skein.network": "app", "skein.vni": "4097" };
   const record = buildNetworkRecord({ options, subnet: "10.0.1.0/24", gateway: "10.0.1.1" });
   expect(record).toMatchObject({ kind: "overlay", isEncrypted: true });

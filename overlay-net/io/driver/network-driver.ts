@@ -178,7 +178,7 @@ async function join(store: AttachmentStore, handler: EndpointHandler, call: Plug
   return { InterfaceName: names, ...buildRoutes(endpoint, known.network, handler) };
 }
 
-/** libnetwork's route types. */
+/** Route types as defined by libnetwork. */
 const [overNextHop, connected] = [0, 1];
 
 /** Without this flag, the engine would attach its own gateway bridge to the container for outbound traffic. */

@@ -52,7 +52,7 @@ async function serve(name: string, method: PluginMethod) {
   return { server, engine: new EngineClient(join(directory, `${name}.sock`)) };
 }
 
-test("leaves it to the engine to close each connection", async () => {
+test("waits for the engine to close each connection instead of closing it first", async () => {
   const { server, engine } = await serve("open", (call) => call);
   const sockets: Socket[] = [];
   server.on("connection", (socket: Socket) => sockets.push(socket));

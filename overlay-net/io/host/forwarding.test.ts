@@ -18,7 +18,7 @@ test("runs iptables only after firewall rules have changed", async () => {
   expect(allow).toHaveBeenCalledTimes(2);
 });
 
-test("reruns iptables only once, during the full check, after Skein changes its own rules", async () => {
+test("after Skein changes its own firewall rules, runs iptables again only once, at the next full check", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
   forwarding.recordChanges({ rules: false, anyRules: true });

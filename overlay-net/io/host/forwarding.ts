@@ -52,8 +52,8 @@ export class Forwarding {
   }
 
   /**
-   * Like `ensure`, but also verifies the rules again after Skein has changed its own rules, because such a change could
-   * hide a change by another process.
+   * Like `ensure`, but also verifies the rules again if Skein itself has changed any rules. Another process may have
+   * made a change at the same time, and that change could otherwise go unnoticed.
    */
   async check(): Promise<void> {
     this.#backend.enable();

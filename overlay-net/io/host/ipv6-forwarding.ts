@@ -24,8 +24,8 @@ export class Ipv6Forwarding {
   }
 
   /**
-   * Whether forwarding would be off without Skein. If another process enables forwarding later, that is detected
-   * because the write also changes `default/forwarding`.
+   * Whether forwarding would be off without Skein. If another process also enables forwarding later, this check detects
+   * it, because writing `all/forwarding` also changes `default/forwarding`.
    */
   get isEnabledOnlyBySkein(): boolean {
     return read("all/forwarding") === "0" || (existsSync(this.#marker) && read("default/forwarding") === "0");

@@ -35,7 +35,8 @@ export function repairSysctls(settings: Readonly<Record<string, string>>, namesp
 /** The IPv4 sysctls common to all of Skein's host interfaces. */
 function getLinkSysctls(link: string): Readonly<Record<string, string>> {
   return {
-    // Needed for published ports on 127.0.0.1. The "guard" chain blocks all other access to loopback addresses.
+    // Needed for published ports on 127.0.0.1. The nftables chain "guard" blocks all other access to loopback
+    // addresses.
     [`net/ipv4/conf/${link}/route_localnet`]: "1",
     [`net/ipv4/conf/${link}/send_redirects`]: "0",
     [`net/ipv4/conf/${link}/forwarding`]: "1",

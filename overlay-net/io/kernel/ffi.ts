@@ -326,9 +326,9 @@ export function closeAsync(socket: number): Promise<void> {
 }
 
 /*
- * Works around a bug in libnftables 0.9.8 to 1.0.0. Every new context replaces a global table, and freeing any context
- * frees that table, so freeing two contexts in a row corrupts the heap. To avoid this, a placeholder context is created
- * after each free, and is freed just before the next real context is created.
+ * Works around a bug in libnftables 0.9.8 to 1.0.0. Creating a context replaces a global table, and freeing any context
+ * frees that table, so freeing two contexts in a row corrupts the heap. The workaround creates a placeholder context
+ * after each free. The placeholder is freed just before the next real context is created.
  */
 const placeholders: NftContext[] = [];
 /** libnftables 0.9.8 to 1.0.0 opens no socket if a context is created with any non-zero flag. */

@@ -30,7 +30,7 @@ afterEach(async () => {
 const mac = "02:42:0a:00:01:0b";
 
 test.runIf(isRoot)(
-  "creates a bridge with a port, peer entries and a VXLAN interface that is created from another namespace",
+  "creates a bridge with a port and peer entries, and adds a VXLAN interface from another namespace",
   async () => {
     await overlay.change([
       { do: "addBridge", link: "br0", mac: "02:ff:00:10:01:01", mtu: 1_450 },

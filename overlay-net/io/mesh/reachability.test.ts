@@ -43,7 +43,7 @@ test("finds the one responding worker among many when no manager responds", asyn
   expect(world.reported).toEqual(["workers"]);
 });
 
-test("never reports a manager as unreachable when it is the only manager", async () => {
+test("never reports the cluster's only manager as unreachable", async () => {
   const { world, runSeconds } = start([worker(3)]);
   await runSeconds(30);
   expect(world.reported).toEqual(["managers"]);

@@ -57,7 +57,7 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
     await expect(text(client)).rejects.toThrow("ECONNRESET");
   });
 
-  test("rejects clients over the limit, and keeps open connections after their port is removed", async () => {
+  test("rejects clients over the limit, and keeps existing connections open after the published port is removed", async () => {
     const { dial, relay } = await startRelay([await startTcpTask((socket) => socket.pipe(socket).write("hello"))]);
     const [first, second] = [dial(), dial()];
     await Promise.all([once(first, "data"), once(second, "data")]);
@@ -90,7 +90,7 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
     expect(await text(dial())).toBe("hello");
   });
 
-  test("keeps an active UDP flow while other clients arrive, until its task is removed", async () => {
+  test("keeps an active UDP flow when other clients connect, and closes the flow when its task is removed", async () => {
     const { relay, port } = await startRelay([await startUdpTask("a")], { protocol: "udp" });
     const open = (): UdpSocket => {
       const socket = createSocket("udp6");

@@ -94,8 +94,8 @@ export class EndpointMtus {
 
 /**
  * Sets the MTU on both ends of an endpoint's veth pair. Returns false if the engine has not moved the interface into
- * the container yet. The end outside the container is changed last, because its MTU is used to detect that the veth
- * pair is up to date.
+ * the container yet. The end outside the container is changed last, because later checks read only that end to decide
+ * whether the veth pair is up to date.
  */
 async function resize(
   { id, mtu, sandbox, overlay }: SizedEndpoint,

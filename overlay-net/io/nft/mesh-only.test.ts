@@ -8,8 +8,8 @@ import { buildHostRules6 } from "../../nft/host-rules6.ts";
 import { NetworkStack } from "../kernel/network-stack.ts";
 
 /*
- * Simulates a node that has its real nftables rules but has lost its mesh routes, using a namespace with an unconnected
- * uplink.
+ * Uses a network namespace with an unconnected uplink to simulate a node that has lost its mesh routes but still has
+ * its nftables rules.
  */
 
 const name = `skein-mesh-only-${process.pid}`;
@@ -68,7 +68,7 @@ describe.runIf(process.getuid?.() === 0)("when the mesh routes are missing", () 
     expect([await leavesViaUplink("networks", to), await leavesViaUplink("mesh", to)]).toEqual([true, false]);
   });
 
-  test("still routes traffic to an address in the mesh pool that is not assigned to any node", async () => {
+  test("still routes traffic to a mesh pool address if no node has been assigned that address", async () => {
     expect(await leavesViaUplink("mesh", "10.200.250.1/53")).toBe(true);
   });
 });

@@ -15,8 +15,8 @@ const parallelMax = 4;
 /** The debounce delay for adding new tasks to the rules. */
 const debounceMs = { firstMs: 250, maxMs: 2_000 } as const;
 /**
- * Each local container adds this much to the minimum debounce delay, up to the maximum delay, because the rules of each
- * container are written separately.
+ * The minimum debounce delay grows by this amount for each local container, because each container's rules are written
+ * separately. The delay never exceeds the maximum.
  */
 const debounceMsPerSandbox = 200;
 /** How long to wait after the driver's Join call for the engine to create the container's network namespace. */

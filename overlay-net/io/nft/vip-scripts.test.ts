@@ -84,7 +84,7 @@ test("balances over exactly the current backends after each incremental update",
   expect(exec("nft", "list", "ruleset").match(/chain random-\d+/g)).toEqual(["chain random-1", "chain random-1"]);
 });
 
-test("replaces the nftables table of an older version without moving sticky clients to other backends", async () => {
+test("keeps sticky clients on the same backends when replacing an older version's nftables table", async () => {
   const sticky = Array.from({ length: 4 }, (_, at): VirtualService => {
     const backends = Array.from({ length: 9 }, (_, task) => `10.${at + 1}.0.${task + 1}`);
     return { ...service(`10.0.0.${at + 1}`, ...backends), isSticky: true };
@@ -114,7 +114,7 @@ test.each([
   [2, 2],
   [300, 2],
   [2, 200],
-])("changes two map elements to replace a backend among %d services with %d tasks each", async (count, tasks) => {
+])("with %d services of %d tasks each, replaces a backend by changing only two map elements", async (count, tasks) => {
   const address = (at: number, task: number): string => `10.${1 + (at >> 8)}.${at & 255}.${task}`;
   const create = (at: number, first: number): VirtualService =>
     service(address(at, 0), ...Array.from({ length: tasks }, (_, task) => address(at, first + task)));

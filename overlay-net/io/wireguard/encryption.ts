@@ -23,8 +23,8 @@ export interface EncryptionOptions extends DeviceOptions {
 const failuresMax = 3;
 const slowRetryMs = 10_000;
 /**
- * How long this node delays its key rotation so that it can complete handshakes with peers that have already rotated
- * their keys. Packets that are waiting for a handshake would otherwise be lost.
+ * The bounds for how long this node delays its key rotation. The delay lets the node complete handshakes with peers
+ * that have already rotated their keys. Packets that are waiting for a handshake would otherwise be lost.
  */
 const rotationDelayMs = { least: 1_000, most: 12_000 } as const;
 

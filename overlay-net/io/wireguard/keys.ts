@@ -33,8 +33,9 @@ export function readKeyPair(directory: string): KeyPair | undefined {
 }
 
 /**
- * Returns the swarm's encryption secret, and stores it next to the private key because assignments that are loaded from
- * disk do not contain the secret. After a reboot, returns undefined until the node has reached a leader.
+ * Returns the swarm's encryption secret, and stores it next to the private key. The secret is stored separately because
+ * assignments that are loaded from disk do not contain it. After a reboot, returns undefined until the node has reached
+ * a leader.
  */
 export function persistSecret(directory: string, assigned: string): string | undefined {
   const stored = existsSync(`${directory}/secret`) ? readFileSync(`${directory}/secret`, "utf8") : undefined;
