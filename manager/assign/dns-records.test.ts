@@ -94,7 +94,7 @@ describe("container names", () => {
     expect(resolve("peer")).toEqual(tasks.map(getAddress).sort());
   });
 
-  test("resolves the service name only to the virtual IP when it is also the hostname", () => {
+  test("resolves a name only to the virtual IP when it is both the service name and a task's hostname", () => {
     const task = create();
     const virtualIp = resolve("pg");
     report(task, { state: "running", hostname: "PG" });

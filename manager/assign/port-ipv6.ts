@@ -28,8 +28,8 @@ export function directIpv6(view: View, service: Service | undefined, tasks: read
 }
 
 /**
- * Whether a task on these networks can be routed over IPv6. It cannot if it is also on a network with a Docker Engine
- * driver, because that network has the default route, so replies would bypass the routing mesh.
+ * Whether a task on these networks can be routed over IPv6. This is false if one of the networks uses a Docker Engine
+ * driver. That network has the default route, so replies would bypass the routing mesh.
  */
 function isRouted(view: View, networkIds: readonly string[]): boolean {
   const open = networkIds.flatMap((id) => view.network(asId(id)) ?? []).filter(({ spec }) => !spec.Internal);

@@ -45,8 +45,8 @@ const expectedRules: Readonly<Record<string, CallerRule>> = {
 };
 
 /**
- * The caller kinds that each rule denies. A "neighbour" has a certificate that our root CA signed but that names
- * another cluster. That cannot happen in practice, but the code checks for it.
+ * The caller kinds that each rule denies. A "neighbour" has a certificate that is signed by our root CA but names
+ * another cluster. This cannot happen in practice, but the code checks for it.
  */
 const deniedCallers: Readonly<Record<string, readonly CallerKind[]>> = {
   anybody: ["removed"],

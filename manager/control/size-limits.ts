@@ -89,8 +89,8 @@ function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service |
 }
 
 /**
- * Whether this change takes the object over the limit. An object that an older version stored above the limit can still
- * be changed, for example to scale it down or to drain it.
+ * Whether this change takes the object over the limit. If an older version stored an object that already exceeds the
+ * limit, the object can still be changed, for example scaled down or drained.
  */
 function newlyExceeds(bytesMax: number, bytes: number, storedBytes: number): boolean {
   return bytes > bytesMax && storedBytes <= bytesMax;

@@ -85,7 +85,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     const fix = "copy the data there first, or add --empty to start without it";
     throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);
   }
-  // A service whose constraints exclude the chosen node keeps the copy that it runs on.
+  // If a service's constraints exclude the chosen node, the service keeps the volume copy that it currently uses.
   const isSeparate = (task: Task): boolean => {
     const service = draft.service(task.serviceId);
     return service !== undefined && !satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node);
@@ -128,7 +128,7 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
       const fix = `stop the service first with "skein service stop ${service.spec.Name}"`;
       throw precondition(`volume ${name} on ${hostname} is in use by service ${service.spec.Name}: ${fix}`);
     }
-    // Stop the task now. Otherwise it would displace its replacement when its node returns.
+    // Stop the task now. Otherwise, when its node returns, the task would displace the replacement task.
     const neverStarted = task.desiredState === "ready" && { neverStarted: true };
     draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
   }

@@ -236,8 +236,8 @@ export class Manager {
   }
 
   /**
-   * Returns a read index, confirmed by a quorum, at which a follower can serve the reads it received before this call.
-   * Throws NotLeaderError.
+   * Returns a read index that a quorum has confirmed. Once a follower has applied this index, it can serve the reads
+   * that it received before this call. Throws NotLeaderError.
    */
   async readPoint(
     { raftId, term }: skein.v1.ReadPointRequest.$Properties,

@@ -5,8 +5,8 @@ import type { View } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 
 /**
- * Assigns a secret or config to a stack for access control only. Unlike Docker's stack label, it does not cause `stack
- * rm` or `stack deploy --prune` to remove the object, so it can be used with `external: true`.
+ * Assigns a secret or config to a stack for access control only. Unlike Docker's stack label, this label does not cause
+ * `stack rm` or `stack deploy --prune` to remove the object. It can therefore be used with `external: true`.
  */
 export const ownerLabel = "skein.stack";
 

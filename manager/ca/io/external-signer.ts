@@ -107,7 +107,8 @@ export class ExternalSigner implements Signer {
         if (problem === undefined) return leaf.toString();
         cause = `${service.URL} returned an unusable certificate: ${problem}`;
       } catch (error) {
-        // Must not contain the word "certificate", or nodes treat the failure as a TLS error and stop retrying.
+        // The message must not contain the word "certificate". Otherwise nodes treat the failure as a TLS error and
+        // stop retrying.
         cause = `${service.URL} failed to sign the request: ${getErrorMessage(error)}`;
       }
     }

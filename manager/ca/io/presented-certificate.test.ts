@@ -83,7 +83,7 @@ test("accepts only the node's two most recent certificates", () => {
   expect(() => last.requireLatest(undefined)).not.toThrow();
 });
 
-test("accepts a newer certificate that an older leader issued without recording it, unless a previous root CA signed it", () => {
+test("accepts a newer, unrecorded certificate from an older leader, unless a previous root CA signed the certificate", () => {
   const later = now - 100 * dayMs;
   expect(() => present(createExpiredCertificate(current, later)).requireLatest(record(["other"]))).not.toThrow();
   expect(() => present(createExpiredCertificate(previous, later)).requireLatest(record(["other"]))).toThrow(

@@ -15,9 +15,9 @@ export type NodeRequest = WorkerIdentity & { readonly request: string; readonly 
 export type ServerRequest = Omit<ServerSubject, "publicKey"> & { readonly request: string };
 
 /**
- * Signs a cluster's certificates with its root key or through an external CA, which may choose a different validity.
- * Returns a single certificate (PEM); `getApiChain` provides its chain. Throws SkeinError INVALID for a bad request,
- * and UNAVAILABLE if the external CA fails.
+ * Signs a cluster's certificates with the root key or through an external CA. An external CA may choose a different
+ * validity period. Returns a single certificate (PEM); `getApiChain` provides its chain. Throws SkeinError INVALID for
+ * a bad request, and UNAVAILABLE if the external CA fails.
  */
 export interface Signer {
   sign(node: NodeRequest): Promise<string>;
@@ -43,7 +43,8 @@ export function createSigner(cluster: Pick<Cluster, "rootCa" | "nextRoot" | "spe
   const hint =
     "add an external CA with `docker swarm update --external-ca`, or replace the root with `docker swarm ca --rotate`";
   throw new SkeinError("UNAVAILABLE", {
-    // Must not contain the word "certificate", or nodes treat the failure as a TLS error and stop retrying.
+    // The message must not contain the word "certificate". Otherwise nodes treat the failure as a TLS error and stop
+    // retrying.
     reason: `no external CA is configured for this swarm's root CA: ${hint}`,
   });
 }

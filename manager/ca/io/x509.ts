@@ -64,8 +64,8 @@ export function encodeName(parts: readonly (readonly [string, string])[], write 
 }
 
 /**
- * Returns the certificate's subject exactly as encoded, because the issuer name in certificates that it signs must
- * match byte for byte.
+ * Returns the certificate's subject exactly as encoded. Certificates issued by this CA must contain the same bytes as
+ * their issuer name.
  */
 export function getSubject(certificate: string): Asn1 {
   const [content] = readItems(decode(new X509Certificate(certificate).raw));

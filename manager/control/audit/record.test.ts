@@ -89,7 +89,7 @@ test('records a command under the name of its effect, such as "service start" or
   ]);
 });
 
-test("records an encryption change by name even though it is stored in labels", () => {
+test("records an encryption change by name, even though the setting is stored in labels", () => {
   const harness = new TestLeader();
   for (const Labels of [{ "skein.encryption-port": "5000" }, { "skein.encrypt": "false", team: "a" }, { team: "b" }]) {
     const cluster = harness.state.cluster();

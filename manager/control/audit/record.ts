@@ -131,7 +131,7 @@ export function trimAuditLog(draft: Draft, now: Instant): void {
   // Rows are ordered by creation, so iterating in reverse keeps the newest.
   let kept = 0;
   for (const { id, meta, changes } of successful.toReversed()) {
-    // Keeps this cycle's rows, because events take their author from them.
+    // Keeps this cycle's rows, because the authors of events are read from these rows.
     if (kept >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
     kept += changes.length;
   }

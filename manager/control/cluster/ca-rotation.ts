@@ -22,7 +22,8 @@ export function applyRootChange(draft: Draft, cluster: Cluster, change: RootChan
   if (change.kind === "stay") {
     return { ...rest, rootCa: change.root, ...(nextRoot !== undefined && { rootMoveMs }) };
   }
-  // An earlier rotation finished after the new root was cross-signed, so the cross-signature is from an outdated root.
+  // The cross-signature is from an outdated root CA, because an earlier rotation finished after the new root was
+  // cross-signed.
   if (change.from !== cluster.rootCa.certificate) throw new SkeinError("OUT_OF_SEQUENCE", {});
   if (nextRoot?.certificate !== change.root.certificate) requireRotationSupport(draft);
   return { ...rest, nextRoot: change.root, rootMoveMs };
@@ -66,8 +67,8 @@ export function withTlsInfo(node: Node, tls: TlsDescription): Node {
 }
 
 /**
- * Throws if a node that is not down runs a version without CA rotation. Such a node would keep its old certificate and
- * lose contact with the swarm when the old root CA is dropped.
+ * Throws if any node runs a version without CA rotation, ignoring nodes that are down. Such a node would keep its old
+ * certificate and lose contact with the swarm when the old root CA is dropped.
  */
 function requireRotationSupport(draft: Draft): void {
   const older = [...draft.nodes()].filter(

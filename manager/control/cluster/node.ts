@@ -139,8 +139,8 @@ function rejectMeshOverlap(draft: Draft, networks: readonly string[]): void {
 }
 
 /**
- * All VXLAN endpoints must use the same address family. A manager's address determines it, because a worker could
- * report any address.
+ * All VXLAN endpoints must use the same address family. The family is taken from a manager's address, because a worker
+ * could report any address.
  */
 function rejectOtherIpFamily(draft: Draft, address: string): void {
   if (address === "") return;
@@ -160,7 +160,8 @@ function rejectOtherIpFamily(draft: Draft, address: string): void {
 function allocateFreeNodeIndex(draft: Draft): number {
   let conflictingBlocks: ReadonlySet<number> | undefined;
   const isConflictingBlock = (block: number): boolean => {
-    // If nodes already use this address block, it was free when they joined, and networks created since then avoid it.
+    // If nodes already use this address block, it needs no overlap check: the block was free when they joined, and
+    // networks created since then avoid it.
     if (block === 0 || draft.has("node", "block", `${block}`)) return false;
     conflictingBlocks ??= findConflictingBlocks(getCluster(draft).meshPool, [
       ...listSubnets(draft),

@@ -116,8 +116,8 @@ function validateAttachment(
   const { subnet, gateway } = findPool(network, address);
   requireHostAddress(subnet, address, "--ip");
   const [holder] = draft.find("task", "address", addressKey(network.id, address));
-  // docker compose creates the new container before it stops the old container, so the new container gets the address
-  // only when it starts.
+  // docker compose creates the new container before it stops the old container, so the address is not assigned until
+  // the new container starts.
   if (holder?.spec.Runtime === "attachment" && phase === "stopped") return withAnyAddress;
   if (holder !== undefined && isReleasable(draft, holder)) releaseContainer(draft, holder);
   if (![gateway, ...getReservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))

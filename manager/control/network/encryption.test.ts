@@ -206,7 +206,7 @@ test("validates the key that a node reports", () => {
   expect(() => parsed({ publicKey: `${getKey(1)}\n[Peer]` })).toThrow("32 bytes in base64");
 });
 
-test("withholds the encryption secret from a node with an older version, which would write it to disk", () => {
+test("does not send the encryption secret to an older node, because that node would write the secret to disk", () => {
   const harness = swarm().node("w1");
   harness.network("secret");
   const { self } = follow(harness);

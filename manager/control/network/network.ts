@@ -73,8 +73,8 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   // As in Docker, stopped containers do not keep a network in use.
   for (const task of draft.find("task", "network", id)) {
     const owner = draft.service(task.serviceId);
-    // For a container created by an older version, this row is the only record of its ports, so it can be deleted only
-    // if there are none.
+    // If an older version created the container, this row is the only record of the container's ports. The row can then
+    // be deleted only if the container has no ports.
     const losesNothing = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
     if (isStoppedContainer(owner, task) && losesNothing) releaseContainer(draft, task);
   }

@@ -6,7 +6,7 @@ import { TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec, serviceSpec } from "../../plan/scenario/spec.ts";
 import { getNetworks } from "../../store/index.ts";
 
-test("updates, removes and rolls back networks that older versions stored at the top level of the service spec", () => {
+test("when an older version stored a service's networks at the top level of the spec, can update, remove and roll back those networks", () => {
   const harness = new TestLeader();
   for (const name of ["one", "two"]) harness.mustRun({ kind: "createNetwork", spec: networkSpec(name, []) });
   const old: ServiceSpec = { ...serviceSpec("web", []), Networks: [{ Target: "one" }] };

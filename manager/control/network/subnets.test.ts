@@ -159,7 +159,7 @@ test.each([
   expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
 });
 
-test("reuses the subnets of a removed network that still has tasks when they are requested, but never chooses them automatically", () => {
+test("when a removed network still has tasks, reuses its subnets on request but never automatically", () => {
   const harness = upgraded();
   const Config = [{ Subnet: "10.0.1.0/24" }, { Subnet: "10.84.2.0/24" }, { Subnet: "fd00:84::/64" }];
   const removed = create(harness, Config);

@@ -46,8 +46,8 @@ export function requireMultiSubnetSupport(draft: Draft, node: Pick<Node, "descri
 }
 
 /**
- * Throws if the node's version is too old to be a manager, because as the leader it would send nodes only a network's
- * first subnet. A node that has not described itself yet is accepted.
+ * Throws if the node's version is too old for a manager. If such a node became the leader, it would send nodes only the
+ * first subnet of each network. A node that has not reported its description yet is accepted.
  */
 function rejectOlderManager({ description }: Pick<Node, "description">): void {
   if (description === undefined || description.hasIpv6 !== undefined) return;

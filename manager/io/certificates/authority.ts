@@ -32,8 +32,9 @@ type IssueResponse = skein.v1.IssueResponse.$Properties;
 type AuthenticatedCall = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext" | "getPeer">;
 
 /**
- * Issues a certificate to a new node with a join token, or to an existing node whose role changes or whose certificate
- * is due for renewal, has expired or was signed by a previous root CA.
+ * Issues a certificate to a new node that has a join token, or to an existing node. An existing node needs a new
+ * certificate when its role changes, or when its certificate is due for renewal, has expired or was signed by a
+ * previous root CA.
  */
 export async function issueCertificate(
   port: AuthorityPort,
@@ -142,8 +143,8 @@ function decide(port: AuthorityPort, { cluster, request }: IssueContext, caller:
 }
 
 /**
- * Builds the stored record of a new certificate. It includes the caller's current key, which the node keeps using if
- * the response is lost.
+ * Builds the stored record of a new certificate. The record includes the caller's current key, because the node keeps
+ * using that key if the response is lost.
  */
 async function buildCertificateRecord({
   call,

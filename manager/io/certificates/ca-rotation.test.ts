@@ -122,7 +122,7 @@ test("does not wait for a down node, and marks that node as rotated at the end",
   expect(rotation.step(m1)).toBeUndefined();
 });
 
-test("waits for a manager whose Docker Engine is down, because it still votes", () => {
+test("waits for a manager whose Docker Engine is down, because the manager still votes in Raft", () => {
   const rotation = new TestRotation();
   rotation.to("second");
   rotation.certify(w1);
@@ -157,7 +157,7 @@ test("does not finish a rotation that a newer rotation replaced, and rejects a r
   expect(rotation.to("fourth", first)).toMatchObject({ code: "OUT_OF_SEQUENCE" });
 });
 
-test("stores each previous root CA with the cross-signed certificate of its successor, until that CA is used again", () => {
+test("stores each previous root CA with its successor's cross-signed certificate, until the previous CA is used again", () => {
   const rotation = new TestRotation();
   for (const name of ["second", "third", "second"]) rotation.completeRotation(name);
   expect(rotation.cluster.formerRoots).toEqual([

@@ -16,8 +16,8 @@ export class Broadcast {
   /** The nodes that this round has not reached yet. */
   #remaining: readonly NodeId[] = [];
   /**
-   * Set if another round was requested during the current round. It must still run, because the nodes that were already
-   * updated have missed the new change.
+   * Set if another round was requested during the current round. The extra round is needed because the nodes that were
+   * already updated have missed the new change.
    */
   #queuedUrgency: Urgency | undefined;
   #spentMs = 0;

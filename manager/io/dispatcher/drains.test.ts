@@ -133,7 +133,7 @@ test("does not wait for a node that is down", async () => {
   expect(countDraining()).toBe(0);
 });
 
-test("resumes a drain after a leader change, and ends it when the client's node reconnects", async () => {
+test("resumes a drain after a leader change, and ends the drain when the client's node reconnects", async () => {
   const { run, send, changeLeader, countDraining, w2 } = createCluster();
   w2.isConnected = false;
   run("scale web 1");

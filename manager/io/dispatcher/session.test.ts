@@ -53,7 +53,7 @@ test("marks a node as down with its reported reason when it cannot run tasks", (
   ]);
 });
 
-test("extends the heartbeat timeout of a restarting node, and closes its session once that status is committed", async () => {
+test("extends the heartbeat timeout of a restarting node, and closes the session once the node's status is committed", async () => {
   const recordHeartbeat: number[] = [];
   const seen: Observation[] = [];
   const written = Promise.withResolvers<void>();

@@ -30,7 +30,7 @@ function follower(applied = 5) {
   return { reads, questions, state, asked: requested };
 }
 
-test("lets concurrent reads share a read index request, but only if they arrived before it was sent", async () => {
+test("shares a read index request only among reads that arrived before the request was sent", async () => {
   const { reads, questions, asked: requested } = follower();
   const first = [reads.rows(signal), reads.rows(signal)];
   await requested(1);

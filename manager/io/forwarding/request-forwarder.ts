@@ -60,7 +60,7 @@ export class RequestForwarder {
       });
     } catch (error) {
       if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
-      // The reads are then forwarded to the leader, which reports the error to the client if it persists.
+      // The reads are then forwarded to the leader. If the error persists, the client receives it that way.
       return undefined;
     }
   }
@@ -100,8 +100,8 @@ export class RequestForwarder {
   }
 
   /**
-   * Handles the request locally, because this manager has since been elected. Returns undefined if it loses leadership
-   * before changing anything.
+   * Handles the request locally, because this manager has since been elected. Returns undefined if this manager loses
+   * leadership before the request changes anything.
    */
   async #handleLocally(request: ForwardedRequest, signal: AbortSignal): Promise<ForwardedResponse | undefined> {
     try {

@@ -158,7 +158,7 @@ test("deletes a long task history over several planning cycles", () => {
   expect(leader.state.index - index).toBe(3);
 });
 
-test("quarantines only the affected service when an older version accepted a spec that exceeds the entry size limit", () => {
+test("when an older version accepted a spec that exceeds the entry size limit, quarantines only that service", () => {
   const leader = new Leader(1);
   leader.create(serviceSpec("old", ["replicas=0"]));
   const service = assertPresent(leader.state.serviceByName("old"), "the service");

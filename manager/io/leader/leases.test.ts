@@ -17,7 +17,7 @@ test("expires a lease once at its deadline, and extends the deadline on renewal"
   expect(leases.takeExpired(500)).toEqual([b]);
 });
 
-test("may schedule the next expiry check before a lease expires, but never after", () => {
+test("never schedules the next expiry check later than the earliest lease deadline", () => {
   const leases = new Leases();
   leases.renew(a, 100);
   leases.renew(a, 900);

@@ -9,7 +9,7 @@ interface Lease {
   readonly delays: DelayTracker;
 }
 
-/** The timeout tolerates a heartbeat delay of this many times the node's longest recent delay. */
+/** A heartbeat may be late by this multiple of the node's longest recent delay before the node times out. */
 const margin = 4;
 /** The adaptive timeout never exceeds this multiple of the normal timeout. */
 const factorMax = 5;

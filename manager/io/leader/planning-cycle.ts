@@ -49,9 +49,9 @@ export interface CycleOptions {
 
 /**
  * Runs one planning cycle: applies the inputs, runs the planner on the result, and returns one Raft entry. Each input
- * is applied in its own transaction (a draft), so that it can fail on its own. If the entry is too large, the cycle
- * retries with half of the inputs, down to a single input, which may use Raft's maximum entry size. The next cycle
- * processes the remaining inputs and continues an unfinished plan.
+ * is applied in its own transaction (a draft), so that it can fail independently. If the entry is too large, the cycle
+ * keeps halving the inputs and retrying. A single input may use Raft's maximum entry size. The next cycle processes the
+ * remaining inputs and continues an unfinished plan.
  */
 export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
   for (let inputCount = countFittingInputs(inputs); ; inputCount = Math.ceil(inputCount / 2)) {
@@ -151,9 +151,9 @@ function attemptCycle(
 class EntryTooLargeError extends Error {}
 
 /**
- * Builds the error for an oversized entry. It names the service that takes up most of the entry, so that this service
- * is quarantined. Otherwise Raft would reject the same plan in every cycle. Only objects accepted by an older version
- * can be this large.
+ * Builds the error for an oversized entry. The error names the service that takes up most of the entry, so that this
+ * service is quarantined. Without the quarantine, Raft would reject the same plan in every cycle. Only objects accepted
+ * by an older version can be this large.
  */
 function createTooLargeError(
   bytes: number,
@@ -214,8 +214,8 @@ function tryInput(draft: Draft, input: Input, { context, onInternalError, size }
     const result = input.kind === "command" ? execute(sub, input.command, context) : noResult;
     if (input.kind === "observation") observe(sub, input.observation, context);
     for (const change of sub.changes()) {
-      // All commands in a cycle append to the same audit record, which appears only once in the entry, so count only
-      // the appended part.
+      // Count only the appended part of the audit record. All commands in a cycle append to the same record, and the
+      // entry contains that record only once.
       if (change.table === "audit") size.addBytes(jsonBytes(change.row?.changes.at(-1)));
       else size.add(change);
     }

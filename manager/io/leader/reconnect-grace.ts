@@ -7,8 +7,8 @@ export interface ReconnectGraceTimes {
   /** No node is marked down until this long after the latest reconnect. */
   readonly quietMs: number;
   /**
-   * Used instead of `quietMs` while so many nodes are missing that they are probably slow to reconnect rather than
-   * down. Heartbeat timeouts of connected nodes are also suspended for this long after each reconnect.
+   * Replaces `quietMs` while many nodes are missing, because they are then probably slow to reconnect rather than down.
+   * Heartbeat timeouts of connected nodes are also suspended for this long after each reconnect.
    */
   readonly graceMs: number;
   /** After this time, all missing nodes are marked down unconditionally. */

@@ -102,7 +102,7 @@ test("ignores `tail` for a task that is created after the client started followi
   expect(requests.map(({ tail }) => tail)).toEqual(["0", "all"]);
 });
 
-test("keeps `tail` when retrying a request if the tail still includes all lines written since the client started following", async () => {
+test("keeps `tail` on a retry if it still covers every line written since the client started following", async () => {
   const { write, reconnect, requests, received } = setUp();
   reconnect();
   write(99, "before");

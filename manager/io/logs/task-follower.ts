@@ -126,8 +126,8 @@ export class TaskFollower {
   }
 
   /**
-   * A stream also ends without an error when the engine or the worker restarts. So a log is complete only when a request that was made
-   * after the task terminated has returned nothing new.
+   * A stream also ends without an error when the engine or the worker restarts. To confirm that a log is complete, it
+   * is requested again after the task has terminated, and that request must return no new lines.
    */
   #handleStreamEnd(end: SourceEnd, isDrained: boolean): void {
     this.#source = undefined;

@@ -50,8 +50,8 @@ export async function addManager(
   // A new leader's member list may be stale until it has applied all earlier entries.
   if (request.returns) await raft.readIndex({ signal });
   const member = raft.status().members.find(({ id }) => id === raftId);
-  // Do not re-add a member that was removed. It could apply its own removal at any moment and stop, when the quorum
-  // already depends on its vote.
+  // Do not re-add a member that was removed. The member could apply its earlier removal at any moment and stop, even
+  // though the quorum would by then depend on its vote.
   if (request.returns && member === undefined) return { removed: true };
   const isRegistered = row.manager?.raftId === raftId && row.manager.address === address;
   // Every manager sends this request at startup, including the leader.
