@@ -42,7 +42,7 @@ export async function measureWrites(bench: BenchContext): Promise<BenchResults> 
     const found = new Map<string, Measurement[]>(compared.map(({ name }) => [name, []]));
     for (let round = 0; round < rounds; round += 1) {
       bench.progress(`writes: ${shape.clients} clients, ${shape.valueBytes} bytes, round ${round + 1} of ${rounds}`);
-      // Reverse the order in every second round, so that a system does not always run after the same system.
+      // Reverse the order in every second round, so that no system always has the same predecessor.
       const order = round % 2 === 0 ? compared : compared.toReversed();
       for (const system of order) found.get(system.name)?.push(await measure(bench, system, shape, seconds));
     }
@@ -154,8 +154,8 @@ interface Pair {
 }
 
 /**
- * Computes the raft-ts/etcd ratios for each round, and reports their medians. The two systems only run under equal
- * conditions within a round.
+ * Computes the raft-ts/etcd ratios for each round, and reports their medians. Ratios are computed per round, because
+ * host speed varies between rounds.
  */
 function compare({ name, shape, ours, theirs }: Pair): string {
   const [rate, p50, p99, cost] = metrics.map((metric) => {

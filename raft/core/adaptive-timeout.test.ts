@@ -79,7 +79,7 @@ test("delays the leader's quorum check by a bounded amount when responses are la
   expect(slow.core(1).soft.role).not.toBe("leader");
 });
 
-test("replaces a slow leader immediately when its process exits", () => {
+test("when a slow leader's process exits, elects a new leader immediately", () => {
   const net = createSlowCluster(8);
   for (const id of [2, 3]) net.core(id).suspectLeader(id - 2);
   net.tick(2, 1);

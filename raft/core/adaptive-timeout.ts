@@ -1,6 +1,6 @@
 import { DelayTracker } from "./delay-tracker.ts";
 
-/** A timeout is extended to tolerate this multiple of the recently observed delay. */
+/** An extended timeout tolerates a delay that is this many times the recently observed delay. */
 const margin = 5;
 
 export interface AdaptiveTimeoutOptions {

@@ -44,7 +44,7 @@ test.each([
   expect(applyChanges(before, tokens)).toEqual(after);
 });
 
-test("enters a joint configuration for a single change on request, and exits it explicitly or automatically", () => {
+test("uses a joint configuration for a single change if requested, and exits that configuration explicitly or automatically", () => {
   expect(applyChanges({ voters: [1] }, "v2", "explicit")).toEqual({ voters: [1, 2], outgoing: [1] });
   expect(applyChanges({ voters: [1] }, "v2", "implicit")).toEqual({ voters: [1, 2], outgoing: [1], autoLeave: true });
 });

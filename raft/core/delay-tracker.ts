@@ -1,4 +1,7 @@
-/** A recorded delay decays to zero over this many times its own duration. */
+/**
+ * A recorded delay decays to zero after this many times its own duration. For example, a delay of 1 tick is forgotten
+ * after 300 ticks.
+ */
 const decayFactor = 300;
 
 /**

@@ -54,9 +54,9 @@ export function rejectVote(state: RaftState, request: VoteRequest): void {
 }
 
 /**
- * Adopts the commit index from a vote rejection. A commit index is valid regardless of the sender's term. Without this,
- * a candidate that has not learned that a membership change is committed could wait for a vote that it no longer needs.
- * Example: a removed leader crashes before it announces that its removal is committed. That member then rejects all
+ * Adopts the commit index from a vote rejection. A commit index is valid regardless of the sender's term. Without it, a
+ * candidate may not learn that a member's removal is committed, and may keep waiting for that member's vote. Example: a
+ * removed leader crashes before it announces that its removal is committed. After a restart, the old leader rejects all
  * candidates because its log is longer, but it cannot be elected itself.
  */
 export function adoptCommitIndex(state: RaftState, { commit, commitTerm }: VoteReply): void {

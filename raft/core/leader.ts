@@ -71,8 +71,8 @@ export function requestLeaseRead(state: RaftState, id: number): void {
 
 /**
  * Returns a read index for `member`, without a heartbeat round, if `member` and this leader together form a quorum.
- * This is safe because `member` was still in this term when it sent the request. So no later leader had been elected,
- * and this leader has every committed entry.
+ * This is safe because `member` was still in this term when it sent the request. A later leader needs a vote from one
+ * of these two members, so none had been elected, and this leader has every committed entry.
  */
 export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
   if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
@@ -111,8 +111,8 @@ export function reportUnreachable(state: RaftState, id: number): void {
 export function reportSnapshot(state: RaftState, id: number, delivered: boolean): void {
   const progress = state.tracker.progress.get(id);
   if (progress?.state !== "snapshot") return;
-  // If the snapshot was not delivered, the member lacks the entries that it covers, so probing must not resume from the
-  // snapshot's index.
+  // If the snapshot was not delivered, the member still lacks the snapshot's entries, so probing must not resume from
+  // the snapshot's index.
   if (!delivered) progress.pendingSnapshot = 0;
   progress.becomeProbe();
   // Appends resume when the member responds to the snapshot or to the next heartbeat.

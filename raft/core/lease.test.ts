@@ -93,7 +93,7 @@ test("revokes the lease for the rest of the term after sending TimeoutNow", () =
   expect(heartbeats(net)).toHaveLength(2);
 });
 
-test("keeps denying votes during a lease that the follower granted, even after moving to a later term", () => {
+test("after granting a lease, denies votes until the lease expires, even if the follower moves to a later term", () => {
   const net = createLedCluster();
   net.tick(1, 1);
   const follower = net.core(2);

@@ -4,9 +4,8 @@ const never = Number.MIN_SAFE_INTEGER;
 
 /**
  * The leader lease. A member that responds to a heartbeat promises not to vote for another candidate for one election
- * timeout, counted from when it received the heartbeat. The leader counts its lease from the earlier time at which it
- * sent the heartbeat, and the lease is shorter than an election timeout. So no other leader can exist during the lease.
- * Times are in ticks of the leader's clock.
+ * timeout after receiving the heartbeat. The lease starts earlier, when the leader sent the heartbeat, and is shorter
+ * than an election timeout. So no other leader can exist during the lease. Times are in ticks of the leader's clock.
  */
 export class Lease {
   /** When each heartbeat round was sent, oldest first. */

@@ -48,11 +48,14 @@ test.each([
   { index: 9, term: 2, result: { index: 3, term: 2 } },
   { index: 2, term: 5, result: { index: 2, term: 1 } },
   { index: 5, term: 0, result: { index: 0, term: 0 } },
-])("finds the possible match at $result when the peer has term $term at index $index", ({ index, term, result }) => {
-  expect(createLog([1, 1, 2, 4, 4]).findConflictByTerm(Math.min(index, 5), term)).toEqual(result);
-});
+])(
+  "returns $result as the last position where the logs may match when the peer has term $term at index $index",
+  ({ index, term, result }) => {
+    expect(createLog([1, 1, 2, 4, 4]).findConflictByTerm(Math.min(index, 5), term)).toEqual(result);
+  },
+);
 
-test("does not mark entries as durable when the completed save wrote the entries that they replaced", () => {
+test("when entries are overwritten during a save, does not mark the new entries as durable once that save completes", () => {
   const log = createLog([1]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1), entry(3, 1)], 0);
   log.takeUnsaved(1);
@@ -85,7 +88,7 @@ test("applies nothing while a snapshot is waiting to be installed", () => {
   expect(log.takeApplicable(false, 1_000).map(({ index }) => index)).toEqual([11]);
 });
 
-test("keeps all later entries and the term of the last discarded entry when compacting", () => {
+test("keeps the remaining entries and the term of the last discarded entry after compaction", () => {
   const log = createLog([1, 1, 2, 2], 4);
   log.takeApplicable(true, 1_000);
   log.appliedTo(3);

@@ -183,7 +183,7 @@ test("delays a read on a single member until an entry of the current term is com
   expect(core.ready().reads).toEqual([{ id: 2, index: 2 }]);
 });
 
-test("completes a pending read when the members that have not confirmed it are removed", () => {
+test("completes a pending read once the members that have not confirmed the read are removed from the cluster", () => {
   const net = new CoreNetwork([1, 2], { voters: [1, 2] });
   net.elect(1);
   net.passes = ({ kind }) => kind !== "heartbeat";

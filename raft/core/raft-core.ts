@@ -80,7 +80,8 @@ export class RaftCore {
     state.electionElapsed += 1;
     if (isPromotable(state) && state.electionElapsed >= getCampaignTimeout(state, state.randomizedTimeout)) {
       state.electionElapsed = 0;
-      // A failed pre-vote does not reset the state, so request a new randomized timeout here.
+      // A failed pre-vote does not call `reset`, so clear the randomized timeout here to get a new value on the next
+      // tick.
       state.randomizedTimeout = undefined;
       this.campaign();
     }
@@ -126,8 +127,9 @@ export class RaftCore {
   }
 
   /**
-   * Returns a read index for `member` if the request that it sent in `term` is enough to confirm leadership. Returns
-   * undefined if this member is not the leader or needs confirmation from more members. Use `read` in that case.
+   * Returns a read index for `member`, which requested it in `term`, if that request alone confirms this member's
+   * leadership. Returns undefined if this member is not the leader or needs confirmation from more members. Use `read`
+   * in that case.
    */
   readIndexFor(member: number, term: number): number | undefined {
     return this.#state.role === "leader" ? readIndexFor(this.#state, member, term) : undefined;
@@ -257,8 +259,8 @@ export class RaftCore {
 
   /**
    * The number of ticks that the caller may batch into one wakeup. A leader can batch the ticks until its next
-   * heartbeat, because they only increment counters. A follower needs every tick on time, or several followers would
-   * campaign simultaneously.
+   * heartbeat, because those ticks only increment counters. A follower needs every tick on time. Otherwise several
+   * followers would campaign simultaneously.
    */
   get ticksTogether(): number {
     const { role, options, heartbeatElapsed } = this.#state;

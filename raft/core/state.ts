@@ -32,8 +32,8 @@ export interface RaftState {
   electionElapsed: number;
   heartbeatElapsed: number;
   /**
-   * Ticks since the last contact with the leader. It also starts at 0 on startup, because the member may have granted a
-   * lease before the restart, and that is not persisted.
+   * Ticks since the last contact with the leader. Startup counts as a contact, because leases are not persisted and the
+   * member may have granted a lease just before the restart.
    */
   promiseElapsed: number;
   /** The randomized election timeout in ticks. Undefined until the next tick supplies a fresh value. */

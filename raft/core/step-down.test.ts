@@ -45,7 +45,7 @@ test("votes but does not campaign or accept a transfer when not electable", () =
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("replaces a leader whose process has exited without waiting for the election timeout", () => {
+test("when the leader's process exits, elects a new leader without waiting for the election timeout", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = ({ from, to }) => from !== 1 && to !== 1;
@@ -54,7 +54,7 @@ test("replaces a leader whose process has exited without waiting for the electio
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("resumes following a leader that was wrongly suspected of having exited, and restores the normal election timeout", () => {
+test("when a report of the leader's exit turns out to be wrong, follows that leader again and restores the normal election timeout", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).suspectLeader(3);

@@ -139,7 +139,7 @@ class CrashInjector {
   }
 }
 
-test("loses no data after a crash at any step of a key rotation, whether it restarts with the old or the new key as current", async () => {
+test("loses no data after a crash at any step of a key rotation, whichever key is current after the restart", async () => {
   await bootstrapMember({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();

@@ -191,7 +191,7 @@ test("ignores a repeated addMember, and notifies a removed member", async () => 
   await leader.running.propose(bytes("still two"));
 });
 
-test("notifies a member that was removed while offline when it reconnects", async () => {
+test("when a member that was removed while offline reconnects, notifies the member of its removal", async () => {
   await threeMembers();
   const [victim] = await followers();
   if (victim === undefined) throw new Error("there are followers");
@@ -323,7 +323,7 @@ test("rejects all pending calls on stop", async () => {
   expect((await outcomes).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
 });
 
-test("lets the leader of a two-member cluster remove itself under load and stop immediately", async () => {
+test("under load, lets the leader of a two-member cluster remove itself and then stop immediately", async () => {
   const first = await cluster.bootstrap();
   const second = await cluster.join();
   const load = Promise.allSettled(Array.from({ length: 200 }, (_, at) => first.running.propose(bytes(String(at)))));
@@ -335,7 +335,7 @@ test("lets the leader of a two-member cluster remove itself under load and stop 
   expect(second.recorder.values.at(-1)).toBe("alone");
 });
 
-test("transfers leadership only after the followers have applied the leader's removal, under load", async () => {
+test("under load, a removed leader transfers leadership only after the followers have applied the removal", async () => {
   await threeMembers();
   const old = await cluster.leader();
   let isDone = false;

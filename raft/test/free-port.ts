@@ -11,8 +11,8 @@ const ports = { first: 20_000, end: 30_000 };
 const attemptsMax = 100;
 
 /**
- * Returns a free TCP port on loopback and reserves it until this process exits, so that a test can stop and restart a
- * server on it while other tests run in parallel. The reservation is a UDP socket with the same port number.
+ * Returns a free TCP port on loopback and reserves it until this process exits. A test can therefore restart a server
+ * on that port while other tests run in parallel. The reservation is a UDP socket with the same port number.
  */
 export async function freePort(): Promise<number> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {

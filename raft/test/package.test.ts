@@ -16,8 +16,8 @@ let project: string;
 let modules: string;
 
 /**
- * Packs the package offline and installs it as npm would, in a directory from which imports cannot reach the
- * repository's sources.
+ * Packs the package offline and installs it as npm would. The install directory is chosen so that imports cannot
+ * resolve to the repository's sources.
  */
 beforeAll(async () => {
   root = await mkdtemp(join(tmpdir(), "raft-package-"));
@@ -77,14 +77,14 @@ console.log(started.map(({ counter }) => counter.sum).join(), parts.join());
 process.exit();
 `;
 
-test("runs the README's counter example on three members with the packed package and plain Node", async () => {
+test("runs the README's counter example on three members, using the `npm pack` output and plain Node", async () => {
   expect(counterExample().split("\n").length).toBeLessThan(60);
   await writeFile(join(project, "main.ts"), main);
   const { stdout } = await run(process.execPath, ["main.ts"], { cwd: project, env: {}, timeout: buildDeadlineMs });
   expect(stdout).toBe("42,42,42 function,16,true,true\n");
 }, 120_000);
 
-test("type-checks the packed declarations in strict mode without the package's sources", async () => {
+test("type-checks the published .d.ts files in strict mode without the package's sources", async () => {
   const compilerOptions = {
     target: "es2024",
     module: "nodenext",

@@ -187,7 +187,8 @@ export class AgedCluster {
       RemoteAddrs: [leader.address],
       JoinToken: token,
     });
-    // As in Docker, the request times out after 20 seconds, which the transfer of a large state can exceed.
+    // As in Docker, the request times out after 20 seconds. Transferring a large cluster state can take longer than
+    // that.
     if (status !== 200) expect(body.message).toContain("will continue in the background");
     await expect.poll(() => machine.node.state().local, this.#polling).toBe("active");
     return machine;

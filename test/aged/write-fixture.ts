@@ -11,9 +11,10 @@ import { createData, createServices } from "./objects.ts";
 import { digestState } from "./state-digest.ts";
 
 /*
- * Writes a manager's state directory with a large snapshot, and the digest of its state, to the archive named in the
- * argument. For test/data/large-snapshot-6b3cf54.tgz, this directory was copied into a checkout of that commit and run
- * there under `faketime -f -120d`, so that the node's certificate has expired as well.
+ * Writes an archive to the path given as the argument. The archive contains a manager's state directory with a large
+ * snapshot, and a digest of the state. To create test/data/large-snapshot-6b3cf54.tgz, test/aged was copied into a
+ * checkout of that commit. This script was run there under `faketime -f -120d`, so that the node's certificate is also
+ * expired.
  */
 
 const world = new TestCluster();

@@ -26,13 +26,10 @@ test.each([
   { voters: [1, 2, 3, 4], yes: [1, 2], no: [], result: "pending" },
   { voters: [1, 2, 3, 4], yes: [1, 2], no: [3, 4], result: "lost" },
   { voters: [], yes: [], no: [], result: "won" },
-])(
-  "returns $result when, of the voters $voters, $yes grant their vote and $no deny it",
-  ({ voters, yes, no, result }) => {
-    const votes = new Map([...yes.map((id) => [id, true] as const), ...no.map((id) => [id, false] as const)]);
-    expect(majorityVote(new Set(voters), votes)).toBe(result);
-  },
-);
+])("returns $result for the voters $voters when $yes vote yes and $no vote no", ({ voters, yes, no, result }) => {
+  const votes = new Map([...yes.map((id) => [id, true] as const), ...no.map((id) => [id, false] as const)]);
+  expect(majorityVote(new Set(voters), votes)).toBe(result);
+});
 
 test("requires both majorities in a joint configuration", () => {
   expect(jointVote("won", "won")).toBe("won");

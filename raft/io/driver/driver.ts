@@ -232,8 +232,8 @@ export class Driver implements RaftNode {
 
   /**
    * Updates whether this member is electable, after a change in free disk space or after its removal. A leader with a
-   * full disk would block all commits. A removed member must not become leader either, even though members that have
-   * not seen the removal would follow it.
+   * full disk would block all commits. A removed member is not electable either, even though members that have not seen
+   * the removal would accept it as leader.
    */
   updateElectability(): void {
     const { full } = this.#disk;

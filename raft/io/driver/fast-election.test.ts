@@ -35,7 +35,7 @@ test("does not restart the election timer on repeated exit reports, but retries 
   expect(collectReactions(states)).toEqual(["asks", "waits", "asks later", "asks later", "waits"]);
 });
 
-test("suspects an exited leader again when its delayed messages arrive, until a new leader is elected", () => {
+test("when delayed messages from an exited leader arrive, suspects that leader again until a new leader is elected", () => {
   const states = [
     [3, "follower"],
     [3, "follower"],

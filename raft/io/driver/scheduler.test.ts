@@ -55,7 +55,7 @@ test("yields to the event loop when a run immediately requests another run", asy
   expect(seen.slice(0, 3)).toEqual(["turn", "round", "turn"]);
 });
 
-test("defers a run to the next event loop iteration when requests follow each other immediately", async () => {
+test("runs in the next event loop iteration, not in a microtask, when `scheduleSoon` follows `scheduleNext`", async () => {
   const { scheduler, seen, round } = createScheduler(() => 0);
   setImmediate(() => seen.push("round"));
   scheduler.scheduleNext();

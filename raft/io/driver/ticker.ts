@@ -35,7 +35,7 @@ export class Ticker {
     this.#timer = setTimeout(
       () => {
         const now = performance.now();
-        // Make up for a single missed tick. If more ticks were missed, drop them.
+        // Run a single missed tick late. If more ticks were missed, drop them.
         const missed = Math.floor((now - due) / tickMs);
         for (let count = missed === 1 ? -1 : 0; count < ticks; count += 1) tick();
         if (this.#stopped) return;

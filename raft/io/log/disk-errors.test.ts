@@ -186,7 +186,7 @@ const faults: readonly Fault[] = [
 ];
 
 test.each(faults)(
-  "stops on $code from $label, confirms no further saves, and keeps the confirmed saves",
+  "on $code from $label, stops confirming saves and keeps the saves that were already confirmed",
   async (fault) => {
     for (const healthy of [0, 1, 2, 3, 5, 8]) {
       await rm(directory, { recursive: true, force: true });

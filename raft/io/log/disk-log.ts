@@ -193,7 +193,8 @@ export class DiskLog {
         else if (batch.length > 0) await this.#flush(batch);
         else if (this.#proofDue) await this.#writeProof();
         else break;
-        // Preallocating the next segment runs in the background, and may have made the log fail in the meantime.
+        // Check for a failure again, because the background preallocation of the next segment may have failed in the
+        // meantime.
         if (this.#failed) break;
         for (const rotation of this.#rotations.splice(0, rotations)) rotation.resolve();
         for (const save of batch) save.done();

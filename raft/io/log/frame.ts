@@ -52,8 +52,7 @@ export interface FileContext {
   readonly salt: Buffer;
   readonly sequence: number;
   /**
-   * The last value of the previous file's checksum chain, which is a running checksum over all frames. It detects a
-   * missing or swapped file.
+   * The final running checksum over all frames of the previous file. It is used to detect a missing or swapped file.
    */
   readonly previousChain: number;
   readonly keyId: Buffer;

@@ -43,8 +43,8 @@ test.each([
 });
 
 /**
- * A payload so large that a single append cannot hold all missing entries. One append may stay queued until the
- * follower reconnects.
+ * The payload is large, so that the missing entries do not fit in one append. A single append could stay queued and
+ * reach the follower when it reconnects.
  */
 const large = Buffer.alloc(100_000, "x");
 

@@ -42,14 +42,14 @@ test.each([10_000, 2])(
     await newMember.start();
     await node.addMember({ id: newMember.id, address: newMember.address });
     await eventually(() => newMember.recorder.values.length === 4, "the new member to catch up");
-    // The new member finds the old members in its log and connects to them. The responses must not be mistaken for a
-    // notice of its own removal.
+    // The new member finds the old members' addresses in its log and connects to them. It must not conclude from their
+    // responses that it was removed.
     await node.transferLeadership(newMember.id);
     await newMember.running.propose(bytes("e"));
   },
 );
 
-test("keeps members that joined the forced cluster when restarted with the same formerIds", async () => {
+test("when restarted with the same formerIds, keeps the members that joined after the new cluster was forced", async () => {
   const [survivor] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });

@@ -114,7 +114,7 @@ function listFiles(member: TestMember): Promise<readonly string[]> {
   return readdir(join(member.directory, "snapshots"));
 }
 
-test("resumes a transfer after a disconnect and a receiver restart while writes continue", async () => {
+test("resumes a snapshot transfer after a disconnect and after a receiver restart, while clients keep writing", async () => {
   const { leader, newcomer: newMember } = await startTransfer();
   const proxy = proxies.get(newMember.id);
   proxy?.cutAfter([6 * mebibyte, 4 * mebibyte]);

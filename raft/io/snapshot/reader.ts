@@ -91,8 +91,9 @@ export class SnapshotReader {
   }
 
   /**
-   * Returns a frame reader positioned at `at`. When starting in the middle of the file, the reader trusts the checksum
-   * chain value in the frame at `at`, and verifies all later frames against that value.
+   * Returns a frame reader positioned at `at`. In the middle of the file, the running checksum of the earlier frames is
+   * unknown. The reader therefore trusts the value stored in the frame at `at`, and verifies all later frames against
+   * that value.
    */
   async #readerAt(pieces: number, at: number): Promise<FrameReader> {
     const { sealing, path } = this.#open;

@@ -111,7 +111,7 @@ export class SnapshotReceiver {
 
   /**
    * Aborts the active transfer in favor of a new transfer, unless the active transfer is from a leader of a later term.
-   * A new call implies that the previous call is dead, even if this member has not detected that yet.
+   * A new transfer implies that the previous transfer has failed, even if this member has not detected the failure yet.
    */
   async #preemptActiveTransfer(term: number): Promise<void> {
     for (let active = this.#active; active !== undefined; active = this.#active) {
@@ -185,10 +185,7 @@ function parseOffer(step: IteratorResult<Part>): Offer {
   };
 }
 
-/**
- * Returns the next chunk. Throws if its offset or size is unexpected, because it then cannot belong to the offered
- * file.
- */
+/** Returns the next chunk. Throws if the chunk's offset or size does not fit the offered file. */
 function validateChunk(part: Part, expected: { readonly at: number; readonly totalBytes: number }): Uint8Array {
   const data = part.chunk?.data ?? noBytes;
   const bytes = Math.min(snapshotChunkBytes, expected.totalBytes - expected.at);

@@ -350,7 +350,7 @@ test("sends two snapshots concurrently and queues the rest", async () => {
   expect(opened).toBe(3);
 });
 
-test("does not resend a snapshot that the receiver has accepted when only the final response was lost", async () => {
+test("when only the receiver's final response is lost, does not resend the accepted snapshot", async () => {
   const snapshot = await createSnapshot(randomBytes(2 * mebibyte));
   await attempt(snapshot);
   const before = proxy.forwardedBytes;

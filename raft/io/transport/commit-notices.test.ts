@@ -25,7 +25,7 @@ test("delays an empty append, and sends it if no other append follows", () => {
   expect(onReleased).toHaveBeenCalledTimes(1);
 });
 
-test("replaces a delayed commit notice (an empty append) with a later notice to the same member", () => {
+test("replaces a delayed empty append with a later empty append to the same member", () => {
   notices.tryDelay(append(2, 7));
   notices.tryDelay(append(3, 7));
   notices.tryDelay(append(2, 8));
@@ -34,7 +34,7 @@ test("replaces a delayed commit notice (an empty append) with a later notice to 
   expect(onReleased).toHaveBeenCalledTimes(1);
 });
 
-test("sends an append with entries immediately, and drops the delayed commit notice for that member", () => {
+test("sends an append with entries immediately, and drops the delayed empty append for that member", () => {
   notices.tryDelay(append(2, 7));
   notices.tryDelay(append(3, 7));
   expect(notices.tryDelay(append(2, 8, [{ kind: "normal", index: 9, term: 1, data: new Uint8Array(1) }]))).toBe(false);
@@ -42,7 +42,7 @@ test("sends an append with entries immediately, and drops the delayed commit not
   expect(sent).toEqual([append(3, 7)]);
 });
 
-test("delays a commit notice for the full period, regardless of earlier notices", () => {
+test("delays an empty append for the full period, regardless of earlier empty appends", () => {
   notices.tryDelay(append(2, 7));
   vi.advanceTimersByTime(4);
   notices.tryDelay(append(2, 8, [{ kind: "normal", index: 9, term: 1, data: new Uint8Array(1) }]));
@@ -58,7 +58,7 @@ test("does not delay other message kinds", () => {
   expect(notices.tryDelay(heartbeat)).toBe(false);
 });
 
-test("sends a delayed commit notice only once when it is released early", () => {
+test("when `release` sends a delayed empty append, does not send that append again after the delay", () => {
   notices.tryDelay(append(2, 7));
   notices.release();
   expect(sent).toEqual([append(2, 7)]);

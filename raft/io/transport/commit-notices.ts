@@ -26,8 +26,8 @@ export class CommitNoticeBuffer {
   }
 
   /**
-   * Returns true if the message is a commit notice, and delays it in place of any older notice to the same member. An
-   * append with entries discards the delayed notice.
+   * If the message is a commit notice, delays it, discards any older notice to the same member, and returns true. An
+   * append with entries also discards the delayed notice.
    */
   tryDelay(message: Message): boolean {
     if (message.kind !== "append") return false;

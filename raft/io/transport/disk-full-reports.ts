@@ -4,8 +4,8 @@ export class DiskFullReports {
   readonly #validMs: number;
 
   /**
-   * A report expires after `validMs`. It may never be cleared explicitly, because followers do not send messages to
-   * each other while they have a leader.
+   * A report expires after `validMs`. Expiry is needed because followers do not send messages to each other while they
+   * have a leader, so the message that clears a report may never arrive.
    */
   constructor(validMs: number) {
     this.#validMs = validMs;

@@ -68,7 +68,7 @@ async function waitForNewLeader(others: readonly TestMember[]): Promise<void> {
   expect(next?.recorder.values).toEqual(["before", "after"]);
 }
 
-test("replaces the leader immediately when its process exits", async () => {
+test("when the leader's process exits, elects a new leader immediately", async () => {
   const { leader, others } = await threeMembers();
   // Close connections and ports without a final message, as the kernel does for a killed process.
   proxies.get(leader.id)?.close();
@@ -76,7 +76,7 @@ test("replaces the leader immediately when its process exits", async () => {
   await waitForNewLeader(others);
 });
 
-test("replaces the leader immediately when it stops but its gRPC server keeps running", async () => {
+test("when the leader stops but its gRPC server keeps running, elects a new leader immediately", async () => {
   const { leader, others } = await threeMembers();
   await leader.stop();
   await waitForNewLeader(others);

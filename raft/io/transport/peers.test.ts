@@ -27,7 +27,7 @@ test("still responds to a removed member at its last known address", () => {
   addressBook.close();
 });
 
-test("uses the address that a member advertises until a configuration change sets a new address", () => {
+test("uses a member's advertised address until a configuration change sets a new address", () => {
   const addressBook = peers();
   addressBook.setMembers(new Map([[2, "127.0.0.1:2"]]));
   addressBook.hint(2, "127.0.0.1:3");

@@ -31,8 +31,8 @@ export class ProbeFilter {
   }
 
   /**
-   * Called when all appends have been flushed. Before allowing a retransmission, wait at least as long as the flush
-   * took, because a retransmission would take that long too.
+   * Called when all appends have been flushed. A retransmission is then blocked for at least the duration of the flush,
+   * because sending the append again would take just as long.
    */
   markWritten(now: number): void {
     const last = this.#last;

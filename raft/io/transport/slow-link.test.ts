@@ -9,7 +9,7 @@ test.each([
   { by: "appends", overrides: {} },
   { by: "a snapshot", overrides: { snapshotEntries: entries, keepEntries: 0, keepBytes: 0 } },
 ] satisfies { by: string; overrides: Overrides }[])(
-  "lets a new member catch up by $by at 1 Mbit/s without resending data, and promotes the member only afterwards",
+  "on a 1 Mbit/s link, sends no data twice while a new member catches up by $by, and only then promotes the member",
   { timeout: 60_000 },
   async ({ overrides }) => {
     const links: SlowLink[] = [];

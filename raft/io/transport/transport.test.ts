@@ -133,7 +133,7 @@ test("does not queue heartbeats behind entries", async () => {
   expect(appends).toEqual(appends.toSorted((left, right) => left - right));
 });
 
-test("limits the backlog for a stalled peer and reports the dropped messages, without delaying other peers", async () => {
+test("when a peer stalls, limits its send queue, reports the dropped messages, and does not delay other peers", async () => {
   const [frozen, fast] = [await listener(2), await listener(3)];
   const [slowLink, fastLink] = [createLink(2, frozen.address), createLink(3, fast.address)];
   for (const { link } of [slowLink, fastLink]) {
@@ -184,7 +184,7 @@ test("warns once and keeps retrying when a different member responds at the addr
   ]);
 });
 
-test("reports a removal only to members of the old cluster after a new cluster was forced", async () => {
+test('after a new cluster was forced, sends "you were removed" responses only to members of the old cluster', async () => {
   const { address } = await listener(2, [1, 9]);
   createLink(9, address);
   await eventually(() => findLogs("failed to communicate with a peer").length === 1, "the response to an old member");

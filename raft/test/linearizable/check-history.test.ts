@@ -103,8 +103,8 @@ test("returns undecided when the search limit is reached, unless another key has
 });
 
 /**
- * Generates a history with few distinct values and timestamps. Most such histories are not linearizable, and many of
- * them only just miss.
+ * Generates a history with few distinct values and timestamps. Most such histories are not linearizable, but many are
+ * nearly linearizable.
  */
 function smallHistory(random: Random, kinds: readonly ("write" | "append")[], values: number): readonly Operation[] {
   let written = 0;

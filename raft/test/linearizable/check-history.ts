@@ -88,8 +88,8 @@ function explain(key: string, operations: readonly Operation[], check: Checker):
 }
 
 /**
- * Returns the history prefix up to the end of the last operation in `ended`. Other operations that had started by then
- * are left open.
+ * Returns the history up to the end of the last operation in `ended`. Operations that are still running at that time
+ * get an unknown outcome.
  */
 function getPrefix(operations: readonly Operation[], ended: readonly Operation[]): readonly Operation[] {
   const finished = new Set(ended);

@@ -13,7 +13,7 @@ import { type MutantJob, runJobs, selectChecks } from "./run-checks.ts";
 const seedsMax = 60;
 
 const examined = soakSize({ sample: mutants.filter((_, index) => index % 15 === 0), full: mutants });
-/** The number of seeds for the unmodified sources. They never fail, so all of these seeds are run. */
+/** The number of seeds for the unmodified sources. No failure ends that run early, so every seed is run. */
 const seedsWithoutBug = soakSize({ sample: 3, full: seedsMax });
 
 const byName = mutants.map((mutant) => [mutant.name, mutant] as const);
@@ -26,7 +26,7 @@ test("gives every mutant a unique name", () => {
   expect(new Set(mutants.map(({ name }) => name)).size).toBe(mutants.length);
 });
 
-test.each(byName)("finds the text to replace in the current source for the mutant: %s", (_name, mutant) => {
+test.each(byName)("finds the source text that the mutant replaces: %s", (_name, mutant) => {
   const source = readSource(mutant.file);
   expect(applyMutant(mutant, source)).not.toBe(source);
 });

@@ -13,8 +13,8 @@ export interface AppendWork {
 
 /**
  * Models etcd's asynchronous append thread. It reports completed saves by etcd's rules, which are more conservative
- * than our core requires. A completed save is ignored if it is from an older term or if its last entry was replaced,
- * and is then covered by the report of a later save.
+ * than our core requires. A completed save is not reported if it is from an older term or if its last entry was
+ * replaced. The report of a later save then includes it.
  */
 export class AppendThread {
   readonly #core: RaftCore;

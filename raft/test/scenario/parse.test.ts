@@ -41,7 +41,7 @@ test.each([
   expect(command?.arguments).toHaveLength(3);
 });
 
-test("parses output with blank lines between doubled separators", () => {
+test("allows blank lines in expected output that is enclosed in pairs of `----` lines", () => {
   const text = "raft-log 1\n----\n----\n1/11\n\n----\nmore\n----\n----\n\nraft-state\n----\nok\n";
   expect(parseScenario(text)).toMatchObject([
     { name: "raft-log", expected: ["1/11", "", "----", "more"] },

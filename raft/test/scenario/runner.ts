@@ -49,8 +49,8 @@ function runCommand(cluster: ScenarioCluster, command: Command): readonly string
 }
 
 /**
- * Returns the message of any error. That includes a violated invariant in the core, which is often caused by an earlier
- * output difference.
+ * Returns the message of any error, including an invariant violation in the core. An earlier output difference often
+ * explains such a violation.
  */
 function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

@@ -20,8 +20,8 @@ export interface FaultIntervals {
 }
 
 /**
- * The kinds and rates of faults for one simulation seed. Profiles vary, because some bugs need many faults and other
- * bugs need long quiet periods.
+ * The kinds and rates of faults for one simulation seed. Profiles vary, because some bugs only appear under many faults
+ * and other bugs only after long quiet periods.
  */
 export interface FaultProfile {
   readonly name: string;

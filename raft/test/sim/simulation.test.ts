@@ -8,8 +8,8 @@ import { Summary } from "./summary.ts";
 const seedsPerTest = 50;
 const seeds = soakSize({ sample: 50, full: 500 });
 /**
- * The fraction of `minimumCounts` that the seeds must reach. A small sample of seeds has more variance, so it only
- * needs to reach half of its proportional share.
+ * The fraction of `minimumCounts` that this run must reach. Counts vary more with few seeds, so a small run only needs
+ * half of its proportional share.
  */
 const share = soakSize({ sample: 0.05, full: 1 });
 const chunks = Array.from({ length: seeds / seedsPerTest }, (_, at) => ({

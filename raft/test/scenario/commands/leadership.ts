@@ -6,8 +6,8 @@ import { CommandError, ScenarioError } from "../scenario-error.ts";
 import { showLog } from "./show.ts";
 
 /**
- * Commands that change leadership, report transport events to the leader, or act as the application would without going
- * through the core.
+ * Commands that change leadership, report transport events to the leader, or simulate application actions that bypass
+ * the core.
  */
 export const leadCommands: Readonly<Record<string, Handler>> = {
   campaign: (cluster, args) => cluster.member(args.number(0)).act((core) => core.campaign()),
