@@ -58,7 +58,7 @@ const hostPort: AssignmentItem = {
 };
 const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((item) => [getItemKey(item), item]));
 
-test("keeps only the buckets that the leader confirmed as unchanged when a complete set arrives", () => {
+test("when a complete assignment set arrives, keeps only the old buckets that the leader confirmed as unchanged", () => {
   const held = setOf(sampleTask("a"), peer("1a"), peer("1b"), hostPort);
   // The previous leader has assigned more items since the session began. The new leader has not seen those items.
   const current = setOf(sampleTask("a"), peer("1a", 2), peer("2a"), peer("1b"), hostPort);
@@ -70,7 +70,7 @@ test("keeps only the buckets that the leader confirmed as unchanged when a compl
   expect(keys(reader.read(after ?? new Map(), part(true, true)))).toEqual([]);
 });
 
-test("keeps the items from an interrupted transfer when the leader of the next session confirms them", () => {
+test("keeps items from an interrupted assignment transfer if the leader confirms them in the next session", () => {
   const current = createReader("old");
   const first = new AssignmentReader(current);
   first.read(current, part(true, false, { put: [sampleTask("a"), sampleTask("b")], drop: [] }));
@@ -80,7 +80,7 @@ test("keeps the items from an interrupted transfer when the leader of the next s
   expect(keys(new AssignmentReader(received).read(current, rest))).toEqual(["task/a", "task/c"]);
 });
 
-test("keeps the current items when a later complete set arrives in the same session", () => {
+test("keeps the current items when a second complete assignment set arrives in the same session", () => {
   const reader = new AssignmentReader();
   reader.read(createReader(), part(true, true));
   expect(keys(reader.read(createReader("a", "b"), { ...part(true, true), kept: ["task/b"] }))).toEqual(["task/b"]);

@@ -107,7 +107,7 @@ describe("dial order", () => {
     expect([2_100, 2_300, 2_500].map((now) => getDialedAddresses(leaderSearch, now))).toEqual([["b"], [], []]);
   });
 
-  test("tries the leader that a follower redirected to next, even if its address was unknown", () => {
+  test("when a follower redirects to the leader, tries that leader next, even if its address was not known before", () => {
     const leaderSearch = searching(["a", "b"]);
     getDialedAddresses(leaderSearch, 0);
     leaderSearch.hint("x");

@@ -197,8 +197,8 @@ export class LeaderSearch {
 
 /**
  * How long to wait for a manager's response before also dialing the next manager. `certain` applies to a leader that
- * has just issued this node's certificate: if that leader is slow, many nodes are joining, and dialing other managers
- * would add load. `many` is the upper limit, used when many workers search at once.
+ * has just issued this node's certificate. A slow response from that leader means that many nodes are joining, so
+ * dialing other managers would only add load. `many` is the upper limit, used when many workers search at once.
  */
 const staggerMs = { certain: 1_500, other: 200, many: 4_000 } as const;
 /**

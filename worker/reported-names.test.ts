@@ -19,7 +19,7 @@ test("does not report the container as started until its health check has passed
   expect(collectReports(task, { health: "starting", exposedPorts: [80] }, { state: "starting" })).toEqual([]);
 });
 
-test("reports the hostname of a running task once if an older version did not report it", () => {
+test("reports a running task's hostname once if the previous report came from an older Skein version and lacked the hostname", () => {
   expect(collectReports(task, { hostname: "peer1" })).toMatchObject([{ state: "running", hostname: "peer1" }]);
 });
 

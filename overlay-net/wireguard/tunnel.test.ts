@@ -27,7 +27,7 @@ test("uses a peer's data path address as its WireGuard endpoint unless the peer 
   ]);
 });
 
-test("keeps the endpoint that WireGuard learned for a peer, even across a key change, until the peer's address changes", () => {
+test("keeps the endpoint that WireGuard learned for a peer when the peer's key changes, but replaces it when the peer's address changes", () => {
   const before = buildConfig(node(2));
   expect(diffConfig(learned, before)).toEqual({ text: "", removedKeys: [] });
   expect(diffConfig(learned, buildConfig(node(2, { publicKey: "next" })), before)).toEqual({

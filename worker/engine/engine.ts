@@ -26,9 +26,9 @@ export interface Engine {
    */
   removeImage(idOrName: string): Promise<void>;
   /**
-   * Creates the container on its first network, and returns its ID. `connect` adds the other networks before the start.
-   * Populating a new volume can be slow, so with `waitSignal` the call waits until that signal aborts, as long as the
-   * engine responds to pings.
+   * Creates the container on its first network, and returns its ID. Use `connect` to add the other networks before
+   * starting the container. Populating a new volume can be slow. If `waitSignal` is given, the call therefore keeps
+   * waiting until that signal aborts or the engine stops responding to pings.
    */
   create(plan: ContainerPlan, waitSignal?: AbortSignal): Promise<string>;
   /** Applies the container's SELinux label to files that it mounts. */

@@ -69,7 +69,7 @@ test("replaces a mounted Docker socket with Skein's, unless the task opts out", 
   expect(mounted("web.1.t2")).toEqual(Mounts);
 });
 
-test("removes a task from the data plane before sending its stop signal, and removes its container when the task is unassigned", async () => {
+test("removes a task from the data plane before sending the stop signal, and removes the container when the task is unassigned", async () => {
   harness.leader.assign(sampleTask("t1"));
   await harness.start();
   await harness.untilState("t1", "running");
@@ -248,7 +248,7 @@ test("remembers the images pulled for tasks across a restart", async () => {
   }
 });
 
-test("marks a task as rejected on an engine error before its start, and as failed on an error during its start", async () => {
+test("on an engine error, marks a task as rejected if the error occurs before the container start, and as failed if it occurs during the start", async () => {
   engine.failNext("create", new EngineError("refused", 'invalid mount config for type "bind"'));
   harness.leader.assign(sampleTask("t1"));
   await harness.start();
@@ -328,7 +328,7 @@ test("writes secrets to memory and configs to disk, for the lifetime of the task
   expect(engine.containers.size).toBe(0);
 });
 
-test("expands a config template that includes a secret, and keeps it in memory", async () => {
+test("expands a config template that includes a secret, and stores the result only in memory", async () => {
   const file = { Name: "key", UID: "0", GID: "0", Mode: 0o400 };
   const task = taskWith("t1", {
     Secrets: [{ File: file, SecretID: "s1", SecretName: "key" }],
@@ -375,7 +375,7 @@ test("removes a network that no task needs", async () => {
   await until("the network is gone", async () => (await engine.networks(label.managed)).length === 0);
 });
 
-test("omits a terminated task from the data plane, even after a restart, because its address may be reused", async () => {
+test("omits a terminated task from the data plane, even after a worker restart, because the task's address may be reused", async () => {
   harness.leader.assign(sampleTask("t1"));
   const first = await harness.start();
   await harness.untilState("t1", "running");

@@ -28,9 +28,9 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
 }
 
 /**
- * Older Skein versions created networks as attachable, and that flag cannot be changed, so such a network is removed
- * and recreated. Returns whether the network was removed. The network is kept while any container refers to it, because
- * a stopped container cannot start after its network's ID has changed.
+ * Removes the network if it is attachable, so that it can be recreated, and returns whether it was removed. Older Skein
+ * versions created attachable networks, and that flag cannot be changed. The network is kept while any container refers
+ * to it, because a stopped container cannot start after its network's ID has changed.
  */
 async function removeIfAttachable(http: DockerHttp, found: NetworkResponse, ownerLabel: string): Promise<boolean> {
   if (found.Attachable !== true || found.Labels?.[ownerLabel] === undefined) return false;
@@ -52,8 +52,8 @@ function isPredefined({ name, driver }: EngineNetwork): boolean {
 }
 
 /**
- * Inspects the network with exactly this name. The name in the response is checked because, if no network has the name,
- * the engine treats a name such as "db" as an ID prefix.
+ * Inspects the network with exactly this name. If no network has the name, the engine treats a name such as "db" as an
+ * ID prefix and may return another network. The name in the response is therefore checked.
  */
 async function inspect(http: DockerHttp, name: string): Promise<NetworkResponse | undefined> {
   try {

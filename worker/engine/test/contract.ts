@@ -152,7 +152,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect((await untilState(id, "exited")).exitCode).toBe(137);
     });
 
-    test("tolerates remove, signal and inspect of a removed container", async () => {
+    test("does not fail when removing, signaling or inspecting a container that no longer exists", async () => {
       const id = await createAndStart();
       await fixture.engine.remove(id); // Force-removes the running container.
       await fixture.engine.remove(id);

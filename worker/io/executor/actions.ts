@@ -135,8 +135,8 @@ export class ContainerActions {
   }
 
   /**
-   * Reconnects a task that has no overlay network to the gateway network, if `openPorts` connected it earlier but that
-   * network is no longer in `connected`.
+   * For a task without an overlay network, restores the gateway network connection that `openPorts` added, if that
+   * network is missing from `connected`.
    */
   async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
     const { dataplane, assignments } = this.#options;

@@ -58,7 +58,7 @@ test("keeps the task running and the node ready when inspecting a container time
   expect(harness.leader.statesOf("t1")).toEqual(["running"]);
 });
 
-test("can still stop other tasks, and recover after a restart, while some container starts hang", async () => {
+test("while some container starts hang, still stops other tasks and recovers from a worker restart", async () => {
   harness.leader.assign(sampleTask("t0"));
   const first = await harness.start();
   await harness.untilState("t0", "running");
@@ -146,7 +146,7 @@ test("logs a repeated cleanup failure only once", async () => {
   expect(harness.warnings.filter((text) => text.startsWith("cleanup"))).toEqual(["cleanup failed: database is locked"]);
 });
 
-test("reports a task as running while other starts hang", async () => {
+test("reports a task as running while the container starts of other tasks hang", async () => {
   engine.startsHang = true;
   const start = vi.spyOn(engine, "start");
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));

@@ -108,8 +108,8 @@ export class Executor {
     const { clock, signal } = this.#options;
     if (!this.#open || signal.aborted) return;
     if (record.abortController !== undefined) {
-      // If the task is no longer desired, abort its current action. A pull is canceled immediately, and a start is
-      // abandoned if it has been pending for a long time. The engine may still complete that start.
+      // If the task is no longer desired, abort its current action. An image pull is canceled immediately. A container
+      // start is abandoned only if it has been pending for a long time, and the engine may still complete that start.
       if (record.context.isUnassigned || isShuttingDown(record.context.item))
         record.abortController.abort(new Error("the task is no longer desired"));
       return;

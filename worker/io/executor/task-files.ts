@@ -43,8 +43,8 @@ export class TaskFiles {
 
   /**
    * Writes the secrets and configs that the task references. Throws NOT_FOUND if one of them has not been assigned yet,
-   * and INVALID for a bad template. `root` is the host UID and GID of the container's root user, and is added to each
-   * file's owner ids.
+   * and INVALID for a bad template. `root` holds the host UID and GID of the container's root user. They are added as
+   * offsets to each file's UID and GID.
    */
   async write(
     task: TaskItem,

@@ -127,9 +127,9 @@ export class TaskRecord {
   }
 
   /**
-   * Inspects the container, and handles containers that the engine lists but cannot inspect. A container that was
-   * damaged by a power loss is treated as exited unless it is running. For a container that is blocked, for example on
-   * an unreachable volume server, the request times out.
+   * Inspects the container, and handles two cases in which the engine lists a container but cannot inspect it. If a
+   * power loss damaged the container, it is treated as exited unless it is running. If the container is blocked, for
+   * example on an unreachable volume server, the request times out.
    */
   async #inspect(id: string, engine: Engine, log: Log): Promise<ContainerStatus | undefined> {
     try {

@@ -126,8 +126,8 @@ export class ContainerWatcher {
       log("warn", isUnavailable ? "Docker Engine is unavailable" : "unexpected response from Docker Engine", {
         reason,
       });
-    // Do not report the engine as unavailable on the first failure, because the long silence may only mean that the
-    // host was suspended.
+    // Do not report the engine as unavailable on the first failure. A long time since the engine's last response may
+    // only mean that the host was suspended.
     else if (clock.monotonic() - this.#lastResponseAt >= engineDownMs) target.onLost(reason);
   }
 

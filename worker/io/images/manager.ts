@@ -150,7 +150,8 @@ export class ImageManager {
       });
     } catch (error) {
       if (signal.aborted) throw error;
-      // Ping the engine, which throws if the engine itself is unavailable instead of the registry.
+      // Ping the engine to find out whether the engine or the registry is unavailable. The ping throws if it is the
+      // engine.
       if (isEngineError(error, "away")) await this.#engine.ping();
       if (!isLocalBuild) {
         this.#recordCheck(task, true);

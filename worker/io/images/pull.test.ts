@@ -98,7 +98,7 @@ describe("when the image is not on the node", () => {
     expect(task.statuses.at(-1)?.warning).toBe(`restarted the pull of ${image}: no progress for 5m`);
   });
 
-  test("pulls no image from a registry during the backoff after an HTTP 429", async () => {
+  test("does not pull any image from a registry while backing off after that registry returned HTTP 429", async () => {
     const task = await startTask();
     engine.pulls[0]?.fail(rateLimit);
     await pass();

@@ -199,7 +199,7 @@ test.each([
   },
 );
 
-test("lets a container with NET_ADMIN change its address and routes, but not remove its interface", async () => {
+test("allows a container with NET_ADMIN to change its address and routes, but fails the task if the container removes its interface", async () => {
   const { engine, check, change } = await startMonitor({ attachments: [blue] });
   engine.network = { ...engine.network, isSelfManaged: true };
   const tunnel = { ...eth0, name: "wg0", kind: "wireguard", addresses: ["192.0.2.1"] };

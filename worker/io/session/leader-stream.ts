@@ -107,8 +107,8 @@ export class LeaderStream {
   }
 
   /**
-   * The time window over which workers spread their reconnects after losing this leader. Read it after the stream has
-   * ended. It is 0 if this worker closed the session.
+   * The time window over which workers spread their reconnects after losing this leader. Read this value after the
+   * stream has ended. The value is 0 if this worker closed the session.
    */
   get spreadMs(): number {
     return this.#spreadMs;

@@ -150,7 +150,7 @@ test("closes the session when the leader stops responding", async () => {
   await until("another session", () => harness.leader.sessions > 1);
 });
 
-test("runs periodic work at the same wakeups as heartbeats", async () => {
+test("schedules periodic work to coincide with heartbeats, so that it causes no extra wakeups", async () => {
   vi.mocked(finishDueWaits).mockClear();
   harness.leader.heartbeatMs = 50;
   await harness.start();
@@ -158,7 +158,7 @@ test("runs periodic work at the same wakeups as heartbeats", async () => {
   expect(vi.mocked(finishDueWaits).mock.calls.length).toBeGreaterThanOrEqual(3);
 });
 
-test.each([1, 2])("reports a running task while %i other starts hang", async (others) => {
+test.each([1, 2])("reports a task as running while the container starts of %i other tasks hang", async (others) => {
   const { promise: held, resolve: release } = Promise.withResolvers<void>();
   const start = engine.start.bind(engine);
   const starts = vi.spyOn(engine, "start").mockImplementation(async (id) => {
@@ -280,7 +280,7 @@ test.each([
   expect(harness.leader.leaveReasons).toEqual([farewell]);
 });
 
-test("does not announce a restart to the leader when the engine stopped first, because the host may be shutting down", async () => {
+test("when the engine stopped before the worker, does not announce a restart to the leader, because the host may be shutting down", async () => {
   const worker = await harness.start();
   await until("a session", () => worker.leader() !== undefined);
   engine.setUnavailable(true);
@@ -306,7 +306,7 @@ test("reports a missing engine at startup, and opens a session once the engine i
   expect(harness.leader.sessions).toBe(2);
 });
 
-test("keeps its session with a slow leader while it tries to connect to other managers", async () => {
+test("keeps the session with a slow leader open while trying to connect to other managers", async () => {
   const follower = await harness.startLeader();
   follower.redirect = { to: harness.leader.address };
   harness.leader.heartbeatMs = 1_000;
@@ -340,7 +340,7 @@ test("reuses one connection for repeated session attempts while there is no lead
   await proxy.close();
 });
 
-test("removes the containers of unknown tasks after it receives the complete assignments, and keeps containers that it does not manage", async () => {
+test("after receiving the complete assignments, removes the containers of unknown tasks but keeps containers that Skein does not manage", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -446,7 +446,7 @@ test("streams logs on request, and stops when the request is canceled", async ()
   expect(harness.leader.chunks.at(-1)).toEqual({ id: "l2", lines: [] });
 });
 
-test("does not change the data plane before the leader sends assignments if there is no saved state", async () => {
+test("without saved state, does not change the data plane until the leader sends assignments", async () => {
   const worker = await harness.start([]);
   await worker.stop();
   expect(engine.calls).toEqual([]);

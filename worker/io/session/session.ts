@@ -99,7 +99,7 @@ export class Session {
   #sentDescription = "";
   /** The kinds of report flush that currently have a timer. */
   readonly #flushes = new Set<Flush>();
-  /** The reconnect time window that the leader of the lost session had set. */
+  /** The time window for spreading reconnects, as set by the previous session's leader. */
   #spreadMs = 0;
   /**
    * Set while this node cannot run tasks. It then has no session, and contacts the leader only to report the reason.

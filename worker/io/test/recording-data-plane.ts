@@ -21,7 +21,7 @@ export const sampleNetwork: EngineNetwork = {
  */
 export class RecordingDataPlane implements DataPlane {
   network: EngineNetwork | undefined;
-  /** The network that every task is attached to second, after `network`. */
+  /** The second network that every task is attached to. The first is `network`. */
   gateway: EngineNetwork | undefined;
   #isBroken = false;
   #onApplied: () => void = () => undefined;

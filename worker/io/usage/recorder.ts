@@ -26,13 +26,13 @@ export interface RecorderOptions {
 }
 
 /**
- * How often the history is saved, in minutes. A crash loses at most this much local history, which the leader's copy
- * still has.
+ * How often the history is saved, in minutes. A crash loses at most this much local history, and the leader still has a
+ * copy of the lost part.
  */
 const saveMinutes = 30;
 /**
- * Current usage is the average since the previous request if that request's age is within this range. If the previous
- * request is older, usage is measured over the next second.
+ * If the time since the previous usage request is within this range, current usage is the average over that time. If
+ * more time has passed, usage is measured over the next second.
  */
 const currentMs = { least: 1_000, most: 20_000 } as const;
 

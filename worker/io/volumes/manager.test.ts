@@ -131,7 +131,7 @@ test("rejects a task without creating its volume when the task was scheduled for
   await harness.untilState("t2", "running");
 });
 
-test("rejects a task while its volume is used by a container from before the host rejoined the swarm", async () => {
+test("rejects a task while its volume is still used by a container that was started before the host rejoined the swarm", async () => {
   const volumeStoreId = await engine.volumeStore.id();
   harness.leader.assign(mounting("t1", undefined, { volumeStoreId }));
   await harness.untilState("t1", "running");
