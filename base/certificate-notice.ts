@@ -1,5 +1,5 @@
 /**
- * The issuer organization of a placeholder API certificate, which a node serves while it has no trusted certificate.
- * The issuer's common name then explains why the trusted certificate is missing.
+ * The issuer organization of the placeholder API certificate. A node serves the placeholder while it has no trusted
+ * certificate. The placeholder's issuer common name explains why the trusted certificate is missing.
  */
 export const noticeOrganization = "skein-notice";

@@ -37,10 +37,7 @@ export const limits = {
    * these networks.
    */
   serviceNetworkBytesMax: 2 * 1024 * 1024,
-  /**
-   * Upper limit for this product: the JSON size of a service's ports and network attachments, times its number of
-   * tasks.
-   */
+  /** Maximum JSON size of a service's ports and network attachments, multiplied by the service's number of tasks. */
   serviceEndpointBytesMax: 32 * 1024 * 1024,
   /** Maximum number of finished tasks that one planning cycle deletes per service. */
   taskDeletionsPerCycleMax: 20_000,
@@ -215,13 +212,13 @@ export const times = {
    */
   heartbeatMsPerNode: 1,
   /**
-   * After a leader failure, workers spread their reconnects over this value times the number of nodes. A manager needs
-   * about this long to accept one worker.
+   * After a leader failure, workers reconnect at different times within a window. The window is this value times the
+   * number of nodes, because a manager needs about this long to accept one worker.
    */
   spreadMsPerNode: 3,
   /**
-   * Each node beyond the first thousand spreads the reconnects over this much more time, because a manager cannot
-   * handle a longer queue of waiting connections.
+   * Each node beyond the first thousand adds this much extra time to the reconnect window, because a manager can handle
+   * only a limited queue of waiting connections.
    */
   spreadMsPerExtraNode: 9,
   /** Number of missed heartbeats after which a node is marked down. */
@@ -235,7 +232,7 @@ export const times = {
   leaderlessBackoffAfterMs: 5_000,
   /**
    * When the cluster has had no leader for a long time, the new leader multiplies the reconnect grace period by this
-   * factor, to cover one failed connection attempt and its backoff.
+   * factor. The longer period gives a node time for one failed connection attempt and the backoff that follows.
    */
   lateLeaderGraceFactor: 4,
   /** While nodes keep reconnecting, a new leader extends the reconnect grace period by up to this factor. */

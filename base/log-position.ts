@@ -72,7 +72,7 @@ export function formatSince(nanos: bigint): string {
 
 /** Drops the part of a resumed log that the reader has already received. */
 export class ReplayFilter {
-  /** The streams whose replay has not yet reached the reader's position. */
+  /** The streams (stdout, stderr) that are still repeating lines that the reader has already received. */
   readonly #pending = new Map<TimedLine["stream"], { readonly nanos: bigint; bytes: number }>();
 
   constructor(position: LogPosition) {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CoalescedJob } from "./coalesced-job.ts";
 
-test("never overlaps runs, and resolves a request only after a run that started later than the request", async () => {
+test("never runs the job twice at once, and resolves each request only after a run that started after the request", async () => {
   let running = 0;
   let started = 0;
   let maxRunning = 0;
@@ -25,7 +25,7 @@ test("never overlaps runs, and resolves a request only after a run that started 
   expect(running).toBe(0);
 });
 
-test("coalesces all requests during a run into one more run", async () => {
+test("serves all requests that arrive during a run with a single follow-up run", async () => {
   let started = 0;
   let release: () => void = () => undefined;
   const job = new CoalescedJob(() => {
@@ -44,7 +44,7 @@ test("coalesces all requests during a run into one more run", async () => {
   expect(started).toBe(2);
 });
 
-test("rejects only the requests that were waiting for the failed run, and still starts the next run", async () => {
+test("when a run fails, rejects only the requests that were waiting for that run, and still starts the next run", async () => {
   let started = 0;
   const job = new CoalescedJob(async () => {
     started += 1;
@@ -57,7 +57,7 @@ test("rejects only the requests that were waiting for the failed run, and still 
   expect(started).toBe(2);
 });
 
-test("becomes idle when the last requested run has finished, even if it failed", async () => {
+test("becomes idle when the last requested run has finished, even if that run failed", async () => {
   let ended = 0;
   const job = new CoalescedJob(async () => {
     await Promise.resolve();

@@ -1,6 +1,6 @@
 /**
- * How early or late a wait may finish. This is half the default heartbeat period, so that a heartbeat always falls
- * within the allowed range.
+ * How early or late a wait may finish. This is half the default heartbeat period, so there is always a heartbeat close
+ * enough to finish the wait on.
  */
 const slackMs = 500;
 

@@ -8,7 +8,10 @@ import { getErrorMessage } from "../error.ts";
 export interface IdleTimeouts {
   /** The timeout for a ping. */
   readonly pingMs: number;
-  /** The timeout for a container inspection. The engine does not respond at all while the container is busy. */
+  /**
+   * The timeout for inspecting a container. While a container is busy, the engine does not respond to an inspection of
+   * it.
+   */
   readonly inspectMs: number;
   /** The timeout for all other calls. It is longer than any healthy engine needs. */
   readonly callMs: number;

@@ -17,8 +17,8 @@ export function enableWindowScaling(): void {
 
 const windowBytes = { first: 65_535, most: 2 * 1024 * 1024 } as const;
 /**
- * The window is sized to hold the bytes that the link carries in this many milliseconds. This also bounds the queueing
- * delay.
+ * The receive window is sized to hold the bytes that the link carries in this many milliseconds. That size also limits
+ * how long data can wait in the link's queues.
  */
 const windowMs = 500;
 /**

@@ -7,9 +7,9 @@ export type Segment =
   | { readonly kind: "action"; readonly words: readonly Token[] };
 
 /**
- * A token of kind "mark" is punctuation. A field token includes its leading dot, and a variable token includes its
- * dollar sign. Fields that directly follow a closing parenthesis belong to the parenthesis token, because they select
- * from the parenthesized value and are not a separate operand.
+ * One token of an action. The kind "mark" means punctuation. A field token includes its leading dot, and a variable
+ * token includes its dollar sign. In `(…).Name`, the field is part of the closing parenthesis token, because it selects
+ * from the parenthesized value and is not a separate operand.
  */
 export interface Token {
   readonly kind: "string" | "number" | "field" | "variable" | "name" | "mark";

@@ -99,7 +99,7 @@ describe("certificate directory", () => {
     expect([...remote.endpoint.manager.tables.grant.values()]).toMatchObject([{ credential: { kind: "key", digest } }]);
   });
 
-  test("does not overwrite an existing key file, and then keeps the previous grant", async () => {
+  test("when the credential files already exist, fails without changing the files or the previous grant", async () => {
     await runOnManager("access", "grant", "alice", "--role", "view");
     const before = [...remote.endpoint.manager.tables.grant.values()];
     const again = await runOnManager("access", "grant", "alice", "--role", "deploy");
@@ -110,7 +110,7 @@ describe("certificate directory", () => {
     expect(elsewhereToo).toMatchObject({ exitCode: 0, stderr: "there was one before\n" });
   });
 
-  test("contains only the certificates from the --ca file", async () => {
+  test("has a ca.pem with the certificates from the --ca file, but without that file's comments or private key", async () => {
     const grant = ["access", "grant", "alice", "--role", "view", "--ca", "own-ca.pem"];
     expect((await runOnManager(...grant)).stderr).toContain(`no PEM certificate found in ${certDirectory}/own-ca.pem`);
     const certificate = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----";
@@ -144,7 +144,7 @@ describe("docker context", () => {
     expect(await runDockerRemotely({ DOCKER_CONTEXT: "bobs" }, names)).toEqual(seen);
   });
 
-  test("is named in the error when it does not exist", async () => {
+  test("reports the context name in the error when the context does not exist", async () => {
     const outcome = await skein(["--context", "shop", ...names], {
       host: remote.host,
       environment: { HOME: certDirectory },
@@ -153,7 +153,7 @@ describe("docker context", () => {
   });
 });
 
-test("prints only the token on stdout, and docker and skein read it from an environment variable", async () => {
+test("with --token, prints only the token on stdout, and both docker and skein can authenticate with that token", async () => {
   const { stdout, stderr } = await runOnManager("access", "grant", "ci", "--role", "view", "--token");
   expect(stdout).toMatch(/^skein_[0-9a-f]{64}\n$/);
   expect(stderr).toContain("skein swarm ca > ca.pem");

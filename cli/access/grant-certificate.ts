@@ -41,7 +41,7 @@ export async function pipeContext(context: Context, request: GrantRequest, ca: s
 }
 
 /**
- * Generates a certificate and saves it with `write` before submitting the grant, so that a failed write leaves the
+ * Generates a certificate, saves it with `write`, and then submits the grant. In this order, a failed write leaves the
  * previous grant intact. `write` returns an undo function.
  */
 async function grantFiles(

@@ -3,9 +3,9 @@ import { noticeOrganization } from "../../base/certificate-notice.ts";
 const handshakeMs = 5_000;
 
 /**
- * A node that has no trusted certificate presents a certificate whose issuer name explains why. Returns that
- * explanation, or undefined for any other certificate. The connection is unverified, so no credentials or requests are
- * sent.
+ * A node that has no trusted certificate presents a placeholder certificate, with the reason in the issuer name.
+ * Returns that reason, or undefined for any other certificate. The connection is unverified, so no credentials or
+ * requests are sent.
  */
 export function readCertificateNotice({
   host,

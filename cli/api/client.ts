@@ -232,7 +232,7 @@ const agents = new WeakMap<Endpoint, Agent>();
 /** Returns the connection options for a request. */
 function getConnectionOptions(endpoint: Endpoint): Pick<RequestOptions, "agent" | "createConnection" | "protocol"> {
   const { connect, isIP } = process.getBuiltinModule("node:net");
-  // Bypass the agent, whose TLS server name lookup takes as long as the request itself.
+  // Bypass the HTTP agent, because the agent's TLS server name lookup takes as long as the request itself.
   if (endpoint.kind === "unix" || endpoint.tls === undefined) return { createConnection: () => connect(endpoint) };
   const { host, port, tls } = endpoint;
   const protocol = "https:";

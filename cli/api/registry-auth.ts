@@ -43,8 +43,8 @@ async function findCredentials(registry: string, environment: Environment): Prom
   if (fromVariable !== undefined) return fromVariable;
   const file = join(environment["DOCKER_CONFIG"] || join(environment["HOME"] || homedir(), ".docker"), "config.json");
   const config = parseConfig(await readIfPresent(file), file);
-  // An empty helper name in `credHelpers` overrides `credsStore`, and selects the credentials in config.json for that
-  // registry.
+  // If `credHelpers` maps a registry to an empty helper name, `credsStore` is ignored and that registry's credentials
+  // are read from config.json.
   const helper =
     config.credHelpers?.[registry] ?? (config.credsStore || (await detectDefaultStore(config, environment)));
   return helper === "" ? (findInAuths(config, registry, file) ?? {}) : runHelper(helper, registry, environment);

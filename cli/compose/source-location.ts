@@ -32,8 +32,8 @@ export interface Diagnostics {
   readonly warnings: string[];
   readonly budget: ParseBudget;
   /**
-   * The source locations of list items and mapping values, keyed by the parsed object. This works because merging files
-   * does not copy these objects.
+   * The source locations of list items and mapping values, keyed by the parsed object. The keys stay valid after files
+   * are merged, because merging does not copy these objects.
    */
   readonly origins: WeakMap<object, SourceLocation>;
   /** The merged files, in order. */

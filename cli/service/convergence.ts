@@ -135,8 +135,8 @@ function buildSlotView(tasks: readonly Task[], isRestarted: boolean): Omit<SlotV
   const isDone = isFinished && state === "complete";
   if (newest === undefined || !(isAlive || hasFailed || isDone)) return undefined;
   const { Message: message = "", ImageWarning: imageWarning } = newest.Status;
-  // Images are pulled in these two states. The status message just repeats the state's name unless a pull is reporting
-  // progress.
+  // Images are pulled in the "preparing" and "starting" states. If the status message differs from the state's name,
+  // the message is the pull's progress.
   const isPulling = (state === "preparing" || state === "starting") && message !== "" && message !== state;
   return {
     state,

@@ -61,7 +61,10 @@ class LogProgress {
   readonly #startNanos: bigint;
   readonly #positions = new Map<string, LogPosition>();
   #replays = new Map<string, ReplayFilter>();
-  /** After a reconnect, lines before this time are dropped for tasks that have no recorded log position. */
+  /**
+   * Applies to tasks that have no recorded log position. After a reconnect, their lines from before this time are
+   * dropped.
+   */
   #floorNanos = 0n;
 
   constructor(query: Query, startedAtMs: number) {

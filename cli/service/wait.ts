@@ -127,8 +127,8 @@ function createPoller(
 ): () => Promise<readonly Convergence[] | UnavailableError> {
   const ids = targets.map(({ id }) => id);
   const known = new Map<string, Node>();
-  // Managers without a leader delay their responses while they wait for an election, so allow the last response to
-  // arrive slightly after the timeout.
+  // Allow the last response to arrive slightly after the timeout. Managers that have no leader delay their responses
+  // while they wait for an election.
   const deadlineMs = Math.ceil(timeoutMs) + finalResponseGraceMs;
   const deadline = timeoutMs > 0 && deadlineMs < timerMsMax ? AbortSignal.timeout(deadlineMs) : undefined;
   const until = deadline === undefined ? signal : AbortSignal.any([signal, deadline]);

@@ -15,8 +15,8 @@ const attemptsMax = 5;
 
 /**
  * Creates or updates all objects of a stack. Returns undefined if a dependency fails to start. Other clients may deploy
- * or remove the stack concurrently, so this function reuses objects that they create and recreates objects that they
- * remove. The stack ends up either complete or absent.
+ * or remove the stack concurrently. This function reuses objects that those clients create, and recreates objects that
+ * they remove. The stack ends up either complete or absent.
  */
 export async function applyStack(context: Context, request: DeployRequest): Promise<readonly WaitTarget[] | undefined> {
   for (let attempts = 1; ; attempts += 1) {

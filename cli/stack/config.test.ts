@@ -272,7 +272,7 @@ describe("rejects with a source location, before any API request:", () => {
     expect(stderr.trim().split("\n")).toEqual([expect.stringContaining(`compose.yml:${message}`)]);
   });
 
-  test("reports the originating file when several files are merged", async () => {
+  test("when several files are merged, reports each error in the file that contains the invalid value", async () => {
     const files = {
       "compose.yml": "services: { web: { image: a } }",
       "compose.override.yml":

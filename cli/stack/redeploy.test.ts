@@ -52,7 +52,7 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     ["rejected", 1],
     ["complete", 0],
     ["running", 0],
-  ])("after the task state %s, skein stack deploy starts %i runs", async (state, runs) => {
+  ])("when the job's last task is %s, skein stack deploy starts %i new runs", async (state, runs) => {
     await deployUntil("skein", state);
     const plan = await deploy("skein", file(), "--dry-run");
     expect(plan).toContain(
@@ -64,7 +64,7 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
   });
 
   test.runIf(hasDocker).each(["failed:1", "complete", "running"])(
-    "runs again on docker stack deploy after the task state %s, as in Swarm",
+    "when the job's last task is %s, docker stack deploy runs the job again, as in Swarm",
     async (state) => {
       await deployUntil("docker", state);
       await deploy("docker", file());
@@ -72,12 +72,15 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     },
   );
 
-  test.runIf(hasDocker)("shows its spec as the previous spec after docker stack deploy, as in Swarm", async () => {
-    await deployUntil("docker", "complete");
-    await deploy("docker", file());
-    const [{ Spec, PreviousSpec }] = JSON.parse(await run("docker", "service", "inspect", "shop_migrate"));
-    expect(PreviousSpec).toEqual(Spec);
-  });
+  test.runIf(hasDocker)(
+    "has a PreviousSpec equal to its Spec after a second docker stack deploy, as in Swarm",
+    async () => {
+      await deployUntil("docker", "complete");
+      await deploy("docker", file());
+      const [{ Spec, PreviousSpec }] = JSON.parse(await run("docker", "service", "inspect", "shop_migrate"));
+      expect(PreviousSpec).toEqual(Spec);
+    },
+  );
 
   test("does not run again when the request has no rerun parameter, as with older skein clients", async () => {
     await deployUntil("skein", "complete");
@@ -111,7 +114,7 @@ describe("a deploy right after stack rm", () => {
 
   describe.each(["skein", "docker"] as const)("with %s", (client) => {
     test.runIf(client === "skein" || hasDocker).each(networks)(
-      "starts tasks on a network with %s after the old tasks stop",
+      "on a network with %s, starts the new tasks only after the old tasks have stopped",
       async (_, network) => {
         const file = { services: { web: { image: "web:1" } }, networks: { default: network } };
         const states = (): string[] => [...cluster.world.state.tasks()].map(({ status }) => status.state);

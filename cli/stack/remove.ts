@@ -11,8 +11,8 @@ import { compareStrings } from "../text/strings.ts";
 
 const pollMs = 200;
 /**
- * The maximum number of removal rounds. It is lower than the number of deploy attempts, so that a concurrent deploy
- * outlasts the removal and leaves a complete stack.
+ * The maximum number of passes that remove the stack's objects. It is lower than the number of attempts that a deploy
+ * makes. A concurrent deploy therefore finishes last and leaves a complete stack.
  */
 const roundsMax = 3;
 

@@ -79,8 +79,9 @@ export interface FilePreview extends StoredFile {
 }
 
 /**
- * Predicts the result of `storeFile`. Managers never return a secret's content, so this function compares the content
- * by sending an update with the existing labels. That update changes nothing, and is rejected if the content differs.
+ * Predicts the result of `storeFile`. Managers never return a secret's content, so this function cannot compare the
+ * content directly. Instead it sends an update with the file's content and the existing labels. That update changes
+ * nothing, and is rejected if the content differs.
  */
 export async function previewFile(api: Api, kind: Kind, spec: SecretOrConfigSpec): Promise<FilePreview> {
   const versions = await listVersions(api, kind, spec.Name);

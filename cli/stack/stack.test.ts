@@ -150,7 +150,7 @@ describe("secrets and configs", () => {
     expect(await deployed("four")).toEqual(["shop_app.4", ["shop_app.3", "shop_app.4"]]);
   });
 
-  test("are printed with the variable name instead of its value", async () => {
+  test("appear in stack config with the environment variable's name, not its value", async () => {
     write({ "compose.yaml": text, ".env": "TOKEN=hush\nUSER_NAME=me" });
     expect(await readStackConfig()).toMatchObject({
       secrets: { token: { environment: "TOKEN" } },

@@ -44,7 +44,7 @@ test.each([`\${`, `\${}`, `\${1}`, `\${A B}`])("rejects the malformed variable %
 });
 
 test.each(["[{ driver: nvidia, count: 1 }]", "[{ count: 1, capabilities: [compute] }]"])(
-  "implies the capability gpu in gpus: %s",
+  "assumes the gpu capability when it is not listed in gpus: %s",
   async (gpus) => {
     expect(await webService(web(`gpus: ${gpus}`))).toEqual(
       await webService(web("gpus: [{ count: 1, capabilities: [gpu] }]")),

@@ -69,8 +69,8 @@ export const init = command({
 });
 
 /**
- * Lists the fields that the user explicitly set to their default value. The daemon needs this list to tell them apart
- * from omitted flags, for which the docker CLI sends the same values.
+ * Lists the fields that the user explicitly set to their default value. The docker CLI sends default values for omitted
+ * flags too, so without this list the daemon could not distinguish the two cases.
  */
 function getExplicitDefaults(
   autolock: boolean | undefined,

@@ -51,8 +51,8 @@ function createDialect(sanitize: Sanitizer | undefined): Dialect<unknown> {
     countOutput: addCost,
     format: (value, pipe) => formatGoValue(isGeneratedText(pipe) ? value : mapStrings(value, sanitize)),
     callFunction: (name, args) => {
-      // Sanitize the arguments of a string function instead of its result, because the newlines and tabs that the
-      // function adds must reach the output.
+      // For a string function, sanitize the arguments instead of the result. Sanitizing the result would also escape
+      // the newlines and tabs that the function itself adds.
       const values = args.map(({ value, isLiteral }) =>
         isLiteral || !isStringFunction(name) ? value : mapStrings(value, sanitize),
       );

@@ -5,8 +5,9 @@ import { type Stub, startStub } from "./stub.ts";
 import type { Row } from "./stub-state.ts";
 
 /*
- * Text from nodes, containers and other users is untrusted. These tests add characters to every response string that
- * would set the terminal title, move the cursor, reverse the text direction and start a new line.
+ * Text from nodes, containers and other users is untrusted. These tests append malicious control characters to every
+ * response string. If printed unescaped, they would set the terminal title, move the cursor, reverse the text direction
+ * and start a new line.
  */
 
 const hostile = `\u001b]0;owned\u0007\u001b[2J\u009b1A\u007f\u202e\u2066\r\nfalse\tline`;
@@ -77,7 +78,7 @@ describe("escapes control characters and newlines from responses in every comman
   });
 });
 
-test("moves the cursor only with its own sequences when redrawing progress", async () => {
+test("when redrawing progress, prints the CLI's own cursor movements but no control characters from responses", async () => {
   stub.transformString = (text) => text + hostile;
   const args = ["service", "scale", "--timeout", "1s", "web=2"];
   const { stdout } = await skein(args, { host: stub.host, isInteractive: true });

@@ -41,8 +41,8 @@ const unrecorded = {
 };
 
 /**
- * Recording every flag detects unimplemented flags, because docker's recorded request would then have a field that
- * Skein's request lacks.
+ * Every flag must appear in a recorded command line, so that an unimplemented flag is detected: docker's recorded
+ * request would have a field that Skein's request lacks.
  */
 test.each([
   ["create", createFlags],

@@ -49,7 +49,7 @@ test("decodes the same frames regardless of chunk boundaries", () => {
   );
 });
 
-test("keeps the last value of a duplicate environment variable, at the position of that last value", () => {
+test("when an environment variable is set twice, keeps only the last entry, in that entry's position", () => {
   const line = fc
     .tuple(fc.constantFrom("A", "B", "C"), fc.constantFrom("", "=", "=1", "=2"))
     .map((parts) => parts.join(""));

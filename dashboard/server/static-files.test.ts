@@ -8,8 +8,8 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { createStaticHandler } from "./static-files.ts";
 
 /*
- * On the remote API port, these files are served without authentication, so no request for them must be able to harm
- * skeind.
+ * On the remote API port, these files are served without authentication. A request for them must therefore never be
+ * able to harm skeind.
  */
 
 let directory: string;

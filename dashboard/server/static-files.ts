@@ -51,8 +51,8 @@ interface StaticFile {
 }
 
 /**
- * Serves the directory's files from memory, because there are few of them and an upgrade replaces them on disk while
- * the process runs. Any other path gets index.html for client-side routing.
+ * Serves the directory's files from memory. There are only a few files, and an upgrade replaces them on disk while the
+ * process is running. Any other path gets index.html for client-side routing.
  */
 export function createStaticHandler(directory: string): StaticHandler {
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());

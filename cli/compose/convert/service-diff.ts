@@ -60,8 +60,8 @@ function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
   // Any change reruns a job, unless the job is scheduled.
   if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
   if (hasSameTasks(before, after)) return false;
-  // The stored image digest is kept only if nothing else in the task spec changes. Otherwise the image is unpinned,
-  // which restarts the tasks.
+  // Returns true if the deploy unpins the image or changes a container setting. A deploy keeps the stored image digest
+  // only if nothing else in the task spec changes.
   return isUnpinned(before, after) || !hasSameTasks(toContainerSettings(before), toContainerSettings(after));
 }
 
@@ -76,8 +76,8 @@ function toContainerSettings(spec: ServiceSpec): ServiceSpec {
 }
 
 /**
- * Normalizes the spec so that a diff against `other` omits changes that have no effect, and omits the image label,
- * which only repeats an image change.
+ * Normalizes the spec for a diff against `other`. Hides changes that have no effect. Also hides the image label, which
+ * would report an image change a second time.
  */
 function normalizeForDiff(spec: ServiceSpec, other: ServiceSpec): ServiceSpec {
   const { TaskTemplate, EndpointSpec } = hasSameTasks(spec, other) ? other : spec;

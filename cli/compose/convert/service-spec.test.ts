@@ -58,7 +58,7 @@ test("attaches to the host network and creates no stack network when network_mod
   expect(planStack("shop", loaded("services: { a: { image: a, network_mode: none } }"), () => "").networks).toEqual([]);
 });
 
-test("publishes ports only on the host address that all of them specify", () => {
+test("restricts published ports to a host address only when every port specifies that address", () => {
   const answered = (ports: string) => buildSpec(`ports: [${ports}]`).Labels["skein.publish-on"];
   expect(answered('"127.0.0.1:80:80", { target: 81, host_ip: 127.0.0.1 }')).toBe("127.0.0.1");
   expect(answered('"127.0.0.1:80:80", "81:81"')).toBeUndefined();

@@ -48,7 +48,8 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   const found = from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
   const inherited = { services: { [name]: resolveService(found, baseName, from, chain) } };
   consumeBudget(location.source.budget, copyCost * estimateLineCount(inherited.services[name] ?? {}));
-  // An !override or !reset tag on the whole service applies to earlier files, not to the extended service.
+  // An !override or !reset tag on the whole service discards the service's definition in earlier files. It does not
+  // discard the values inherited through `extends`.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
   return removeDuplicates(mergeService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, local));
 }

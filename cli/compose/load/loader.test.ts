@@ -25,7 +25,7 @@ function problems(text: string, variables: Readonly<Record<string, string>> = {}
 
 const web = (lines: string): string => `services:\n  web:\n    image: nginx\n${lines.replace(/^/gm, "    ")}\n`;
 
-test("flattens x-skein to dotted names and merges it key by key, while ignoring other x- keys", () => {
+test("flattens nested x-skein keys to dotted names, merges them across files, and ignores other x- keys", () => {
   const base = web("x-skein: { restart: { max-delay: 2m, backoff: off }, on-lost: fence }\nx-other: [1]");
   const over = web("x-skein: { restart.max-delay: 1m, min-available: 2 }");
   const labels = { "restart.max-delay": "1m", "restart.backoff": "off", "on-lost": "fence", "min-available": "2" };
@@ -138,7 +138,7 @@ describe("files referenced by a service", () => {
     expect(() => service("env_file: [b.env, { path: no.env }]")).toThrow("web.env_file[1]: no.env: no such file");
   });
 
-  test("env_file: keeps quotes, and warns that docker compose would remove them unless `format` is set", () => {
+  test("env_file: keeps quotes in values and, unless `format` is set, warns that docker compose would remove them", () => {
     expect(load([web("env_file: a.env")], {}, { readText }).warnings).toEqual([
       "compose.yml:4:5 services.web.env_file: a.env: the value of A is used literally, including any quotes, comments and dollar signs, unlike in docker compose; set format: raw if this is intended",
     ]);
@@ -290,7 +290,7 @@ describe("YAML tags in a later file", () => {
     });
   });
 
-  test("apply to whole services and to inherited values", () => {
+  test("can remove a whole service, and can replace or remove values inherited through extends", () => {
     const text = `services:
       base: { image: nginx, dns: [1.1.1.1], hostname: a }
       web: { extends: base, dns: !override [2.2.2.2], hostname: !reset null }`;
@@ -304,6 +304,6 @@ test("prefers a later file's env_file over an earlier file's environment, as doc
   expect(compose.services?.["web"]?.environment).toEqual({ FILE: "/stack/a.env", FROM_FILE: "1", B: "2" });
 });
 
-test("names the second file in an error that comes from it", () => {
+test("reports the second file's name when the error is in the second file", () => {
   expect(() => load([web(""), "services: { web: { portz: [] } }"])).toThrow(/^over1.yml:1:20 services.web.portz/);
 });

@@ -97,8 +97,8 @@ function omitUndefined<Fields extends object>(
 }
 
 /**
- * Removes the values that a later file tags with !override or !reset from `earlier`, the merged result of the earlier
- * files.
+ * `earlier` is the merged result of the earlier files. Removes from it the values that a later file tags with !override
+ * or !reset.
  */
 export function withoutReplaced(earlier: Compose, replaced: readonly Path[]): Compose {
   const kept = replaced.map((path) =>

@@ -5,7 +5,10 @@ import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
 
 const depthMax = 100;
 const entriesMax = 10_000;
-/** The parse budget that each value consumes, in characters. It accounts for the later processing of the value. */
+/**
+ * The parse budget that each value consumes, in characters. This cost represents the work of processing the value after
+ * parsing.
+ */
 const valueCost = 100;
 
 interface ConversionContext {

@@ -109,7 +109,7 @@ describe("extends", () => {
 describe("include", () => {
   const db = `services: { db: { image: "postgres:$TAG", volumes: [./data:/data], hostname: $SHELL } }\nnetworks: { back: }`;
 
-  test("loads an included file with its own directory and .env file, and lets the shell's variables override that .env file", () => {
+  test("resolves an included file against its own directory and .env file, with shell variables taking precedence over .env", () => {
     const files = {
       "main.yml": "include: [db/compose.yml]\nservices: { web: { image: nginx, networks: [back] } }",
       "db/compose.yml": db,
@@ -142,7 +142,7 @@ describe("include", () => {
     expect(loadServices(files)).toEqual({ db: { image: "postgres:b", hostname: "shell", init: true, volumes } });
   });
 
-  test("lets a later -c file override what an earlier file includes", () => {
+  test("lets a later -c file override definitions that an earlier file pulls in with include", () => {
     const files = {
       "main.yml": "include: [db.yml]",
       "db.yml": "services: { db: { image: postgres } }",
@@ -151,7 +151,7 @@ describe("include", () => {
     expect(loadServices(files, "over.yml")).toEqual({ db: { image: "postgres", hostname: "x" } });
   });
 
-  test("warns and prefers the including file's object when two different objects have the same name", () => {
+  test("when the including and included files define the same name differently, warns and uses the including file's definition", () => {
     const files = {
       "main.yml": "include: [a.yml, b.yml]\nservices: { web: { image: mine } }",
       "a.yml": "include: [b.yml]\nservices: { web: { image: theirs } }",

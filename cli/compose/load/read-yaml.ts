@@ -59,7 +59,7 @@ function parseYamlDocument(
 ): Document {
   const { stackTraceLimit } = Error;
   try {
-    Error.stackTraceLimit = 0; // Some inputs produce one error per character, and capturing their stack traces takes minutes.
+    Error.stackTraceLimit = 0; // Disable stack traces, because some inputs produce one error per character, and capturing that many traces takes minutes.
     const document = parseDocument(text, {
       lineCounter: lines,
       merge: true,

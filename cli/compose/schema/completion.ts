@@ -3,8 +3,8 @@ import { compose } from "./compose-file.ts";
 import { ignoredKeys } from "./keys.ts";
 
 /**
- * Returns the keys or enum values allowed at this path. They are collected by running the schema on a file that
- * contains only this path, so there is no second list to maintain.
+ * Returns the keys or enum values allowed at this path. To find them, it builds a minimal document that has just this
+ * path and runs the schema on it. That avoids maintaining a second list of keys.
  */
 export function getCompletions(path: Path, kind: "key" | "value"): readonly string[] {
   const found = new Set<string>();

@@ -50,9 +50,9 @@ const fileLines: Parser<readonly string[]> = (value, location) => {
 };
 
 /**
- * Splits an env file into its single-line entries, which are read literally, and its multi-line values, which follow
- * docker compose's rules. Read literally, each line of a multi-line value would become a separate variable. Both parts
- * keep their line numbers for error messages.
+ * Splits an env file into single-line entries and multi-line values. Single-line entries are read literally. Multi-line
+ * values follow docker compose's rules, because a literal read would turn each of their lines into a separate variable.
+ * Both parts keep their line numbers for error messages.
  */
 function splitMultilineValues(content: string): { readonly singleLine: string; readonly multiLine: string } {
   const singleLine = content.split(/\r\n?|\n/);

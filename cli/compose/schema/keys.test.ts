@@ -58,8 +58,8 @@ const page = readFileSync(new URL("../../../docs/reference/compose.md", import.m
 test.each(everyKey)("%s: %s behaves as documented in docs/reference/compose.md", (section, key, values) => {
   const rows = parseTableRows(titles[section] ?? "");
   const outcomes = new Set(values.map((value) => getOutcome(section, key, value)));
-  // Ignore "no effect" if the key has another outcome, because some forms never have an effect, such as `command:`
-  // without a value.
+  // Some forms of a key never have an effect, such as `command:` without a value. So ignore the "no effect" outcome if
+  // another form of the key has a different outcome.
   if (outcomes.size > 1) outcomes.delete("no effect");
   expect([...outcomes]).toEqual([rows.get(findRow(key, rows) ?? "")]);
 });

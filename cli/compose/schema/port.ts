@@ -68,9 +68,10 @@ function parseHostIp(input: string, location: SourceLocation): string | undefine
 type LocatePort = (port: Port) => SourceLocation;
 
 /**
- * Returns the ports that can be published as the file specifies. All ports of a service share the same host addresses,
- * so a port that is restricted to fewer addresses is dropped rather than exposed more widely. If a port is also
- * published on all addresses, its address-specific entries are redundant.
+ * Returns the ports that can be published as the file specifies. All ports of a service must use the same host
+ * addresses. A port that is restricted to fewer addresses is therefore dropped, so that it is not exposed more widely
+ * than intended. If a port is listed both for all addresses and for one address, the entry for one address is
+ * redundant.
  */
 export function selectPublishablePorts(all: readonly Port[], locate: LocatePort): readonly Port[] {
   const unrestricted = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));
@@ -83,8 +84,8 @@ export function selectPublishablePorts(all: readonly Port[], locate: LocatePort)
 }
 
 /**
- * Selects a subset of ports that share the same host addresses. If the addresses differ, drops the IPv6 ports and then
- * the loopback ports, which are reachable only from the node and are usually for debugging.
+ * Selects a subset of ports that share the same host addresses. If the addresses differ, first drops the IPv6 ports. If
+ * they still differ, drops the loopback ports, which are reachable only from the node and are usually for debugging.
  */
 function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): readonly Port[] {
   if (haveSameAddresses(ports)) return ports;

@@ -101,7 +101,8 @@ export function buildDocumentWithKey(section: string, key: string, value: unknow
     top: key === "volumes" ? { volumes: ["data:/d"] } : undefined,
   }[section];
   const document = used === undefined ? base : withValueAt(base, ["services", "web"], { image: "a", ...used });
-  // Start from an empty object when the key sets the content, because a secret or config can have only one source.
+  // If the tested key provides the content of a secret or config, start from an empty definition, because only one
+  // content source is allowed.
   const local =
     /^(?:external|environment|content|file)/.test(key) && /^(?:secrets|configs)/.test(section)
       ? {}

@@ -317,7 +317,7 @@ configs.app:
   name: [a]
   template_driver: [golang]
 
-# The fields that a list item or mapping must have so that a tested key inside it has an effect.
+# Fields that must be present in the enclosing list item or mapping. Without them, the tested key would have no effect.
 within:
   depends_on.gone: {}
   include[]: { path: more.yml }

@@ -18,8 +18,8 @@ export function updateGenericResources(
 }
 
 /**
- * Adds a request for a generic resource. A count (gpu=2) replaces all requests of its kind. A named resource
- * (gpu=UUID1) replaces a count of its kind, but is added to other named resources.
+ * Adds a request for a generic resource. A count (gpu=2) replaces all requests of the same kind. A named resource
+ * (gpu=UUID1) replaces a count of the same kind, but keeps other named resources.
  */
 function addGenericResource(before: readonly GenericResource[], item: GenericResource): readonly GenericResource[] {
   const name = item.NamedResourceSpec?.Value;

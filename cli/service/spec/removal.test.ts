@@ -218,7 +218,7 @@ describe("removing and adding the same item in one command", () => {
     });
   });
 
-  test("accepts removing and adding a resource that the service did not have before", async () => {
+  test("accepts --generic-resource-rm for a missing resource when the same command adds that resource", async () => {
     await run("update", "--generic-resource-rm", "gpu", "web");
     expect(await change("--generic-resource-rm", "gpu", "--generic-resource-add", "gpu=3")).toMatchObject({
       exitCode: 0,
@@ -227,7 +227,7 @@ describe("removing and adding the same item in one command", () => {
   });
 });
 
-test("keeps named resources of one kind when another limit changes", async () => {
+test("keeps several named GPUs in the reservation when an unrelated limit is updated", async () => {
   const [id, row = {}] = [...stub.state.services][0] ?? [""];
   const GenericResources = ["one", "two"].map((Value) => ({ NamedResourceSpec: { Kind: "gpu", Value } }));
   const spec = getCurrentSpec();

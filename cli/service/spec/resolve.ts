@@ -23,8 +23,8 @@ export async function resolveNetworkIds(
 }
 
 /**
- * Resolves the --network-rm values to IDs. As in the docker CLI, a nonexistent network is an error, but a network that
- * the service is not attached to is not.
+ * Resolves the --network-rm values to IDs. As in the docker CLI, a nonexistent network is an error. It is not an error
+ * if the network exists but the service is not attached to it.
  */
 export async function resolveRemovedNetworks(
   api: Api,

@@ -238,8 +238,8 @@ function updateFileReferences(
 }
 
 /**
- * The minimum length for matching by ID prefix, which is the length of a truncated ID. A shorter string could be the
- * name of an object that was already removed.
+ * The minimum length of a value that is matched as an ID prefix. This is the length of a truncated ID. A shorter value
+ * could be the name of an object that was already removed.
  */
 const idLengthMin = 12;
 

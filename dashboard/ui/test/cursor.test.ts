@@ -10,6 +10,6 @@ test.each([
   ["a:\n  ports:\n  - target: 80\n  ima", "key", ["a"]],
   ["a:\n  - bind:\n      pro", "key", ["a", 0, "bind"]],
   ["a:\n  # comm", undefined, undefined],
-])("places the cursor after %j at a %s of %j", (text, kind, path) => {
+])("after typing %j, detects that the cursor is on a %s at path %j", (text, kind, path) => {
   expect([getCursorContext(text)?.kind, getCursorContext(text)?.path]).toEqual([kind, path]);
 });

@@ -83,7 +83,7 @@ test("redraws a chart in the theme that the user selects", async () => {
   await page.evaluate(() => localStorage.removeItem("theme"));
 });
 
-test("shows why a task exited in its events, as escaped text", async () => {
+test("shows a task's exit reason in the task's event list, as escaped text", async () => {
   const after = (seconds: number): string => new Date(sample.at + seconds * 1_000).toISOString();
   const Health = { Log: [{ End: after(3), ExitCode: 1, Output: "<b>refused</b>" }] };
   const State = { StartedAt: after(2), FinishedAt: after(4), ExitCode: 137, OOMKilled: true, Health };

@@ -22,7 +22,8 @@ export function getCursorContext(text: string): Cursor | undefined {
       path.unshift(name);
       column = indent.length + dash.length;
     }
-    // Count a dash as one column deeper, because it may be aligned with its parent key.
+    // Treat a list item's dash as one column deeper than it is, because YAML allows the dash at the same indentation as
+    // the parent key.
     if (dash !== "" && indent.length + 1 < column) {
       path.unshift(0);
       column = indent.length + 1;

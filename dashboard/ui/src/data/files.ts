@@ -184,7 +184,8 @@ async function* iterateStream<Item>(stream: ReadableStream<Item> | null | undefi
   try {
     for (let step = await reader.read(); !step.done; step = await reader.read()) yield step.value;
   } finally {
-    // Cancelling fails only if the stream has failed, and the reader has then already received that error.
+    // Ignore a failure to cancel. It happens only if the stream has already failed, and the reader has received that
+    // error.
     reader.cancel().catch(() => undefined);
   }
 }

@@ -14,7 +14,7 @@ const movesShownMax = 30;
 /** Shows the tasks that remain on a draining node, and the moved tasks that are not running yet. */
 export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode {
   const cluster = useCluster();
-  // A drained node gets no new tasks, so one request is enough.
+  // A draining node gets no new tasks, so its task list needs to be fetched only once.
   const { data } = useFetch<readonly Task[]>(withFilters("/tasks", { node: node.id }));
   // Show nothing to a user who is restricted to some stacks. That user cannot see all tasks, so the node would appear
   // empty too early.

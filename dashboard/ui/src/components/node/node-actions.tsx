@@ -40,8 +40,8 @@ export function NodeActions({ node }: { readonly node: LiveNode }): ReactNode {
 }
 
 /**
- * Returns the node's name for a CLI command. Uses the ID for a node that is down, because its hostname may refer to a
- * newer entry of the same host.
+ * Returns the node's name for a CLI command. Uses the ID for a node that is down, because the host may have rejoined as
+ * a new node with the same hostname.
  */
 function formatNodeArgument({ id, name, state }: LiveNode): string {
   return state === "down" ? id : quoteShellArgument(name);

@@ -54,8 +54,8 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     if (isFollowing) logRef.current?.scrollTo(0, logRef.current.scrollHeight);
   }, [shown, isFollowing]);
   const scrolledTo = useRef(0);
-  // Stop following when the user scrolls up. Dropping or filtering lines also reduces the scroll position, but the view
-  // then stays at the end of the log, so following continues.
+  // Stop auto-scrolling when the user scrolls up. The scroll position also decreases when lines are dropped or filtered
+  // out. In that case the view stays at the end of the log, so auto-scrolling continues.
   const handleScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void => {
     if (scrollTop < scrolledTo.current && scrollHeight - scrollTop - clientHeight > bottomThresholdPixels)
       setFollowing(false);

@@ -27,7 +27,7 @@ interface TimelineEvent {
 
 /**
  * Shows a task's timeline, newest first. The timeline is derived from the task and its container instead of engine
- * events, because an engine keeps only its last 256 events, and health checks quickly displace the others.
+ * events. An engine keeps only its last 256 events, and health check events quickly push out all other events.
  */
 export function TaskEvents({ task }: { readonly task: Task }): ReactNode {
   const container = task.Status.ContainerStatus?.ContainerID;
