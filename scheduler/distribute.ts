@@ -41,7 +41,10 @@ function splitTotal({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
   return even;
 }
 
-/** Returns the highest per-bin task count that `total` tasks can reach in every bin, limited by each bin's capacity. */
+/**
+ * Returns the highest level to which `total` tasks can fill all bins evenly. A bin with a lower capacity is filled only
+ * to its capacity.
+ */
 function findFillLevel(bins: readonly Bin[], total: number): number {
   let [low, high] = [0, total];
   while (low < high) {

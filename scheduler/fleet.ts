@@ -6,8 +6,8 @@ import { Host } from "./host.ts";
 import { Load } from "./load.ts";
 
 /**
- * The cluster's nodes and their loads, indexed by ID and ordered by load. The load of a node that is not in the swarm
- * is still tracked while tasks refer to that node, so that it is correct if the node joins or returns.
+ * The cluster's nodes and their loads, indexed by ID and ordered by load. If tasks refer to a node that is not in the
+ * swarm, that node's load is still tracked, so that the load is correct if the node joins or returns.
  */
 export class Fleet {
   readonly #hosts = new Map<NodeId, Host>();

@@ -108,7 +108,7 @@ test("assigns a named resource once per node, and passes it from a task to its s
   expect(against(requirementsWith("u4"))).toEqual(["the node does not have gpu=u4"]);
 });
 
-test("lets a task that was stopped before it started hold an address but no resources", () => {
+test("counts an address but no resources for a task that was stopped before it started", () => {
   const { load } = hostWith({ ...old, desiredState: "shutdown", neverStarted: true });
   expect([load.held, load.wanted, load.nanoCpus, load.ports.size]).toEqual([1, 0, 0, 0]);
 });

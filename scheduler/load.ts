@@ -65,8 +65,8 @@ export class Load {
 }
 
 /**
- * Whether a task holds resources and ports. A task that was stopped before it started holds neither, only its address
- * until it terminates.
+ * Whether a task holds resources and ports. A task that was stopped before it started holds only its address, until it
+ * terminates.
  */
 export function holdsResources(task: Task): boolean {
   return !isTerminal(task) && task.neverStarted !== true;

@@ -175,7 +175,7 @@ test("spreads tasks over the labels in the placement preferences, one label at a
   expect(counts(buildGroup(8, sampleSpec({ Placement: { Preferences } })), all)).toEqual({ a: 1, b: 1, c: 2, d: 4 });
 });
 
-test("places the remaining tasks on nodes with other label values when all nodes with one value are full", () => {
+test("when all nodes with one label value are full, places the remaining tasks on nodes with other values", () => {
   const at = (id: string, zone: string) =>
     hostOf(sampleNode(id, { spec: { Labels: { zone }, Role: "worker", Availability: "active" } }), []);
   const Preferences = [{ Spread: { SpreadDescriptor: "node.labels.zone" } }];

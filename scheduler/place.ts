@@ -92,8 +92,8 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
 }
 
 /**
- * For a task that is already tied to a node, such as a global task, returns why it cannot run there, or undefined if it
- * can.
+ * Checks a task that is already tied to a node, such as a global task. Returns why the task cannot run on that node, or
+ * undefined if it can.
  */
 export function confirm(group: Group, host: Host, ofService: (node: NodeId) => number): Explanation | undefined {
   const requirements = { ...buildRequirements(group, emptyServiceLoad), ofService };

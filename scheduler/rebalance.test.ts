@@ -171,7 +171,7 @@ describe("for any cluster", () => {
     );
   });
 
-  test("makes only moves whose new task fits while the old task still runs, and leaves no further moves", () => {
+  test("moves a task only if the new task fits while the old task still runs, and needs no second rebalance", () => {
     fc.assert(
       fc.property(cases, (given) => {
         let tasks = getTasks(given);

@@ -75,7 +75,7 @@ interface Cost {
 
 /**
  * A cluster with `services` services of four tasks each, one service of 300 tasks and one global service, all running.
- * For every eight services, one more service waits for a virtual IP on a full network.
+ * Some extra services wait for a virtual IP on a full network. Their number grows by one for every eight services.
  */
 class Cluster {
   readonly world: TestLeader;
@@ -248,7 +248,7 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
   ["recovers", (cluster) => cluster.restore()],
   ["is drained", (cluster) => cluster.drain()],
   ["is active again", (cluster) => cluster.undrain()],
-])("reads only the node's tasks and the other tasks in their slots when a node %s", (_, operation) => {
+])("when a node %s, reads only that node's tasks and the other tasks in the same slots", (_, operation) => {
   const cost = large.cost(operation);
   expect(cost.changes).toBeLessThan(3 * tasksByNode);
   expect(cost.rows).toBeLessThan(50 * tasksByNode);

@@ -211,8 +211,8 @@ function reap(
 }
 
 /**
- * Marks as dirty the replica slots that changes to these nodes may affect: every slot with a task on one of the nodes,
- * and the slot that each global service has for each of the nodes.
+ * Marks replica slots as dirty if changes to these nodes may affect them. These are the slots with a task on one of
+ * the nodes, and each global service's slots for those nodes.
  */
 function markNodeSlotsDirty(draft: Draft, clusterIndex: ClusterIndex, nodes: readonly NodeId[]): void {
   const everywhere = nodes.length === 0 ? [] : draft.find("service", "trait", "everywhere");

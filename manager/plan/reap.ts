@@ -30,8 +30,8 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
 }
 
 /**
- * Marks the tasks of removed nodes as orphaned. Such tasks remain if the Raft entry that removed the node had no space
- * for all of them. Returns true if no such task was found.
+ * Marks the tasks of removed nodes as orphaned. Such tasks remain if they did not all fit into the Raft entry that
+ * removed the node. Returns true if no such task was found.
  */
 function orphanOnRemovedNodes(
   draft: Draft,

@@ -33,8 +33,8 @@ export function releaseStandaloneContainers(
 }
 
 /**
- * If this change is the first to store the node's hostname and address, returns the node IDs that the same host had
- * before it rejoined.
+ * Returns the node IDs that the same host had before it rejoined. Applies only to the change that first stores the
+ * node's hostname and address.
  */
 export function findReplacedIds(draft: Draft, { id, row }: Change & { table: "node" }): readonly NodeId[] {
   if (row === undefined) return [];

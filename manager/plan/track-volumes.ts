@@ -65,8 +65,8 @@ function trackTask(draft: Draft, task: Task, now: Instant): void {
 }
 
 /**
- * For nodes that do not report volumes, stores the volume copies that are inferred from tasks and services, before
- * those tasks and services are deleted.
+ * Infers volume copies from tasks and services that are about to be deleted, and stores the copies. This is needed for
+ * nodes that do not report their volumes.
  */
 function storeInferredCopies(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
   const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);

@@ -47,7 +47,7 @@ test("apply stamps every row with the entry's index and time, and returns the pr
   expect(state.index).toBe(3);
 });
 
-test("apply rejects an out-of-order entry, and rejects being called on an uncommitted draft", () => {
+test("apply rejects an out-of-order entry and an uncommitted draft", () => {
   const state = stateWith((draft) => draft.put("config", config("a")));
   expect(() => apply(state, { index: 1, nowMs: 0, changes: [] })).toThrow(AssertionError);
   expect(() => apply({ ...state, index: 9 }, { index: 10, nowMs: 0, changes: [] })).toThrow(AssertionError);

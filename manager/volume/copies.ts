@@ -62,8 +62,8 @@ export function tasksMounting(view: View, copy: Volume): readonly Task[] {
 }
 
 /**
- * Returns a function that finds the services that mount a volume with the given copy's name, whether or not they have a
- * task on the node with that copy.
+ * Returns a function that takes a volume copy and finds the services that mount a volume of that name. The services
+ * need not have a task on the copy's node.
  */
 export function createUserLookup(view: View): (copy: Volume) => readonly Service[] {
   const mounts = [...view.services()].flatMap((service) => {
@@ -104,8 +104,8 @@ export function isDetached(view: View, copy: Volume): boolean {
 }
 
 /**
- * Returns new volume rows for the volumes that Docker Engine must have created for the task on this node, and that have
- * no row yet.
+ * Returns new rows for this task's volumes on this node that have no row yet. Docker Engine must have created these
+ * volumes for the task.
  */
 export function assumeCopies(
   view: View,

@@ -267,8 +267,8 @@ export class VolumeLocator {
 
   #selectWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
     const possible = copies.filter(holdsData);
-    // A mounted copy on a reachable node is treated as empty, because the node would have reported any files in it. A
-    // global backup agent, for example, mounts such an empty copy on every node.
+    // A mounted copy on a reachable node is treated as empty, because the node would have reported any files in the
+    // copy. A global backup agent, for example, mounts such an empty copy on every node.
     const isUnwritten = (copy: Volume): boolean =>
       copy.content === "mounted" &&
       copy.isChosen !== true &&

@@ -39,8 +39,8 @@ export function withAuthorization(route: ClusterRoute): ClusterRoute {
 }
 
 function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
-  // An empty name comes from a manager with an older version, which forwards only root's requests and sends no caller
-  // name.
+  // The name is empty if an older manager forwarded the request. Older managers send no caller name and forward only
+  // root's requests.
   const by = name === "" ? "root" : name;
   return from === undefined ? { by } : { by, askedFrom: from };
 }

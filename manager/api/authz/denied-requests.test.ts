@@ -28,7 +28,7 @@ test("records 10,000 denied requests in two small batches and leaves no timer ru
   expect(batches.flat().reduce((sum, { count }) => sum + count, 0)).toBe(10_000);
 });
 
-test("The name is empty if an older manager forwarded the request. Older managers send no caller name and forward only root's requests.", async () => {
+test("writes denied requests to the daemon log when an older leader does not accept them", async () => {
   const { log, refuse: badRequest } = withLeader(404);
   badRequest("bob", "/v1.44/build?secret=1");
   await vi.runAllTimersAsync();

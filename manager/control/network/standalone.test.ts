@@ -81,7 +81,7 @@ test("keeps addresses for all running containers but only for a limited number o
   expect(running.task()).toBeDefined();
 });
 
-test("applies the running state to the ports of a container created by an older version once its node is upgraded", () => {
+test("after a node is upgraded, publishes the ports of a container created by an older version only while the container runs", () => {
   const { create, network } = cluster();
   const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
   expect(container.ports()).toEqual([8080]);

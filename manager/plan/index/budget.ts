@@ -54,8 +54,8 @@ export function createBudget(written: readonly Change[]): Budget {
     spend(task, networks = []) {
       const entrySize = getSizeUnlessFull();
       if (entrySize === undefined) return false;
-      // Write the task even if its networks have just used up the budget. Otherwise, with large network rows, no cycle
-      // would ever write a task.
+      // Write the task even if its network rows have just used up the budget. Otherwise large network rows could
+      // prevent every cycle from writing a task.
       spendRows(networks);
       entrySize.addTask(task);
       return true;

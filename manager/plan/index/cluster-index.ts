@@ -96,8 +96,8 @@ export class ClusterIndex {
     this.queue.change(before, after);
     this.#slotIndexes.get(task.serviceId)?.change(before, after);
     if (before !== undefined && freesAddresses(before, after)) this.addressFreed();
-    // A new error means that the node failed to kill this task. Pending tasks that wait to reuse the subnet of its
-    // removed network can now stop waiting.
+    // A new error means that the node failed to kill this task. If the task's network was removed, pending tasks that
+    // need the same subnet can now stop waiting.
     if (after?.desiredState === "remove" && after.status.error !== before?.status.error) this.mayAddress = true;
   }
 
@@ -107,8 +107,8 @@ export class ClusterIndex {
   }
 
   changeNode(id: NodeId, after: Node | undefined): void {
-    // Pending tasks that wait to reuse the subnet of a removed network can stop waiting once the node with the old
-    // tasks is down or removed.
+    // Pending tasks may be waiting for old tasks to release the subnet of a removed network. They can stop waiting once
+    // the old tasks' node is down or removed.
     if (after === undefined || after.status.state === "down")
       this.mayAddress ||= [...this.rows.networks()].some(({ removedAt }) => removedAt !== undefined);
     if (this.fleet.setNode(id, after)) this.#hasMembershipChanged = true;

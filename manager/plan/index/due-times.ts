@@ -72,8 +72,8 @@ export class DueTimes {
 }
 
 /**
- * The kind of work that a timer triggers. "place" schedules pending tasks. It is due when the last cycle ran out of
- * budget before scheduling all of them, or freed an address.
+ * The kind of work that a timer triggers. "place" schedules pending tasks. That timer is due if the last cycle freed an
+ * address, or ran out of budget before it had scheduled all pending tasks.
  */
 export type TimerKind = "service" | "node" | "place";
 

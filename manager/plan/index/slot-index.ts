@@ -41,8 +41,8 @@ export class SlotIndex {
   }
 
   /**
-   * Marks all slots as clean, except for the slots in `held`. Those have a task that the disruption budget does not
-   * allow to stop yet.
+   * Marks all slots as clean, except for the slots in `held`. A held slot has a task that cannot stop yet because of
+   * the disruption budget.
    */
   markClean(held: Iterable<SlotKey>): void {
     this.#dirtySlots.clear();

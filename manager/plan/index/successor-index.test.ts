@@ -44,7 +44,7 @@ function counted(...rows: readonly Task[]) {
   return { clusterIndex, w1: of("w1"), w2: of("w2") };
 }
 
-test("counts an old task towards limits but not node ranking while its successor has no node", () => {
+test("while a successor has no node, counts the old task towards limits but not towards node ranking", () => {
   const { clusterIndex, w1 } = counted(old, next);
   expect(w1).toEqual({ cpus: 2, wanted: 0, live: 1, staying: 0 });
   expect(clusterIndex.predecessorOf(next)).toBe(old);

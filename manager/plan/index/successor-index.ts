@@ -3,8 +3,8 @@ import { isSuccessor, isTerminal, type Task } from "../../../model/task/task.ts"
 import type { SuccessorPair } from "../../../scheduler/service-load.ts";
 
 /**
- * Links each task to the successor that is waiting for it to stop. The two tasks never run concurrently and count as
- * one task on their node, so when either task changes, the planner must be able to find its partner.
+ * Links each task to the successor that is waiting for it to stop. The two tasks never run concurrently, so they count
+ * as one task on their node. When either task changes, the planner uses this index to find the other task.
  */
 export class SuccessorIndex {
   readonly #byPredecessor = new Map<TaskId, Succession>();

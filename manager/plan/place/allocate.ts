@@ -160,10 +160,10 @@ function findFreeAddress(
 }
 
 /**
- * For a full node-local network (such as macvlan), returns the address of an earlier task in the same replica slot
- * whose node is down. Users give a service a fixed address by configuring a range with a single address, which would
- * otherwise be unavailable until the node returns. Reuse is limited to the same slot, because one of the slot's two
- * tasks is stopped when the node returns.
+ * For a full node-local network (such as macvlan), returns the address of an earlier task in the same replica slot, if
+ * that task's node is down. Users give a service a fixed address by configuring a range with a single address. Without
+ * reuse, that address would be unavailable until the node returns. Reuse is limited to the same slot, because one of
+ * the slot's two tasks is stopped when the node returns.
  */
 function findDownNodeAddress(draft: Draft, { serviceId, slot }: Task, network: Network): FreeAddress | undefined {
   if (network.kind !== "local" || network.subnet === "" || slot === 0) return undefined;

@@ -17,9 +17,9 @@ import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { withBlocked } from "./blocked.ts";
 
 /*
- * The "home" of a replica slot is the node on which its task last ran. It is derived from the slot's tasks, and is
- * saved in the service row before the last of them is deleted. The home decides which copy to use when a volume exists
- * on several nodes. It also stands in for volume records on nodes that do not report their volumes.
+ * The "home" of a replica slot is the node on which its task last ran. The home is derived from the slot's tasks, and
+ * is saved in the service row before the last task is deleted. It decides which copy to use when a volume exists on
+ * several nodes. It is also used instead of volume records for nodes that do not report their volumes.
  */
 
 /** Lazily locates the volume data of a service's slots. */
@@ -135,8 +135,8 @@ export function explainVolumeWait(task: Task, { node }: Host, reason: string): s
 }
 
 /**
- * Returns the reasons why the location of the volumes cannot be determined for the service's pending tasks. The result
- * is empty unless this applies to every task that has no node.
+ * Returns the reasons why the volumes of the service's pending tasks cannot be located. The result is empty unless
+ * every task without a node has this problem.
  */
 export function volumeWaitReasons(service: Service, view: View): readonly string[] {
   if (!followsVolumes(service)) return [];

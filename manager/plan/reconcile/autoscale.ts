@@ -47,8 +47,8 @@ export class Autoscaler {
     const cores = getCores(spec);
     const mean = load.cores.reduce((sum, usage) => sum + usage, 0) / load.cores.length;
     const latest = clamp(computeNeededReplicas(replicas, load, cores * settings.cpu), settings);
-    // An earlier recommendation that does not exceed the latest can never be the maximum again, so drop it to keep the
-    // list short.
+    // Drop earlier recommendations that are no higher than the latest recommendation. They can never be the maximum
+    // again, and dropping them keeps the list short.
     this.#needs = this.#needs.filter((need) => need.at > now - settings.settleMs && need.replicas > latest);
     this.#needs.push({ at: now, replicas: latest });
     const most = this.#needs[0]?.replicas ?? latest;

@@ -20,7 +20,7 @@ test.each([1_023, 1_024, 1_025, 1e9])("restarts without delay after %i failures 
   expect(script.print.task("web.1c")).toMatchObject({ desiredState: "running", startAfter: script.world.now });
 });
 
-test("starts a task for which an older version has stored NaN as its start time", () => {
+test("starts a task even if an older version stored NaN as the task's start time", () => {
   const script = restartedWith({ desiredState: "ready", startAfter: Number.NaN });
   script.run("leader");
   expect(script.print.task("web.1b")?.desiredState).toBe("running");

@@ -33,9 +33,9 @@ function needsPredecessorAddress(successor: Task, old: Task, view: View): boolea
 }
 
 /**
- * Whether, in a start-first update, the old task prevents the new task from being scheduled, through a host-mode port
- * conflict or the per-node replica limit. Insufficient resources do not count, because they may be freed without
- * stopping the old task.
+ * Whether the old task blocks the scheduling of the new task in a start-first update, because of a host-mode port
+ * conflict or the per-node replica limit. Insufficient resources do not count, because resources may become free
+ * without stopping the old task.
  */
 export function isExcludedBy(old: Task, next: Task): boolean {
   if (next.desiredState !== "running" || next.status.state !== "pending" || old.status.state !== "running")

@@ -72,8 +72,8 @@ function getLossReason(
   const constraints = getConstraints(task.spec);
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
   if (satisfiesConstraints(constraints, node)) return undefined;
-  // The task's own spec may contain a constraint that an update has since removed without replacing the task. In that
-  // case the task may stay on its node.
+  // An update may have removed a constraint without replacing the task, so the task's own spec still contains that
+  // constraint. In that case the task may stay on its node.
   return task.specVersion === service.specVersion || isOutdated(task, service, view) ? "unfit" : undefined;
 }
 

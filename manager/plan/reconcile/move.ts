@@ -23,8 +23,8 @@ export function move(
   evaluations: readonly TaskEvaluation[],
   context: ReconcileContext,
 ): MoveResult | undefined {
-  // This includes tasks whose node was down and has not reported them since (`away`), because they may still be
-  // running.
+  // This includes tasks marked `away`, because they may still be running. Their node was down and has not reported them
+  // since.
   const displaced = evaluations
     .filter(({ task, loss }) => isRunning(task) && isDisplaced(loss))
     .map(({ task }) => task);
@@ -41,8 +41,8 @@ export function move(
 }
 
 /**
- * Ensures that the task being moved has a successor. Creates the successor, replaces it if it or its node fails, and
- * otherwise waits for it to run.
+ * Ensures that the task being moved has a successor. Creates the successor if necessary, and replaces a successor that
+ * failed or lost its node. Otherwise waits for the successor to run.
  */
 function ensureSuccessor(
   slot: Slot,

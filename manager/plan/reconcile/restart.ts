@@ -42,8 +42,8 @@ export function repairSlot(
   const wakeAt = Math.min(never, ...evaluations.map((candidate) => getRecheckTime(candidate, context)));
   const newest = lost.at(-1);
   const alive = lost.length < slot.wanted.length;
-  // If a node returns without its task of a global service, do not restart the task here. `reconcileGlobal` treats the
-  // slot as vacant and fills it.
+  // If a node returns and its global task is gone, do not restart the task here. `reconcileGlobal` treats the slot as
+  // vacant and fills it.
   const isVacant = slot.nodeId !== undefined && newest?.loss === "gone";
   if (newest === undefined || alive || isVacant || !shouldRestart(newest.task, slot.tasks)) return { actions, wakeAt };
   const retryAt = getRetryTime(newest);
@@ -57,8 +57,8 @@ export function repairSlot(
 
 /**
  * Returns when to retry a slot whose task failed during preparation, for example because the image does not exist. The
- * retry waits until that task's start time. Otherwise the next task would be prepared immediately, and would pull from
- * the registry in a tight loop.
+ * retry waits until the failed task's start time. Without this delay, new tasks would be prepared immediately and would
+ * pull from the registry in a tight loop.
  */
 export function getRetryTime({ task, loss }: TaskEvaluation): Instant {
   return loss === "ended" && task.desiredState === "ready" ? (getStartAfter(task) ?? 0) : 0;
@@ -161,8 +161,8 @@ function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileC
 }
 
 /**
- * Whether the new task must wait for an old task that is still live. This is the case if the old task's node is still
- * in the swarm and is up, is expected to return, or is also the node of the new task.
+ * Whether the new task must wait for an old task that is still live. It never waits if the old task's node has left the
+ * swarm. Otherwise it waits if that node is up, is expected to return, or is also the new task's node.
  */
 function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: ReconcileContext): boolean {
   const node = old.nodeId === undefined ? undefined : view.node(old.nodeId);

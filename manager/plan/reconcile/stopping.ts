@@ -46,8 +46,8 @@ export function getPresumedStopTime(task: Task, { service, view }: ServiceContex
 }
 
 /**
- * Returns when a stopping task is considered impossible to kill. Current workers report a failed kill. Workers of older
- * versions do not, so it is assumed one day after the stop grace period.
+ * Returns when a stopping task is considered impossible to kill. Current workers report a failed kill, but older
+ * workers do not. Without a report, the kill is assumed to have failed one day after the stop grace period.
  */
 function getUnkillableTime(task: Task): Instant {
   const { StopGracePeriod = times.stopGraceMs * nanosPerMs } = task.spec.ContainerSpec;

@@ -153,8 +153,8 @@ function findSupersededSuccessors(old: readonly Task[]): readonly Task[] {
 
 /**
  * Returns the tasks to stop when a slot has several up-to-date tasks. A task that is being moved stops once its
- * successor is running. Without a move, all tasks except `survivor` stop. While any task is on a down node (`away`),
- * only a moved task may stop, because it is not yet known which task will be kept.
+ * successor is running. Without a move, all tasks except `survivor` stop. While any task is on a down node (`away`), it
+ * is not yet known which task will be kept, so only a moved task may stop.
  */
 function findSurplusTasks(clean: readonly Task[], survivor: Task): readonly Task[] {
   const reachable = clean.filter((task) => task.away === undefined);
@@ -265,9 +265,9 @@ function findFailure(
 ): Task | undefined {
   if (config.FailureAction === "continue") return undefined;
   const tried = slots.map((slot) => ({ slot, made: getTasksCreatedByUpdate(slot, service, since) }));
-  // Tools such as swarm-cronjob rerun a one-shot service by updating it. A task that completes must not count as a
-  // failure then. It would pause the update before the other slots have run, and there are no running tasks for the
-  // pause to protect.
+  // Tools such as swarm-cronjob rerun a one-shot service by updating it. In such a rerun, a task that completes must
+  // not count as a failure. A failure would pause the update before the other slots have run, even though there are no
+  // running tasks to protect.
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
   const failures = tried.flatMap(({ made: created }) => {
     // A slot counts as failed until a later task in that slot has reached the running state.

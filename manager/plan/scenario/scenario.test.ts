@@ -71,7 +71,7 @@ test.each(failures)("%s: does not depend on the wording of the scheduler's messa
 });
 
 test.each(failures)(
-  "%s: works with tasks stored by older versions, which record why they are pending only in the error message",
+  "%s: works with pending tasks stored by older versions, where only the error message gives the reason",
   (file) => {
     const seen = new WeakMap<object, object>();
     const cover: RowMask = {
