@@ -80,7 +80,7 @@ test("keeps items from an interrupted assignment transfer if the leader confirms
   expect(keys(new AssignmentReader(received).read(current, rest))).toEqual(["task/a", "task/c"]);
 });
 
-test("keeps the current items when a second complete assignment set arrives in the same session", () => {
+test("takes unchanged items from the current assignments when a second complete set arrives in the same session", () => {
   const reader = new AssignmentReader();
   reader.read(createReader(), part(true, true));
   expect(keys(reader.read(createReader("a", "b"), { ...part(true, true), kept: ["task/b"] }))).toEqual(["task/b"]);
