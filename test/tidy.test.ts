@@ -139,7 +139,7 @@ function getDirectory(file: string): string {
 function listImports(file: string, text: string): string[] {
   const found = [...text.matchAll(/(?:from|import\()\s*"(\.[^"]+)"/g)];
   const targets = found.map((match) => relative(root, join(root, dirname(file), match[1] ?? "")));
-  return targets.filter((target) => target !== "package.json"); // Only the version is read from it.
+  return targets.filter((target) => target !== "package.json"); // package.json is imported only for the version.
 }
 
 function isInModel(target: string): boolean {

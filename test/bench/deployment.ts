@@ -58,8 +58,8 @@ export class Deployment {
   /** Waits until the given number of tasks is running across all services. */
   async running(count: number): Promise<void> {
     await until({ what: `${count} running tasks`, timeoutMs: 180_000, everyMs: 20 }, async () => {
-      // Do not poll the API until enough containers have started. Polling takes CPU time from the engines, which would
-      // bias the comparison with engines that run without an orchestrator.
+      // Do not poll the API until enough containers have started. Polling takes CPU time from the engines, and the
+      // baseline run without an orchestrator does not have that cost.
       if (this.#starts.count < count) return false;
       const services = (await this.#rest.requestOk("GET", `/services?status=true&filters=${this.#filter}`)) as {
         ServiceStatus: { RunningTasks: number };

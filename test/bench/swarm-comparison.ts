@@ -46,8 +46,8 @@ export function swarmComparisons(rounds: number): Benchmarks {
 }
 
 /**
- * Measures the idle CPU usage of each cluster's hosts. This is the background load that the idle cluster adds while the
- * second cluster is being measured.
+ * Measures the idle CPU usage of each cluster's hosts. While one cluster is being measured, the other cluster adds this
+ * much background load.
  */
 async function measureIdle(): Promise<Row> {
   const clusters = [skeinCluster, swarmCluster];

@@ -3,8 +3,8 @@ import { type StepRecord, unexpectedDifferences } from "./compare/record.ts";
 import { describeDifference } from "./compare/report.ts";
 
 /*
- * `node test/differential/compare-dump.ts dist/differential/*.jsonl` compares recorded observations again, so that a
- * change of the normalization or of the deliberate differences can be checked without a lab.
+ * `node test/differential/compare-dump.ts dist/differential/*.jsonl` repeats the comparison on recorded observations.
+ * Use it to check changes to the normalization or to the list of deliberate differences without starting a lab.
  */
 
 for (const file of process.argv.slice(2)) {

@@ -17,8 +17,8 @@ export interface StepOptions {
   /** How long a cluster may take to converge. */
   readonly convergenceMs: number;
   /**
-   * How long a difference may persist after both clusters have converged. Some changes take longer and cannot be
-   * observed directly, such as the spread of Swarm's gossip.
+   * How long a difference may persist after both clusters have converged. Some changes, such as Swarm's gossip updates,
+   * finish later and cannot be observed directly.
    */
   readonly agreementMs: number;
   /** Whether an earlier step already reported the difference, so that this step does not wait for it to disappear. */

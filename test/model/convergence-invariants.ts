@@ -38,7 +38,7 @@ function checkDesiredState(state: State, task: Task): void {
   if (isLive(task)) {
     if (task.status.error !== undefined) return; // The task is pending and reports why.
     if (isUnreachable(state, task) || isWaitingForFencedTask(state, task)) return;
-    if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // Its predecessor must keep running.
+    if (isSuccessor(task) && isAtMinimum(state, task.serviceId)) return; // The task that it replaces must keep running.
     assertInvariant(
       task.nodeId !== undefined && status.state === "running",
       `${id} is ${status.state}, but its desired state is ${desiredState}`,
@@ -65,8 +65,8 @@ function checkDesiredState(state: State, task: Task): void {
 }
 
 /**
- * Whether a task may stay on an ineligible node, because its replacement is pending or has failed, or because too few
- * other tasks are running.
+ * Whether a task may stay on an ineligible node. That is allowed if its replacement is pending or has failed, or if too
+ * few other tasks are running.
  */
 function isHeldBack(state: State, task: Task): boolean {
   if (isAtMinimum(state, task.serviceId)) return true;

@@ -16,7 +16,10 @@ import { assertInvariant } from "./invariant.ts";
  * keep: the node on which each replica slot ran, and which scheduled job runs happened.
  */
 export class ExtensionInvariants {
-  /** For each service and replica slot that a volume pins to a node, the node of the newest task that ran. */
+  /**
+   * For each replica slot that is pinned to a node by a volume, the node where the slot's newest task ran. Keyed by
+   * service, then by slot.
+   */
   readonly #volumeNodes = new Map<ServiceId, Map<number, VolumeNode>>();
   /** The due time and the job iteration of every scheduled run, by service. */
   readonly #runs = new Map<ServiceId, Map<number, number>>();

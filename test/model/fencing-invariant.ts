@@ -5,9 +5,9 @@ import { assertDistinct } from "./invariant.ts";
 import type { Worker } from "./worker.ts";
 
 /**
- * Checks that a fenced service (skein.on-lost=fence) never has two active containers in the same replica slot, on any
- * node, even if a container has not been reported. Removed nodes are ignored, because removing a node declares that
- * nothing runs on it.
+ * Checks that a fenced service (skein.on-lost=fence) never has two active containers in the same replica slot.
+ * Containers on all nodes count, even if they have not been reported yet. Removed nodes are ignored, because by
+ * removing a node the user declares that nothing runs on it.
  */
 export function checkWriters(state: State, workers: Iterable<Worker>): void {
   const places: string[] = [];

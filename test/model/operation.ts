@@ -2,8 +2,8 @@ import type { Random } from "../../raft/test/random.ts";
 import { extensionOptions, leaderlessDurations, scheduleOptions } from "./extension-options.ts";
 
 /*
- * Generates random cluster operations as lines of text. In any state, a line either has an effect or is ignored, so any
- * line can be removed from a history when shrinking it.
+ * Generates random cluster operations as lines of text. An operation that is invalid in the current state is ignored,
+ * so any line can be removed when a failing history is minimized.
  */
 
 const services = ["a", "b", "c", "d"];

@@ -29,8 +29,8 @@ export class Worker {
 
   /**
    * Opens a new session, in which the leader sends everything that the worker lacks, and the worker reports all its
-   * tasks. Successive calls simulate a broken connection, a worker restart, and a late message from the previous
-   * leader, in turn.
+   * tasks. Successive calls cycle through three cases: a broken connection, a worker restart, and a late message from
+   * the previous leader.
    */
   reconnect(): void {
     const mode = this.#returns++ % 3;

@@ -31,7 +31,7 @@ export async function findOverruns(
 
 interface Run {
   readonly found: readonly string[];
-  /** The index of the case that follows the case that killed the process, or undefined if all cases ran. */
+  /** If a case killed the process, the index of the next case. Undefined if all cases ran. */
   readonly next: number | undefined;
 }
 

@@ -15,7 +15,7 @@ const connectionsPerJoin = 2;
 
 /**
  * Measures the baseline without a control plane: the same clients send the same requests, and three Raft members commit
- * them to disk. This separates the control plane's cost from that of the host, HTTP, gRPC, TLS and Raft.
+ * the requests to disk. The baseline shows how much of the total cost is due to the host, HTTP, gRPC, TLS and Raft.
  */
 export async function measureFloor(runScope: RunScope, add: (line: Line) => void): Promise<void> {
   const certificate = createCertificate(runScope.directory);

@@ -36,7 +36,7 @@ async function certifiedNames(changes: Partial<ApiRelayTarget>): Promise<string 
   return client.getPeerX509Certificate()?.subjectAltName;
 }
 
-test("includes a node's own hostnames and addresses in the relay's certificate only when the node is authenticated", async () => {
+test("an API relay's certificate includes a node's hostnames and addresses only if that node is authenticated", async () => {
   expect(await certifiedNames({})).toBe("DNS:public.example, IP Address:203.0.113.7");
   const anonymous = await certifiedNames({ credentials: { root: target.credentials.root } });
   expect(anonymous).toContain("127.0.0.1");

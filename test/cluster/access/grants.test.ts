@@ -58,7 +58,7 @@ test("applies a new access grant and its revocation on every manager immediately
   expect(await heads("skein_2")).toEqual(ports.map(() => "HTTP/1.1 200"));
 });
 
-test("records requests that a follower denied by role in the audit log, and does not let clients write to that log", async () => {
+test("when a follower denies a request because of the caller's role, records the denial in the audit log, which clients cannot write to", async () => {
   const [leader, follower] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   await grant(leader, "skein_1");
   const to = {

@@ -13,8 +13,8 @@ import { buildNetworkContainers, engineEvents, engineResponses } from "../harnes
 
 /*
  * Callers with limited permissions call every route with valid and invalid input, and make changes that conflict with
- * other stacks. To make leaks easy to detect, the names and values that these callers must not see are words that occur
- * nowhere else.
+ * other stacks. Every name and value that these callers must not see is a unique word, so that leaks are easy to
+ * detect.
  */
 
 const walnutDeployer: Caller = { name: "ci", role: "deploy", stacks: ["walnut"] };
@@ -261,8 +261,8 @@ test("never lets a caller limited to one stack see or change another stack", asy
   const before = await getStackSpecs("granite");
   await fc.assert(
     fc.asyncProperty(anyRequest(), async ({ manager, route, key, query, affinity, ...rest }) => {
-      // Set the affinity label only on services. Other objects would store it as plain input and return it later, which
-      // would look like a leak.
+      // Set the affinity label only on services. Other objects would store the label unchanged and return it later,
+      // which this test would mistake for a leak.
       const isService = route.includes("/services/") && affinity !== undefined;
       const Labels = { ...rest.body.Labels, ...(isService && { "skein.affinity": affinity }) };
       const body = { ...rest.body, Labels };
@@ -277,8 +277,8 @@ test("never lets a caller limited to one stack see or change another stack", asy
       );
       const requestText = `${decodeURIComponent(url)} ${JSON.stringify(body)}`;
       const leaks = [...(responseText.match(hidden) ?? []), ...ids.hidden.filter((id) => responseText.includes(id))];
-      // Ignore words from the request itself, because a denial repeats the requested name, prefixed with the caller's
-      // stack, as a suggestion.
+      // Ignore words that occur in the request. An access-denied error may repeat the requested name, because it
+      // suggests that name with the caller's stack as a prefix.
       expect(leaks.filter((word) => !requestText.includes(word.replace(/^walnut_/, "")))).toEqual([]);
     }),
     { numRuns: 300 },

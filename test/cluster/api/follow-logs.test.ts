@@ -107,7 +107,7 @@ describe.runIf(existsSync(docker))("service logs --follow", () => {
     for (const { lines } of late) expect(lines()).toEqual(["c", "c", "d", "end"]);
   });
 
-  test("resumes after a leader change, and the skein CLI also resumes after the manager that it is connected to restarts", async () => {
+  test("resumes after a leader change, and with the skein CLI also after a restart of the manager that serves the CLI", async () => {
     const { first, others, taskId, print } = await startCluster(3);
     const second = assertPresent(others[0], "m2");
     expect(first.node.isLeader).toBe(true);

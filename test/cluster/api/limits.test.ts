@@ -26,7 +26,7 @@ afterAll(async () => {
 });
 
 type Send = () => ReturnType<TestNode["request"]>;
-/** A limit, and a function that creates the objects that the request needs and then returns the request. */
+/** A limit and a setup function. The function creates any objects that the request needs, and returns the request. */
 type Case = readonly [limit: number, prepare: (beyond: number) => Send | Promise<Send>];
 
 const many = <Item>(length: number, item: (at: number) => Item): Item[] => Array.from({ length }, (_, at) => item(at));

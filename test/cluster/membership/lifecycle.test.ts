@@ -67,8 +67,8 @@ describe("swarm lifecycle", () => {
     await leader.stop();
     const left = testNodes.filter((testNode) => testNode !== leader);
     const successor = await waitForLeader(left);
-    // The worker component on each manager learns the new leader from the local Raft member, before it detects that the
-    // old leader is down.
+    // The worker on each manager gets the new leader from the local Raft member, without first having to detect that
+    // the old leader is down.
     await until("both workers to receive the new leader", async () =>
       left.every(({ announcedLeaders }) => announcedLeaders.at(-1) === successor.address),
     );
@@ -84,7 +84,7 @@ describe("swarm lifecycle", () => {
   });
 });
 
-test("connects a new node's first session directly to the leader when the node joins through a follower", async () => {
+test("when a node joins through a follower, opens the node's first session directly to the leader", async () => {
   const testNodes = await threeManagers();
   const leader = await waitForLeader(testNodes);
   const follower = testNodes.find((testNode) => testNode !== leader);

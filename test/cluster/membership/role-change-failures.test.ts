@@ -50,7 +50,7 @@ function blockIdentity({ stateDir }: TestNode): () => void {
   return () => rmSync(identity, { recursive: true });
 }
 
-test("never makes a node a Raft voter when the node cannot save its identity file", async () => {
+test("does not make a node a Raft voter if the node cannot save its identity file", async () => {
   const first = await startFirstManager();
   const second = await cluster.start("m2");
   blockIdentity(second);

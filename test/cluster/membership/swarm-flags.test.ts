@@ -253,7 +253,7 @@ test("joins through the second remote address when the first is unreachable", as
   expect((await testNode.request("POST", "/swarm/join", body)).status).toBe(200);
 });
 
-test("--max-snapshots retains older snapshots, except those encrypted with the key that was in use before autolock was enabled", async () => {
+test("--max-snapshots retains older snapshots, but removes snapshots whose encryption key predates autolock", async () => {
   const { manager } = await prepare("init");
   const init = ["swarm", "init", "--max-snapshots=2", "--snapshot-interval=5"];
   expect(await run("skein", manager.socket, init)).toMatchObject({ exitCode: 0 });

@@ -49,7 +49,7 @@ async function backUp(manager: TestNode): Promise<void> {
   writeFileSync(path("key"), stdout);
 }
 
-test("restores on a new address, and reconnects a worker and a previous manager without restarting their containers", async () => {
+test("restores a backup at a new address, and reconnects a worker and a previous manager without restarting their containers", async () => {
   const first = await firstManager();
   const [second, worker] = [await joined(first, "m2"), await joined(first, "w1")];
   const Placement = { Constraints: [`node.id==${worker.node.state().nodeId}`] };
@@ -114,7 +114,7 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
   );
 }, 60_000);
 
-test("creates a new node for the restored manager, and copies the labels from the backed-up node with the same hostname", async () => {
+test("registers the restored manager as a new node, with the labels of the backed-up node that has the same hostname", async () => {
   const first = await firstManager();
   const previousId = first.node.state().nodeId ?? "";
   await run(first, "node", "update", "--label-add", "zone=a", previousId);
@@ -195,8 +195,8 @@ test("reads the restore key from standard input, and exits when the restore has 
   await backUp(await firstManager());
   const { socket } = await cluster.start("r1");
   const main = fileURLToPath(new URL("../../../cli/main.ts", import.meta.url));
-  // The timeout is shorter than the daemon's keep-alive timeout, so an idle connection that keeps the CLI from exiting
-  // fails the test.
+  // This timeout is shorter than the daemon's keep-alive timeout. The test therefore fails if an idle connection keeps
+  // the CLI from exiting.
   const options = { env: { SKEIN_HOST: `unix://${socket}` }, timeout: 60_000 };
   const restoring = promisify(execFile)(process.execPath, [main, "swarm", "restore", path("swarm.age")], options);
   restoring.child.stdin?.end(readFileSync(path("key")));

@@ -91,7 +91,7 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
   expect(starts()).toEqual(startsBefore);
 });
 
-test("records the forced new cluster, and each join with its token, in the audit log", async () => {
+test("writes audit log entries for --force-new-cluster, and for each join with the type of token used", async () => {
   const [first, second] = await swarm("m2", "w1");
   if (first === undefined || second === undefined) throw new Error();
   await second.stop();

@@ -25,7 +25,7 @@ useTestCluster((fresh) => {
 });
 
 describe("a full disk", { timeout: 120_000 }, () => {
-  test("on a follower is reported by all managers until space is freed", async () => {
+  test("when a follower's disk is full, all managers report it until space is freed", async () => {
     const [m1, m2, m3] = await threeManagers();
     fill(m3);
     await writeUntil(m1, () => m3.node.state().isDiskFull === true);
@@ -59,7 +59,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect(problemIds(m1)).not.toContain("quorum");
   });
 
-  test("on the leader causes a leadership transfer, and the affected manager can be demoted", async () => {
+  test("when the leader's disk is full, leadership is transferred and the old leader can be demoted", async () => {
     const [m1, m2] = await threeManagers();
     fill(m1);
     await writeUntil(m2, () => m1.node.state().isDiskFull === true);
@@ -73,7 +73,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await until("no message", async () => (await inspect(m2, m1)).Status.Message === undefined);
   });
 
-  test("on the only manager is reported even after a restart, and no write is lost", async () => {
+  test("when the only manager's disk is full, the manager reports it even after a restart and loses no write", async () => {
     const m1 = await startFirstManager();
     fill(m1);
     const { acknowledged, refusal } = await writeUntilRejected(m1);
@@ -88,7 +88,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     for (const name of acknowledged) expect((await restarted.request("GET", `/configs/${name}`)).status).toBe(200);
   });
 
-  test("on two of three managers makes writes fail immediately with an error that names both disks", async () => {
+  test("when two of three managers have full disks, writes fail immediately with an error that names both disks", async () => {
     const [m1, m2, m3] = await threeManagers();
     for (const testNode of [m2, m3]) fill(testNode);
     await writeUntilRejected(m1);
@@ -103,7 +103,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect((await m1.request("GET", "/configs/refused")).status).toBe(404);
   });
 
-  test("on the leader and a follower is reported by the third manager", async () => {
+  test("when the leader and a follower have full disks, the third manager reports the problem", async () => {
     const [m1, m2, m3] = await threeManagers();
     const full = [await restartFull(m2), await restartFull(m1)];
     await until("both disks in the error", async () => {
@@ -124,7 +124,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await untilHealthy(m1, m3);
   });
 
-  test("on a worker leaves its tasks running, and keeps new tasks pending with the reason", async () => {
+  test("when a worker's disk is full, its tasks keep running, and new tasks stay pending and show the reason", async () => {
     const m1 = await startFirstManager();
     const w1 = await joinNode(m1, "w1", "Worker");
     const Placement = { Constraints: [`node.id==${getNodeId(w1)}`] };

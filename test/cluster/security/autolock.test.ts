@@ -248,7 +248,7 @@ test("does not revert to an older unlock key when older cluster records are repl
   expect(changed).toEqual([{ unlockKeys: ["newest", "new", "old"], version: 10 }]);
 });
 
-test("accepts the old or the new unlock key on a manager that was down during the key rotation", async () => {
+test("a manager that was down during an unlock key rotation accepts either the old or the new key", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const [second, third] = await joinTwo(first);

@@ -49,7 +49,7 @@ async function hasValidCertificate(testNode: TestNode): Promise<boolean> {
 const getNodeState = async (via: TestNode, id: string | undefined): Promise<string> =>
   (await via.request("GET", `/nodes/${id}`)).body.Status?.State;
 
-test("automatically reissues the certificate of a worker that was down when the certificate expired", async () => {
+test("when a worker's certificate expires while the worker is down, automatically issues a new certificate", async () => {
   const [manager, worker] = (await swarm(["w1"])) as [TestNode, TestNode];
   const { nodeId } = worker.node.state();
   await stopAndExpire(worker, 200);

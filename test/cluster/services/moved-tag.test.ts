@@ -79,7 +79,7 @@ test.each([
   ["skein stack deploy", () => run("stack deploy -d s")],
   ["docker 29", () => updateLikeDocker29(tag)],
 ])(
-  "%s resolves a tag that points to a new image, using the service's stored registry credentials",
+  "%s uses the service's stored registry credentials to resolve a tag that now points to a new image",
   async (_, update) => {
     await run("stack deploy -d --with-registry-auth s");
     registry.release = 2;
@@ -95,7 +95,7 @@ test("never sends stored credentials to another registry", async () => {
   expect(body.Warnings).toEqual([expect.stringMatching(/^failed to resolve image other.example.*no longer pinned/)]);
 });
 
-test("keeps the service pinned to its digest when an update changes other fields and repeats a tag that has not moved", async () => {
+test("keeps the pinned image digest when an update specifies the same tag and the tag still points to the same image", async () => {
   await run("stack deploy -d --with-registry-auth s");
   await updateLikeDocker29(tag, { Env: ["A=1"] });
   expect(await storedImage()).toBe(pinned(1));
@@ -115,7 +115,7 @@ test.each([`service update --image ${tag} s_app`, "stack deploy s", "stack deplo
   },
 );
 
-test("warns that a service without an image digest keeps its current image when an update replaces no tasks", async () => {
+test("warns that the image stays the same when the service has no image digest and the update replaces no tasks", async () => {
   await run("stack deploy -d s");
   expect((await run("stack deploy -d s")).stderr).toMatch(/--with-registry-auth\. The tasks of s_app keep the image/);
   expect((await updateLikeDocker29(tag)).body.Warnings.at(-1)).toContain("docker service update --force s_app");

@@ -32,7 +32,7 @@ const db = {
   TaskTemplate: { ContainerSpec: { Image: "busybox", Mounts: [{ Type: "volume", Source: "data", Target: "/data" }] } },
 };
 
-test("waits for the user to choose a node when two nodes have data for a volume, and runs the task on that node", async () => {
+test("when two nodes have data for a volume, waits for the user to choose a node and then runs the task there", async () => {
   const { manager, worker, workerId } = await startCluster();
   for (const { engine } of [manager, worker]) engine.volumeStore.set("data", "data");
   expect(await untilCopies(manager, 2)).toMatchObject([{ Size: 1_024 }, { Size: 1_024 }]);
@@ -60,7 +60,7 @@ test("detects volumes that were created or removed while there was no leader", a
   expect(copies.map(({ Name }) => Name).sort()).toEqual(["second", "third"]);
 });
 
-test("keeps volumes with data in a node's report when the node has more volumes than the limit", async () => {
+test("when a node has too many volumes to report, omits empty volumes instead of volumes with data", async () => {
   const { manager, worker } = await startCluster();
   for (let index = 0; index < 5_100; index += 1)
     worker.engine.volumeStore.set(`empty-${index}`.padEnd(200, "x"), "empty");

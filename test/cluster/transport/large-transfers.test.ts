@@ -341,7 +341,7 @@ test("event lines do not interleave when a swarm event arrives in the middle of 
   expect(digest(events.at(-1).note)).toBe(digest(mixedText(1_000_000)));
 });
 
-test("a node can join with a description near the size limit, and gets an error that names the limit when its description exceeds the gRPC message size", async () => {
+test("a node with a near-limit description can join, and a description above the gRPC message limit causes an error that names the limit", async () => {
   const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
   const joiner = await cluster.start("w2");
   const info = await joiner.engine.info();

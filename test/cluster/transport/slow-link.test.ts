@@ -29,7 +29,7 @@ vi.setConfig({ testTimeout: 300_000 });
 test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large configs arrive", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   // Transferring each config takes longer than three heartbeat periods. The small service's task is sent together with
-  // the second config, so the third config is what makes the large service start later.
+  // the second config. A third config is therefore needed to make the large service start after the small service.
   const configs = await createConfigs(manager, { count: 3, bytes: 420_000 });
   const sessions = countSessions(cluster, worker);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };
@@ -46,7 +46,7 @@ test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large
   expect(link.outward.peakBytes).toBeLessThan(200_000);
 });
 
-test("assignments larger than gRPC's message limit resume after broken connections, and survive restarts of the manager and the worker", async () => {
+test("the transfer of assignments above gRPC's message limit resumes after broken connections, and survives manager and worker restarts", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 50, bytes: limits.configBytesMax - 1 });
   expect(encodedBytes(configs)).toBeGreaterThan(2 * limits.grpcMessageBytesMax);

@@ -78,8 +78,8 @@ const restart = onContainer("running", (container, scenario) => {
 });
 
 /**
- * Swarm fails to rename a running container on an overlay (moby/moby#42351). So Swarm renames the container between a
- * stop and a start, and Skein renames it after a restart, while it runs.
+ * Swarm fails to rename a running container on an overlay (moby/moby#42351). On Swarm, the test therefore stops,
+ * renames and starts the container. On Skein, it restarts the container and then renames it while it is running.
  */
 const rename: Operation = (scenario) => {
   const container = scenario.pick(scenario.containers);

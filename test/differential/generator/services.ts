@@ -178,7 +178,8 @@ const updateService: Operation = (scenario) => {
 const forceUpdate: Operation = (scenario) => {
   const service = pickService(scenario, "replicated", "global");
   if (service === undefined) return undefined;
-  // Do not generate a rollback after --force, because Skein deliberately rolls back to an earlier spec than Swarm does.
+  // Do not generate a rollback after --force. In that case Skein deliberately differs from Swarm, and rolls back to an
+  // earlier spec.
   service.previous = undefined;
   return onManager(`docker service update ${detachFlag(scenario, service)} --force ${service.name}`);
 };

@@ -63,8 +63,8 @@ export const removeStack: Operation = (scenario) => {
   scenario.stack = undefined;
   if (name === undefined) return undefined;
   const line = `docker stack rm ${name}`;
-  // Retry on Swarm, which marks the tasks of a removed service for removal asynchronously. Until then, it rejects the
-  // removal of their networks.
+  // Retry on Swarm. Swarm marks a removed service's tasks for removal asynchronously, and rejects the removal of their
+  // networks until then.
   return { node: "manager", line, swarmLine: `until ${line}; do :; done` };
 };
 

@@ -3,9 +3,9 @@ import { decode, encode, RECURSION_AVAILABLE } from "dns-packet";
 import { router } from "../../../deploy/lab/plan.ts";
 
 /*
- * The upstream nameserver of the lab's hosts. It responds to every query with NXDOMAIN, so that a query for a name that
- * does not exist on an overlay network fails without a timeout. It runs in the lab's underlay namespace until its
- * standard input closes.
+ * The upstream nameserver of the lab's hosts. It responds to every query with NXDOMAIN, so that lookups of unknown
+ * names fail immediately instead of timing out. It runs in the lab's underlay namespace until its standard input
+ * closes.
  */
 
 const nxdomain = 3;

@@ -97,8 +97,8 @@ async function listHostContainers(host: string): Promise<Container[]> {
 }
 
 /**
- * Counts running task containers through the Engine API. Polling loops check this count first, because
- * `runningContainers` starts ten docker processes, which would keep both CPU cores busy for the whole wait.
+ * Counts running task containers through the Engine API. Polling loops check this count before they call
+ * `runningContainers`. That function starts ten docker processes, so polling it would keep both CPU cores busy.
  */
 async function countContainers(service?: string): Promise<number> {
   const label = `com.docker.swarm.service.name${service === undefined ? "" : `=${service}`}`;

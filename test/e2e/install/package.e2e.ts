@@ -28,7 +28,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("runs skeind from the Debian package alone on an existing node, and keeps the node's containers running", async () => {
+test("on an existing node, runs skeind using only the Debian package's files, and keeps the node's containers running", async () => {
   await docker("m1", "service", "create", "--quiet", "--name", "steady", "--mode", "global", ...sleeper);
   const before = await waitForContainers("steady", 5);
   await run(["dpkg-deb", "--extract", `${root}/${await debianPackage()}`, directory]);

@@ -102,7 +102,7 @@ test("keeps network connections after skeind is killed and the container restart
   await waitUntilHealthy();
 });
 
-test("moves the default route to a remaining network on disconnect, and removes that network's DNS names", async () => {
+test("when a container is disconnected from a network, moves its default route to a remaining network and removes the disconnected network's DNS names", async () => {
   for (const network of ["own", "bridge", "front"]) {
     await on("w1", `network disconnect ${network} plain`);
     await shell(plain, outside);

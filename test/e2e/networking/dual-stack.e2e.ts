@@ -178,7 +178,7 @@ test("connects tasks in two subnets of an --internal network over IPv4 and IPv6,
   await run("service rm many");
 });
 
-test("publishes a host-mode port on the addresses given in a label when the task's first network has no IPv6", async () => {
+test("when a task's first network has no IPv6, publishes a host-mode port on the addresses given in a label", async () => {
   const port = `-p mode=host,published=8064,target=80 --label skein.publish-on=${lab.host("m2").address6}`;
   await create(`--name mixed --network plain --network dual --constraint node.hostname==m2 ${port}`);
   await expect.poll(() => on("client", get(at("m2", 8064))), { timeout: 60_000 }).toBe(`m2 ${client}`);

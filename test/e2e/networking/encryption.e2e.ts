@@ -137,8 +137,8 @@ test("rotates all keys without packet loss", async () => {
     return await eventually("more pings", async () => (await answered()).length > count + 10);
   };
   await sh("w1", ": >/run/pings");
-  // WireGuard queues up to 128 packets. At this ping rate, the queue must last until the new key reaches the peer, plus
-  // a handshake retry after 5 seconds.
+  // WireGuard queues up to 128 packets. The ping rate is low enough that the queue does not overflow while the new key
+  // reaches the peer and the handshake is retried after 5 seconds.
   const ping = await inTask("w1", `busybox ping -i 0.1 ${getTask("m2").closed} >>/run/pings 2>&1 & echo $!`);
   await more();
   await skein("m1", "swarm", "update", "--rotate-encryption-keys");

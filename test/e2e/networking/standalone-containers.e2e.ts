@@ -79,7 +79,7 @@ test("updates DNS records for a container that was connected after its creation"
   await resolves("late", "");
 });
 
-test("lets a replacement container take over the static address and port when it is recreated the way docker compose does", async () => {
+test("when a container is recreated as docker compose does it, gives the new container the same static address and port", async () => {
   const options = `${commonFlags} --network apps --ip 10.63.0.104 --network-alias shop -p 8070:80`;
   await on("w1", `run -d --name old ${options}`, ...server("old"));
   await on("w1", `create --name new ${options}`, ...server("new"));
@@ -136,7 +136,7 @@ test("makes host-mode ports of containers and tasks reachable over IPv6", async 
   expect(await on("w1", "ps --filter name=direct --format {{.Ports}}")).toContain("0.0.0.0:8074->80/tcp");
 });
 
-test("allows removing a network that a stopped container uses, and starts that container again once the network is recreated", async () => {
+test("allows removing a stopped container's network, and can start the container again once the network is recreated", async () => {
   await on("m1", "network create -d overlay --attachable temporary");
   await on("w1", `run -d ${commonFlags} --name orphan --network temporary -p 8075:80`, ...server("orphan"));
   expect(await expectFailure("m1", "network rm temporary")).toContain("in use by container orphan");

@@ -86,7 +86,7 @@ describe("faults", () => {
     expect(await orphanContainers()).toEqual([]);
   });
 
-  test("keeps 100 acknowledged service creations, accepts new writes and restarts no containers on other nodes when the leader loses power", async () => {
+  test("when the leader loses power, keeps all 100 acknowledged services, accepts new writes, and restarts no containers on other nodes", async () => {
     const old = await leader();
     const others = managerNames.filter((host) => host !== old);
     const managerHost = others[0] ?? "";

@@ -112,7 +112,7 @@ test("fails no requests while managers are killed, restart locked and are unlock
   expect((await load.stop()).failures).toEqual([]);
 });
 
-test("keeps a task on a locked manager reachable, both on its published port and from tasks that start later", async () => {
+test("keeps a locked manager's task reachable on its published port and from tasks that start later", async () => {
   const [first, , third] = managerNames;
   const create = ["service", "create", "--detach", "--no-resolve-image", "--stop-grace-period", "0s"];
   const on = (host: string): string[] => ["--network", "locked", "--constraint", `node.hostname==${host}`];

@@ -75,7 +75,7 @@ async function versions(service: string, count = 5): Promise<readonly string[]> 
 const idleCommand = ["--stop-grace-period", "1s"] as const;
 const five = (value: string): readonly string[] => Array.from({ length: 5 }, () => value);
 
-test("rolls out the new image to every node when an update finds that the tag has moved, and changes nothing otherwise", async () => {
+test("on update, rolls out the new image to every node if the tag points to a new image, and changes nothing otherwise", async () => {
   const image = `${await registry(5000)}/team/app:1`;
   await push(image, 1);
   const args = ["--quiet", "--name", "app", "--mode", "global", ...idleCommand];
@@ -108,7 +108,7 @@ test("rolls out the new image to every node when an update finds that the tag ha
   await docker("m1", "node", "update", "--label-rm", "skein.image-limit", "w1");
 });
 
-test("detects that a tag points to a new image when the client sends no digest, like Docker 29 and Dokploy", async () => {
+test("detects that a tag points to a new image even if the client sends no digest (as with Docker 29 and Dokploy)", async () => {
   const image = `${await registry(5002)}/team/web:1`;
   const args = ["--quiet", "--mode", "global", "--update-parallelism", "5", "--update-monitor", "1s", ...idleCommand];
   const update = ["service", "update", "--quiet"] as const;
@@ -181,7 +181,7 @@ test.each([
   [5004, "secret1"],
   [5005, "secret12"],
 ])(
-  "pulls the new image of a moved tag from a private registry, with supplied and with stored credentials (port %d, password %s)",
+  "when a tag in a private registry points to a new image, pulls that image with supplied and with stored credentials (port %d, password %s)",
   async (port, password) => {
     const address = await registry(port, `joe:${password}`);
     const [image, name, config] = [`${address}/moved:1`, `moved-${port}`, join(directory, `docker-${port}`)];

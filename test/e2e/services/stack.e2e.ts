@@ -300,7 +300,7 @@ test("attaches a standalone container on a worker to an overlay network, with se
   await docker("m1", "network", "rm", "services-only");
 });
 
-test("starts a stack in depends_on order, and does not update services that depend on a failed migration job", async () => {
+test("starts a stack in depends_on order, and does not update a service if the migration job that it depends on fails", async () => {
   const directory = mkdtempSync(join(tmpdir(), "skein-order-"));
   const deploy = (code: number) => {
     const text = `services:

@@ -57,7 +57,7 @@ function waitsWith(service: string, text: string): Promise<true> {
   });
 }
 
-test("places the task on the node with its volume after stack rm and a new deploy, even if that is the busiest node", async () => {
+test("after stack rm and a new deploy, places the task on the node that has its volume, even if that node is the busiest", async () => {
   const file = `${directory}/compose.yml`;
   const db = 'image: busybox, command: [sleep, "9999"], stop_grace_period: 1s, volumes: ["data:/data"]';
   writeFileSync(file, `services:\n  db: { ${db} }\nvolumes:\n  data:\n`);
@@ -75,7 +75,7 @@ test("places the task on the node with its volume after stack rm and a new deplo
   expect(await skein("m2", "volume", "ls")).toMatch(new RegExp(`follow_data +${host} +in use +9B +follow_db`));
 });
 
-test("waits for the user to choose a node when several nodes have data for a volume, and ignores an empty copy of the volume", async () => {
+test("when several nodes have data for a volume, waits for the user to choose a node, and ignores empty copies of the volume", async () => {
   await engine("m2", "volume", "create", "follow_two");
   await write("w1", "follow_two", "old");
   await write("w2", "follow_two", "new");

@@ -8,7 +8,7 @@ import { expectMtus, expectPublished, freshLab, onHost, polling, serve } from ".
 beforeAll(() => freshLab({ managers: 1, workers: 1, ipv6Only: true }));
 afterAll(() => lab.down());
 
-test("serves clients through the routing mesh, whether they are forwarded, relayed or on the node itself", async () => {
+test("serves published ports through the routing mesh for IPv6 tasks and relayed IPv4-only tasks, also to clients on a node", async () => {
   await skein("m1", "swarm", "update", "--encrypt");
   await on("m1", "network create -d overlay --ipv6 both");
   await Promise.all([
@@ -29,7 +29,7 @@ test("passes skein doctor, including its check of an outbound IPv6 target", asyn
   expect(code, stdout).toBe(0);
 });
 
-test("warns that a macvlan network is unencrypted, and removes it when its node leaves", async () => {
+test("warns that a macvlan network is unencrypted, and removes the network from a node that leaves", async () => {
   const create = "network create -d macvlan --scope swarm --attachable -o parent=eth0 --subnet 10.98.0.0/24 lan";
   expect((await skeinTry("m1", ...create.split(" "))).stderr).toContain("network lan is unencrypted");
   await on("w1", "run -d --name box --network lan busybox httpd -f");
