@@ -43,7 +43,7 @@ test("disables the compile cache when the directory is world-writable or there i
   expect(await getCacheDirectory({})).toBe("none");
 });
 
-test("skeind uses precompiled sources when run from a clone, and a separate compile cache when run from a build", async () => {
+test("skeind caches compiled code in the user's cache directory when run from a clone, but not when run from a build", async () => {
   const env = { HOME: `${directory}/own`, SKEIND_CORE: "1" };
   expect(await getCacheDirectory(env, "skeind")).toBe("none");
   writeFileSync(join(directory, "tsconfig.json"), "{}");

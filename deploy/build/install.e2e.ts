@@ -69,7 +69,7 @@ test("skeind installed from a tarball creates a swarm, and skein installed from 
   await response("stack", "rm", "shop");
 });
 
-test("raft-ts installs standalone from its tarball and from a branch that contains only its directory", async () => {
+test("raft-ts installs without Skein, from a tarball and from a git repository that has only the raft-ts files", async () => {
   const program = 'import { startRaft } from "raft-ts";\nconsole.log(typeof startRaft);\n';
   for (const project of [raft.ofTarball, raft.ofGit]) {
     writeFileSync(`${project}/main.mjs`, program);

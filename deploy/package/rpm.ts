@@ -11,7 +11,7 @@ export async function buildRpm(staged: StagedPackage, directory: string): Promis
   tree.write("usr/share/licenses/skein/THIRD-PARTY-LICENSES", licenses.join(`\n${"=".repeat(80)}\n\n`));
   await tree.normalizeModes();
 
-  // RPM versions cannot contain "-". Like that character in npm, "~" marks a prerelease.
+  // RPM versions cannot contain "-". RPM marks a prerelease with "~" where npm uses "-".
   const version = staged.version.replaceAll("-", "~");
   const name = `skein-${version}-1.${architecture.rpm}.rpm`;
   const work = mkdtempSync(`${tmpdir()}/skein-rpm-`);

@@ -75,8 +75,8 @@ export async function stagePackage(root: string, architecture: Architecture, rel
   }
 
   tree.copy(`${repositoryRoot}/deploy/systemd`, units);
-  // This socket is enabled through a static symlink rather than systemctl enable, because it matters most when skeind
-  // is disabled.
+  // This socket is enabled through a static symlink rather than systemctl enable, because it must stay enabled even
+  // when skeind is disabled.
   tree.link("../skeind-stopped.socket", `${units}/sockets.target.wants/skeind-stopped.socket`);
   // The low numeric prefix in the file name lets administrators and other packages override these settings.
   tree.copy(`${repositoryRoot}/deploy/package/debian/sysctl.conf`, "usr/lib/sysctl.d/30-skein.conf");

@@ -7,7 +7,8 @@ export interface PollOptions {
   readonly timeoutMs: number;
   readonly everyMs?: number;
   /**
-   * The current progress. Each change restarts the timeout, up to ten times its length in total, because the machine may be slow or busy.
+   * Returns the current progress. Each change restarts the timeout, because the host may be slow or busy. The total
+   * wait is at most ten times the timeout.
    */
   readonly progress?: () => string | number;
 }

@@ -110,7 +110,8 @@ export class Server {
     const machine = machines[architecture];
     const commandLine = [
       `console=${machine.console} quiet systemd.hostname=${this.hostname}`,
-      // With randomized addresses, QEMU would translate every program again each time that it starts.
+      // Disable address randomization, because QEMU would otherwise have to translate a program's code again every time
+      // the program starts.
       "nokaslr norandmaps",
       "mitigations=off no_timer_check cryptomgr.notests",
     ];

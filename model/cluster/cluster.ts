@@ -29,8 +29,8 @@ export interface Cluster {
   readonly meshPool: string;
   readonly encryption?: ClusterEncryption;
   /**
-   * Set when the certificate lifetime is shortened: the time at which the last certificate with the longer lifetime
-   * expires.
+   * Set when the certificate lifetime is shortened. The value is the expiry time of the last certificate that was
+   * issued with the old, longer lifetime.
    */
   readonly olderCertificatesUntil?: Instant;
   /**
@@ -39,8 +39,8 @@ export interface Cluster {
    */
   readonly unlockKeys?: readonly string[];
   /**
-   * The newest unlock key that was shown to a user. Managers never encrypt their state with a key that no user has
-   * seen, because nobody could unlock them after a power failure. Empty after autolock is disabled.
+   * The newest unlock key that was shown to a user. Managers encrypt their state only with a key that a user has seen.
+   * Otherwise nobody could unlock the managers after a power failure. Empty after autolock is disabled.
    */
   readonly toldUnlockKey?: string;
   /**
@@ -68,7 +68,7 @@ export interface NextRoot extends RootCa {
 
 interface PreviousRoot {
   readonly certificate: string;
-  /** The certificate of the root CA that replaced this root, cross-signed by this root. */
+  /** The certificate of the next root CA (the one that replaced this root), cross-signed by this root. */
   readonly successor: string;
 }
 

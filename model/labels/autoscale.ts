@@ -61,9 +61,9 @@ export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): v
 }
 
 /**
- * Returns the requested spec with the replica count that takes effect. An autoscaled service keeps its current count if
- * the request has no count, or repeats the current or previously requested count. `service` is the service being
- * updated.
+ * Returns the requested spec with the replica count that takes effect. An autoscaled service keeps its current count in
+ * three cases: the request has no count, repeats the current count, or repeats the previously requested count.
+ * `service` is the service being updated.
  */
 export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pick<Service, "spec" | "scale"> {
   const range = parseAutoscale(spec);

@@ -39,7 +39,7 @@ describe("daylight saving", () => {
     ]);
   });
 
-  test("runs only the first time when the clock is set back and the scheduled time occurs twice", () => {
+  test("when daylight saving ends and the scheduled time occurs twice, runs only at the first occurrence", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-10-23T12:00:00Z", 3)).toEqual([
       "2026-10-24T00:30",
       "2026-10-25T00:30",

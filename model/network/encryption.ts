@@ -59,8 +59,9 @@ export function requestsEncryption(options: Labels): boolean {
 }
 
 /**
- * Returns whether the network is encrypted, which is indicated by a negated VXLAN identifier. Older versions without
- * encryption support reject a negative identifier. They would ignore a separate flag and run the network unencrypted.
+ * Returns whether the network is encrypted. Encryption is stored as a negative VXLAN identifier instead of a flag,
+ * because older versions without encryption support reject a negative identifier. They would ignore a flag and run the
+ * network unencrypted.
  */
 export function isEncrypted(network: { readonly vni: number } | undefined): boolean {
   return network !== undefined && network.vni < 0;

@@ -17,8 +17,8 @@ interface Requirement {
 
 /**
  * The minimum path MTU for dual-stack networks when nodes communicate over IPv6. The kernel does not fragment VXLAN
- * packets over IPv6, so the path must also fit 70 bytes of headers. This does not apply inside WireGuard, where VXLAN
- * runs over IPv4.
+ * packets over IPv6, so the path must fit IPv6's minimum MTU plus 70 bytes of headers. This does not apply inside
+ * WireGuard, where VXLAN runs over IPv4.
  */
 const ipv6PathMin = ipv6MtuMin + 70;
 
@@ -94,8 +94,8 @@ export type NetworkRequirement = RequirementName | { readonly reachableOr: NodeI
 const names = Object.keys(requirements) as readonly RequirementName[]; // Object.keys returns exactly these keys.
 
 /**
- * The planner passes its own node index as `nodes`, because `view.nodes()` copies every node if the view has
- * uncommitted changes.
+ * Returns the requirements that a node must meet to run the task. The planner passes its own node list as `nodes`,
+ * because `view.nodes()` copies every node if the view has uncommitted changes.
  */
 export function getNetworkRequirements(
   spec: TaskSpec,

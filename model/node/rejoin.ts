@@ -14,8 +14,8 @@ export function findCurrentEntries(nodes: Iterable<Node>, hostname: string): rea
   const nodesWithHostname = [...nodes].filter((node) => getHostname(node) === hostname);
   const live = nodesWithHostname.filter(({ status }) => status.state !== "down");
   const candidates = live.length > 0 ? live : nodesWithHostname;
-  // The node state alone cannot identify the old entry of a host that rejoined. The old entry is not down yet if the
-  // host left without reaching a manager, and both entries are down if the host failed after rejoining.
+  // When a host has rejoined, the "down" state does not reliably identify its old node entry. If the host left without
+  // reaching a manager, the old entry is not down yet. If the host failed after rejoining, both entries are down.
   return candidates.filter((node) => !candidates.some((other) => isRejoinOf(other, node)));
 }
 

@@ -391,7 +391,7 @@ test("ignores the order of keys and labels", () => {
   expect(JSON.stringify(other)).toBe(JSON.stringify(original));
 });
 
-test("rejects an empty mode in a spec that was not created by the parser", () => {
+test("rejects an empty Mode in a spec that bypassed the parser's defaults", () => {
   const spec = { ...parseServiceSpec(service({})), Mode: {} };
   expect(() => validateServiceSpec(spec)).toThrow("Unrecognized service mode");
 });

@@ -39,7 +39,8 @@ export function findActiveRun(runs: JobRuns): JobRun | undefined {
 }
 
 /**
- * Returns the last finished run. A failed run takes precedence over runs that were skipped while it was in progress.
+ * Returns the last finished run. If the last run that actually started has failed, it is returned instead of any later
+ * skipped runs.
  */
 export function findLastRun({ history }: JobRuns): JobRun | undefined {
   const finished = history.filter(({ outcome }) => outcome !== "running");

@@ -26,9 +26,8 @@ export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
 
 /*
  * The field in the credentials that binds them to their original registry. The Docker Engine ignores this field.
- * Without the binding, anyone who can change a service's image could steal its credentials, because the engine would
- * send them to the new image's registry. `serveraddress` cannot be used instead, because clients leave it empty or set
- * it to a registry alias.
+ * Without the binding, a user could steal a service's credentials by changing the image to one in the user's own
+ * registry. `serveraddress` cannot be used instead, because clients leave it empty or set it to a registry alias.
  */
 const registryField = "skeinregistry";
 

@@ -39,8 +39,8 @@ export function listRevisions(service: Service): readonly Revision[] {
 }
 
 /**
- * Returns the spec to roll back to. This is normally the previous spec. If the last change was only a restart, it is
- * the previous revision instead.
+ * Returns the spec to roll back to. This is normally the previous spec. If the last change was only a restart, returns
+ * the spec of the previous revision instead.
  */
 export function getRollbackTarget(service: Service): Target | undefined {
   const { previousSpec: spec, previousSpecVersion: specVersion = service.specVersion } = service;

@@ -33,8 +33,8 @@ export interface Task {
   /** The earliest time at which a task with the desired state `ready` is promoted to `running`. */
   readonly startAfter?: Instant;
   /**
-   * This task is not promoted to `running` until the given task has stopped, or until the given task's node is gone or
-   * fails to stop it.
+   * The task that must stop before this task is promoted to `running`. The wait also ends if that task's node is gone
+   * or fails to stop the task.
    */
   readonly startAfterTask?: TaskId;
   /** When the managers requested that the task stop. */
@@ -62,8 +62,8 @@ export interface Task {
    */
   readonly crowded?: boolean;
   /**
-   * Set if the task was abandoned before it was allowed to start. It is therefore not running, regardless of what its
-   * node reports.
+   * Set if the managers stopped the task while its desired state was still `ready`. The task was never allowed to
+   * start, so it is not running, regardless of what its node reports.
    */
   readonly neverStarted?: boolean;
   /**

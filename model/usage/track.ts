@@ -79,7 +79,7 @@ export class UsageTrack {
 
   /**
    * Merges the samples in the step range [from, to). An existing sample is kept if it covers more minutes than the
-   * incoming sample, because the node may have lost data.
+   * incoming sample, because the node that sent the incoming sample may have lost part of its history.
    */
   merge({ first, samples }: PackedTrack, from: number, to: number): void {
     const bytes = Buffer.from(samples, "base64");

@@ -60,7 +60,7 @@ function requiresRestart(before: ServiceSpec, after: ServiceSpec): boolean {
   // Any change reruns a job, unless the job is scheduled.
   if (getMode(after.Mode).kind.endsWith("job")) return parseSchedule(after.Labels) === undefined;
   if (hasSameTasks(before, after)) return false;
-  // Returns true if the deploy unpins the image or changes a container setting. A deploy keeps the stored image digest
+  // Tasks restart if a container setting changes or the image loses its pinned digest. A deploy keeps the stored digest
   // only if nothing else in the task spec changes.
   return isUnpinned(before, after) || !hasSameTasks(toContainerSettings(before), toContainerSettings(after));
 }

@@ -59,8 +59,8 @@ beforeAll(async () => {
   await once(rest, "listening");
   cleanups.push(() => rest.close().closeAllConnections());
   port = getPort(rest);
-  // Uses the labels from compose.yml, so that it is tested together with prometheus.yml.
-  // The cast is safe, because `stack config` validates the file.
+  // Uses the labels from compose.yml, so that the test checks compose.yml and prometheus.yml against each other. The
+  // cast is safe, because `stack config` validates the file.
   const { services } = parse(read("compose.yml")) as Compose;
   relayPort = await freePort();
   const args = (services["skeind"]?.command ?? []).map((word) =>
@@ -116,7 +116,7 @@ test.each(["local", "remote"] as const)("discovers exactly the managers and the 
     { job: "skeind", instance: "m1" },
     { job: "tasks", instance: `127.0.0.1:${port}`, node: "m1", service: "db" },
   ]);
-  // Prometheus discovers Alertmanagers independently of targets.
+  // Poll, because Alertmanager discovery runs separately from target discovery and may finish later.
   await expect
     .poll(() => prometheus[access].request("alertmanagers"))
     .toMatchObject({ activeAlertmanagers: [{ url: `http://127.0.0.1:${port}/api/v2/alerts` }] });
@@ -143,7 +143,7 @@ test.each(queries)("%s, %s: the panel's query returns data", async (_, __, query
   await until({ what: filled, timeoutMs: 20_000 }, async () => (await prometheus.local.count(filled)) > 0);
 });
 
-test("the service dashboard offers a service that has no running tasks", async () => {
+test("the Grafana dashboard's service selector includes a service that has no running tasks", async () => {
   const [, , query] = queries.find(([, title]) => title === "$service") ?? [];
   await until({ what: "services", timeoutMs: 20_000 }, async () => (await prometheus.local.count(`${query}`)) > 0);
   expect(
@@ -154,7 +154,8 @@ test("the service dashboard offers a service that has no running tasks", async (
 });
 
 /**
- * Returns the configuration with the TLS settings from its header comment applied, and writes the files they refer to.
+ * Returns the Prometheus configuration with TLS enabled, using the settings shown in the file's header comment. Also
+ * writes the files that those settings refer to.
  */
 async function createTlsConfig(endpoint: RemoteEndpoint, text: string): Promise<string> {
   const { directory: secrets } = endpoint.base;
