@@ -9,7 +9,7 @@ const port = (TargetPort: number, more: Partial<PortConfig> = {}): PortConfig =>
 };
 const attached = (address: string) => [{ networkId: "n1", address, aliases: [] }] as unknown as TaskItem["attachments"];
 
-describe("awaitedPorts", () => {
+describe("getAwaitedPorts", () => {
   const web = { attachments: attached("10.0.1.5/24") };
   const cases: readonly [string, Partial<TaskItem>, readonly number[], ReturnType<typeof getAwaitedPorts>][] = [
     ["waits for all published ports", { ports: [port(80), port(443)] }, [9000], { ports: [80, 443], all: true }],

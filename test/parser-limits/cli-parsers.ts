@@ -102,7 +102,7 @@ const responseParsers: ParserTable = {
 };
 
 function toStressCases(parsers: ParserTable, length: number): readonly StressCase[] {
-  return Object.entries(parsers).map(([name, parse]) => ({ name, length, parse, refusal: CliError }));
+  return Object.entries(parsers).map(([name, parse]) => ({ name, length, parse, expectedError: CliError }));
 }
 
 function compose(input: string, readText: (path: string) => string | undefined = () => undefined): unknown {

@@ -21,7 +21,7 @@ interface VolumeCheck {
  * Thrown when a volume cannot be recreated with new options until the previous task, which still uses it, has stopped.
  */
 export class VolumeInUseError extends Error {
-  override readonly name = "VolumeAwaited";
+  override readonly name = "VolumeInUseError";
 }
 
 /** Ensures that volumes have the options that tasks request, without losing data. */
