@@ -48,7 +48,7 @@ test("accepts flags between arguments, up to --", () => {
   expect(read("a -d b -- -q")).toMatchObject({ rest: ["a", "b", "-q"], values: { detach: true, quiet: undefined } });
 });
 
-test("passes flags after the image to the container command", () => {
+test("passes flags that follow the image name to the container's command", () => {
   expect(read("-d image -q --name x", true)).toMatchObject({
     rest: ["image", "-q", "--name", "x"],
     values: { detach: true },

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CoalescedJob } from "./coalesced-job.ts";
 
-test("never runs the job twice at once, and resolves each request only after a run that started after the request", async () => {
+test("runs the job serially, and resolves each request only after a run that started later than the request", async () => {
   let running = 0;
   let started = 0;
   let maxRunning = 0;
@@ -44,7 +44,7 @@ test("serves all requests that arrive during a run with a single follow-up run",
   expect(started).toBe(2);
 });
 
-test("when a run fails, rejects only the requests that were waiting for that run, and still starts the next run", async () => {
+test("rejects only the requests that waited for a failed run, and still starts the next run", async () => {
   let started = 0;
   const job = new CoalescedJob(async () => {
     started += 1;

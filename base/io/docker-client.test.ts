@@ -110,12 +110,15 @@ test("negotiates the API version again after the engine was replaced", async () 
 test.each([
   ["1.40", "refused", "the engine supports API 1.40, but 1.41 (Docker 20.10) or later is required"],
   [undefined, "away", "the engine is not ready"],
-])("reports an engine with API version %s as %s", async (version, kind, message) => {
-  offered = version;
-  await expect(create({})).rejects.toMatchObject({ kind, message });
-  offered = "1.41";
-  expect(await create({})).toBe("c1");
-});
+])(
+  "returns an error when the engine's API version is too old or missing (version %s, error kind %s)",
+  async (version, kind, message) => {
+    offered = version;
+    await expect(create({})).rejects.toMatchObject({ kind, message });
+    offered = "1.41";
+    expect(await create({})).toBe("c1");
+  },
+);
 
 describe("an unresponsive engine", () => {
   let shortTimeoutEngine: DockerEngine;
@@ -165,7 +168,7 @@ test("treats a broken connection between the engine and the network driver as a 
   await expect(start).rejects.toMatchObject({ kind: "away", message: expect.stringContaining("try again") });
 });
 
-test("does not apply the request timeout to an image pull that makes no progress", async () => {
+test("does not apply the request timeout to a stalled image pull", async () => {
   offered = "1.45";
   ignored = "/images/create";
   const shortTimeoutEngine = new DockerEngine(socketPath, { callMs: 20 });
@@ -248,15 +251,18 @@ test.each([
     { "net.core.somaxconn": "99" },
     { a: "b", "com.docker.network.endpoint.sysctls": "net.ipv4.conf.IFNAME.rp_filter=2" },
   ],
-])("with API %s, sends the container sysctls %j and the network options %j", async (version, Sysctls, DriverOpts) => {
-  offered = version;
-  const network: EngineNetwork = {
-    ...{ name: "app", driver: "skein", ipamDriver: "default", subnet: "", gateway: "" },
-    ...{ internal: false, options: {}, labels: {} },
-  };
-  const { spec } = taskWith("t1", { Sysctls: { "net.ipv4.conf.eth0.rp_filter": "2", "net.core.somaxconn": "99" } });
-  const attachments = [{ network, address: "", driverOptions: { a: "b" } }];
-  await engine.create({ name: "web.1.t1", labels: {}, spec, networking: { attachments, dns: [] }, files: [] });
-  expect(body).toMatchObject({ NetworkingConfig: { EndpointsConfig: { app: { DriverOpts } } } });
-  expect((body as { HostConfig: object }).HostConfig).toHaveProperty("Sysctls", Sysctls);
-});
+])(
+  "sends sysctls in the form that the engine's API version expects (API %s, container sysctls %j, network options %j)",
+  async (version, Sysctls, DriverOpts) => {
+    offered = version;
+    const network: EngineNetwork = {
+      ...{ name: "app", driver: "skein", ipamDriver: "default", subnet: "", gateway: "" },
+      ...{ internal: false, options: {}, labels: {} },
+    };
+    const { spec } = taskWith("t1", { Sysctls: { "net.ipv4.conf.eth0.rp_filter": "2", "net.core.somaxconn": "99" } });
+    const attachments = [{ network, address: "", driverOptions: { a: "b" } }];
+    await engine.create({ name: "web.1.t1", labels: {}, spec, networking: { attachments, dns: [] }, files: [] });
+    expect(body).toMatchObject({ NetworkingConfig: { EndpointsConfig: { app: { DriverOpts } } } });
+    expect((body as { HostConfig: object }).HostConfig).toHaveProperty("Sysctls", Sysctls);
+  },
+);

@@ -6,7 +6,7 @@ test.each([
   ["https://hooks.example/", { http_proxy: "http://a:1", HTTPS_PROXY: "http://b:1" }, "http://b:1/"],
   ["https://hooks.example/", { https_proxy: "joe:secret@proxy:3128" }, "http://joe:secret@proxy:3128/"],
   ["https://hooks.example/", { http_proxy: "http://a:1", https_proxy: "" }, undefined],
-])("selects the proxy for %s from %o", (url, environment, expected) => {
+])("selects the proxy for a URL from environment variables (%s, %o)", (url, environment, expected) => {
   expect(selectProxy(new URL(url), environment)?.href).toBe(expected);
 });
 
@@ -26,10 +26,13 @@ test.each([
   ["[fd00::80]", "fd00::80", true],
   ["[fd00::1]:81", "[fd00::1]:81", true],
   ["[fd00::1]", "fd00::/8", true],
-])("for %s with NO_PROXY=%s, bypasses the proxy: %s", (host, NO_PROXY, isDirect) => {
-  const proxy = selectProxy(new URL(`http://${host}/`), { http_proxy: "http://proxy:1", NO_PROXY });
-  expect(proxy === undefined).toBe(isDirect);
-});
+])(
+  "bypasses the proxy only for loopback hosts and hosts that match NO_PROXY (host %s, NO_PROXY=%s, bypassed: %s)",
+  (host, NO_PROXY, isDirect) => {
+    const proxy = selectProxy(new URL(`http://${host}/`), { http_proxy: "http://proxy:1", NO_PROXY });
+    expect(proxy === undefined).toBe(isDirect);
+  },
+);
 
 test("rejects an unsupported proxy without showing its password", () => {
   expect(() => selectProxy(new URL("http://a.example/"), { http_proxy: "socks5://joe:secret@proxy" })).toThrow(

@@ -20,7 +20,7 @@ test("rejects slow work with a TimeoutError, and clears the timer when the work 
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("propagates an abort of the outer signal and its reason to the inner signal", async () => {
+test("aborts the inner signal with the same reason when the outer signal aborts", async () => {
   const outer = new AbortController();
   const innerSignal = Promise.withResolvers<AbortSignal>();
   const ended = expect(

@@ -24,7 +24,7 @@ test.each(["10.0.0.0", "10.0.0.0/33", "10.0.0.0/", "10.0.0.0/8/8", "/24", "10.0.
   },
 );
 
-test("rejects a subnet with host bits and suggests the correct form", () => {
+test("rejects a subnet that has host bits set, and suggests the correct subnet", () => {
   expect(() => parseSubnet("10.0.1.5/24")).toThrow('subnet "10.0.1.5/24" has host bits set: did you mean 10.0.1.0/24?');
 });
 

@@ -7,7 +7,7 @@ import { chooseEndpoint } from "./endpoint.ts";
 
 const verified = { DOCKER_TLS_VERIFY: "1" };
 
-test("enables TLS and defaults to port 2376 with DOCKER_TLS_VERIFY or --tlsverify", () => {
+test("enables TLS and defaults to port 2376 when DOCKER_TLS_VERIFY or --tlsverify is set", () => {
   expect(chooseEndpoint("tcp://m1", {})).toEqual({ kind: "tcp", host: "m1", port: 2375, text: "tcp://m1" });
   expect(chooseEndpoint("tcp://m1", verified)).toMatchObject({ port: 2376, tls: expect.any(Function) });
   expect(chooseEndpoint("tcp://m1:99", {}, { tlsverify: true })).toMatchObject({ port: 99, tls: expect.any(Function) });
@@ -16,7 +16,7 @@ test("enables TLS and defaults to port 2376 with DOCKER_TLS_VERIFY or --tlsverif
   expect(chooseEndpoint("unix:///run/a.sock", verified)).not.toHaveProperty("tls");
 });
 
-test("sends a token only over TLS or loopback", () => {
+test("sends a token only over TLS or to a loopback address", () => {
   const withToken = { SKEIN_TOKEN: "skein_1" };
   expect(() => chooseEndpoint("tcp://m1", withToken)).toThrow(/cannot send SKEIN_TOKEN to tcp:\/\/m1 without TLS: set/);
   expect(chooseEndpoint("tcp://m1", { ...withToken, ...verified })).toMatchObject({ token: "skein_1" });
@@ -67,7 +67,7 @@ describe("context selection without --context", () => {
     expect(selectEndpoint("shop", {}, false, "default")).toBe(own);
   });
 
-  test("on a node, prefers the local skeind over a context unless DOCKER_CONTEXT is set", () => {
+  test("prefers a node's local skeind to a Docker context unless DOCKER_CONTEXT is set", () => {
     expect(selectEndpoint("shop", {}, true)).toBe(own);
     expect(selectEndpoint("shop", { DOCKER_CONTEXT: "bank" }, true)).toBe(hosts.bank);
     expect(() => selectEndpoint("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('docker context "gone" not found');

@@ -66,13 +66,13 @@ test("prefers DOCKER_AUTH_CONFIG, and falls back to the config file for other re
   expect(decode(await getHeader(config, variables, "other.example/app"))).toMatchObject({ username: "from-store" });
 });
 
-test("uses the platform's default store when the config file has no credential settings", async () => {
+test("uses the platform's default credential store when the config file has no credential settings", async () => {
   await installHelper("secretservice", `echo '{"Username":"<token>","Secret":"t"}'`);
   expect(decode(await getHeader({}))).toEqual({ identitytoken: "t", serveraddress: host });
   expect(await getHeader({ auths: { other: joe } })).toBe("e30=");
 });
 
-test("names the source of invalid credentials", async () => {
+test("reports where invalid credentials came from", async () => {
   await expect(getHeader({}, { DOCKER_AUTH_CONFIG: "{" })).rejects.toThrow("DOCKER_AUTH_CONFIG is not valid JSON");
   await expect(getHeader({ auths: { [host]: { auth: btoa("joe") } } })).rejects.toThrow(`invalid auth for ${host} in`);
   await expect(getHeader({ credsStore: "absent" })).rejects.toThrow("from docker-credential-absent");

@@ -39,6 +39,6 @@ test("shows an empty hostname for a node that has not reported its description",
   expect(formatNodes([node("w1", {}), { ...unnamed, Description: {} }])[1]).toMatch(/^id-w2 +Ready/);
 });
 
-test("matches docker's table when no node reports a version", () => {
+test("prints the same table as `docker node ls` when no node reports a version", () => {
   expect(formatNodes([node("w1", {})])[0]).toMatch(/ENGINE VERSION$/);
 });

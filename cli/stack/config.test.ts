@@ -178,7 +178,7 @@ networks: { back: , front: , own: }`;
   });
 });
 
-describe("rejects with a source location, before any API request:", () => {
+describe("reports the source location and sends no API request when it rejects the file", () => {
   const web = (lines: string) => `services:\n  web:\n    image: a\n    ${lines}\n`;
   const other = "\n  b:\n    image: a";
 
@@ -272,7 +272,7 @@ describe("rejects with a source location, before any API request:", () => {
     expect(stderr.trim().split("\n")).toEqual([expect.stringContaining(`compose.yml:${message}`)]);
   });
 
-  test("when several files are merged, reports each error in the file that contains the invalid value", async () => {
+  test("reports each error in the file that contains the invalid value when several files are merged", async () => {
     const files = {
       "compose.yml": "services: { web: { image: a } }",
       "compose.override.yml":

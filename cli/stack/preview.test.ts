@@ -63,7 +63,7 @@ test.each([
   expect(state.task(task.id).desiredState).toBe(line.startsWith("restart") ? "shutdown" : "running");
 });
 
-test("a dry run lists created and removed objects, and fails when the deploy would fail", async () => {
+test("a dry run lists the objects that would be created and removed, and fails when the deploy would fail", async () => {
   expect(await deploy(shop(), "--dry-run")).toEqual([
     "create service shop_web: web:1",
     "create network shop_default",
@@ -110,7 +110,7 @@ test("deploying an exported stack changes nothing", async () => {
   expect(specs()).toEqual(before);
 });
 
-test("an export includes later changes and lists the settings that it cannot express", async () => {
+test("an export includes changes made after the deploy, and lists the settings that a compose file cannot express", async () => {
   const job = ["--name=shop_job", "--mode=replicated-job", "--replicas=4", "--max-concurrent=2"];
   const labels = ["--label=com.docker.stack.namespace=shop", "--label=com.docker.stack.image=job:1"];
   await run("service", "create", "-d", "--no-resolve-image", ...job, ...labels, "job:1");
@@ -130,7 +130,7 @@ test("an export keeps a macvlan network with its addresses", async () => {
 });
 
 test.each(["--driver=bridge", "--driver=macvlan --config-from=here"])(
-  "a network with %s is exported as external",
+  "exports a network as external when it was created with %s",
   async (flags) => {
     await run(
       "network",
@@ -150,14 +150,14 @@ test.each([
   [{}, { driver: "macvlan" }],
   [{}, { enable_ipv6: true }],
   [{ driver_opts: { encrypted: "false" } }, { driver_opts: { encrypted: "true" } }],
-])("a dry run reports that network %j cannot be changed to %j", async (before, after) => {
+])("a dry run reports that an existing network cannot be changed (from %j to %j)", async (before, after) => {
   const file = (network) => ({ ...shop(), networks: { default: network } });
   await deploy(file(before));
   expect(await deploy(file(before), "--dry-run")).toContain("keep network shop_default");
   expect((await deploy(file(after), "--dry-run"))[1]).toContain("differs from the file");
 });
 
-test("a user with the view role gets an export with a notice about hidden values, and cannot use --dry-run", async () => {
+test("a user with the view role can export a stack with its values hidden, but cannot use --dry-run", async () => {
   const file = shop({ environment: { TOKEN: "secret" } });
   await deploy(file);
   cluster.callAs({ name: "ann", role: "view" });

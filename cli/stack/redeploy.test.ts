@@ -52,19 +52,22 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     ["rejected", 1],
     ["complete", 0],
     ["running", 0],
-  ])("when the job's last task is %s, skein stack deploy starts %i new runs", async (state, runs) => {
-    await deployUntil("skein", state);
-    const plan = await deploy("skein", file(), "--dry-run");
-    expect(plan).toContain(
-      runs === 1 ? "restart service shop_migrate: the last run failed" : "keep service shop_migrate",
-    );
-    await deploy("skein", file());
-    expect(iteration()).toBe(runs);
-    expect([...cluster.world.state.tasks()]).toHaveLength(1 + runs);
-  });
+  ])(
+    "is rerun by `skein stack deploy` only if its last task failed or was rejected (last task %s, %i new runs)",
+    async (state, runs) => {
+      await deployUntil("skein", state);
+      const plan = await deploy("skein", file(), "--dry-run");
+      expect(plan).toContain(
+        runs === 1 ? "restart service shop_migrate: the last run failed" : "keep service shop_migrate",
+      );
+      await deploy("skein", file());
+      expect(iteration()).toBe(runs);
+      expect([...cluster.world.state.tasks()]).toHaveLength(1 + runs);
+    },
+  );
 
   test.runIf(hasDocker).each(["failed:1", "complete", "running"])(
-    "when the job's last task is %s, docker stack deploy runs the job again, as in Swarm",
+    "is always rerun by `docker stack deploy`, as in Swarm (last task %s)",
     async (state) => {
       await deployUntil("docker", state);
       await deploy("docker", file());
@@ -73,7 +76,7 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
   );
 
   test.runIf(hasDocker)(
-    "has a PreviousSpec equal to its Spec after a second docker stack deploy, as in Swarm",
+    "has a PreviousSpec equal to its Spec after a second `docker stack deploy`, as in Swarm",
     async () => {
       await deployUntil("docker", "complete");
       await deploy("docker", file());
@@ -88,7 +91,7 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     expect(iteration()).toBe(0);
   });
 
-  test.runIf(hasDocker)("runs again only once when two deploys overlap", async () => {
+  test.runIf(hasDocker)("is rerun once, not twice, when two deploys overlap", async () => {
     await deployUntil("docker", "failed:1");
     const args = ["stack", "deploy", "-d", "--resolve-image=never", "-c", "compose.yml", "shop"];
     const outcomes = await cluster.runConcurrently([1, 2].map(() => () => cluster.docker(args, directory)));
@@ -97,7 +100,7 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
   });
 
   test.runIf(hasDocker).each([{ "skein.schedule": "@yearly" }, { "skein.stopped": "true" }])(
-    "does not run with the label %o",
+    "is not run by a deploy when it has the label %o",
     async (labels) => {
       await deploy("docker", file(labels));
       await deploy("docker", file(labels));
@@ -106,7 +109,7 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
   );
 });
 
-describe("a deploy right after stack rm", () => {
+describe("a deploy right after `stack rm`", () => {
   const networks = [
     ["a fixed subnet", { ipam: { config: [{ subnet: "10.84.1.0/24" }] } }],
     ["a fixed VXLAN ID", { driver_opts: { "com.docker.network.driver.overlay.vxlanid_list": "5000" } }],
@@ -114,7 +117,7 @@ describe("a deploy right after stack rm", () => {
 
   describe.each(["skein", "docker"] as const)("with %s", (client) => {
     test.runIf(client === "skein" || hasDocker).each(networks)(
-      "on a network with %s, starts the new tasks only after the old tasks have stopped",
+      "starts the new tasks only after the old tasks have stopped (network with %s)",
       async (_, network) => {
         const file = { services: { web: { image: "web:1" } }, networks: { default: network } };
         const states = (): string[] => [...cluster.world.state.tasks()].map(({ status }) => status.state);
@@ -131,7 +134,7 @@ describe("a deploy right after stack rm", () => {
 });
 
 test.runIf(hasDocker).each(["skein", "docker"] as const)(
-  "%s finds a network whose name has capital letters, given as --network name=",
+  "`--network name=` finds a network whose name has capital letters (%s CLI)",
   async (client) => {
     await run(client, "network", "create", "-d", "overlay", "Back");
     await run(
@@ -185,7 +188,7 @@ describe("--prune", () => {
     expect(names()).toEqual(["shop_front", "shop_site", "shop_site.2"]);
   });
 
-  test("with --detach, keeps the objects that an automatic rollback needs", async () => {
+  test("keeps the objects that an automatic rollback needs when --detach is set", async () => {
     await deploy("skein", before);
     await cluster.pauseUntilServiceExists("shop_web");
     const web = { ...after.services.web, deploy: { update_config: { failure_action: "rollback" } } };
@@ -199,7 +202,7 @@ describe("--prune", () => {
     expect(names()).toEqual(all);
   });
 
-  test("keeps objects that another service uses, that are external now, or that belong to no stack", async () => {
+  test("keeps objects that are used by another service, are now external, or belong to no stack", async () => {
     await deploy("skein", before);
     await run("skein", "network", "create", "-d", "overlay", "shop_manual");
     await run(

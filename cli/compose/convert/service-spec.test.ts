@@ -22,7 +22,7 @@ test("converts tmpfs to a mount unless a volume has the same target", () => {
   ]);
 });
 
-test("converts keys that give access to the host to container labels", () => {
+test("stores the compose keys that grant host access as container labels", () => {
   const reserved = (count: string) => {
     return `deploy: { resources: { reservations: { devices: [{ driver: nvidia, ${count}capabilities: [gpu] }] } } }`;
   };
@@ -73,7 +73,7 @@ test.each([
   ["linux/arm64/v8", { OS: "linux", Architecture: "arm64" }],
   ["linux/arm/v7", { OS: "linux" }],
   ["linux", { OS: "linux" }],
-])("converts platform %s to a placement platform", (platform, requested) => {
+])("converts the `platform` key to the service's placement platform (%s)", (platform, requested) => {
   expect(buildSpec(`platform: ${platform}`).TaskTemplate.Placement).toEqual({ Platforms: [requested] });
 });
 
@@ -82,7 +82,7 @@ test.each([
   ["missing", "missing"],
   ["if_not_present", "missing"],
   ["daily", undefined],
-])("converts pull_policy %s to a label", (policy, label) => {
+])("converts `pull_policy` to a label where Skein has an equivalent policy (%s)", (policy, label) => {
   expect(buildSpec(`pull_policy: ${policy}`).Labels["skein.pull"]).toBe(label);
 });
 

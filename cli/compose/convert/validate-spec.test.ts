@@ -25,6 +25,6 @@ test.each([
     "deploy.resources.limits: invalid memory value 5242880: Must be at least 6MiB",
   ],
   ["deploy.resources.limits.cpus", "0.005", "deploy.resources.limits: invalid cpu value 0.005: Must be at least 0.01"],
-])("reports the location of an invalid container setting at %s", (key, value, args) => {
+])("reports the file location of an invalid container setting (%s)", (key, value, args) => {
   expect(getDeployRequests(buildDocumentWithKey("services", key, value)).problems).toContain(`services.web.${args}`);
 });

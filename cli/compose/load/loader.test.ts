@@ -86,7 +86,7 @@ describe("errors", () => {
     ["name: [x]", "compose.yml:1:1 name: must be a string, not a list"],
     ["a: b: c", "compose.yml:1:4 not valid YAML"],
     ["", "the file is empty"],
-  ])("at the top level: %s", (text, message) => {
+  ])("reports an error at the top level of the file: %s", (text, message) => {
     expect(problems(text)[0]).toContain(message);
   });
 });
@@ -115,7 +115,7 @@ test.each([
     ["web", "shell", "bench"],
   ],
   [["*"], ["web", "shell", "bench", "idle"]],
-])("profiles %j enable the services %j", (profiles, names) => {
+])("enables services according to the active profiles (profiles %j, services %j)", (profiles, names) => {
   const text = `services:
     web: { image: nginx }
     shell: { image: nginx, profiles: [debug, test] }
@@ -131,21 +131,21 @@ describe("files referenced by a service", () => {
   const readText = (path: string) => files[path.replace("/stack/", "")];
   const service = (lines: string) => load([web(lines)], {}, { readText }).compose.services?.["web"];
 
-  test("env_file: lets later files override earlier files, and skips missing optional files", () => {
+  test("lets a later env_file override an earlier env_file, and skips missing optional files", () => {
     const list = "[{ path: a.env, format: raw }, b.env, { path: no.env, required: false }]";
     expect(service(`env_file: ${list}`)?.environment).toEqual({ A: '"1"', B: "b" });
     expect(() => service("env_file: no.env")).toThrow("services.web.env_file: no.env: no such file");
     expect(() => service("env_file: [b.env, { path: no.env }]")).toThrow("web.env_file[1]: no.env: no such file");
   });
 
-  test("env_file: keeps quotes in values and, unless `format` is set, warns that docker compose would remove them", () => {
+  test("keeps quotes in env_file values, and warns that `docker compose` would remove them unless `format` is set", () => {
     expect(load([web("env_file: a.env")], {}, { readText }).warnings).toEqual([
       "compose.yml:4:5 services.web.env_file: a.env: the value of A is used literally, including any quotes, comments and dollar signs, unlike in docker compose; set format: raw if this is intended",
     ]);
     expect(load([web("env_file: [{ path: a.env, format: raw }]")], {}, { readText }).warnings).toEqual([]);
   });
 
-  test("label_file: labels in the compose file take precedence", () => {
+  test("prefers labels in the compose file to labels in a label_file", () => {
     expect(service("label_file: l.env\nlabels: [m=own]")?.labels).toEqual({ l: "1", m: "own" });
   });
 });
@@ -204,7 +204,7 @@ describe("values", () => {
     expect(read).toMatchObject({ init: true, deploy: { replicas: 3 } });
   });
 
-  test("prefers environment over env_file, and fills missing values from the shell", () => {
+  test("prefers `environment` to `env_file`, and reads variables without a value from the shell", () => {
     const read = service("env_file: some.env\nenvironment: { FROM_FILE: 2, SHELL: , NONE: }", { SHELL: "sh" });
     expect(read?.environment).toEqual({ FILE: "/stack/some.env", FROM_FILE: "2", SHELL: "sh", NONE: null });
   });
@@ -216,7 +216,7 @@ describe("values", () => {
     expect(read?.secrets?.map(({ mode }) => mode)).toEqual([288, 288, 288]);
   });
 
-  test("maps shorthand keys to their deploy keys, and accepts both forms together if the values match", () => {
+  test("maps shorthand keys such as `scale` to their `deploy` equivalents, and accepts both forms if the values match", () => {
     const short = 'scale: 3\ncpus: 0.50\nmem_limit: 1g\nmem_reservation: "64m"\npids_limit: 10\n';
     const limits = { cpus: "0.5", memory: 2 ** 30, pids: 10 };
     const deploy = { replicas: 3, resources: { limits, reservations: { memory: 2 ** 26 } } };
@@ -299,7 +299,7 @@ describe("YAML tags in a later file", () => {
   });
 });
 
-test("prefers a later file's env_file over an earlier file's environment, as docker stack deploy does", () => {
+test("prefers `env_file` in a later compose file to `environment` in an earlier file, as `docker stack deploy` does", () => {
   const { compose } = load([web("environment: { FROM_FILE: own, B: 2 }"), web("env_file: a.env")]);
   expect(compose.services?.["web"]?.environment).toEqual({ FILE: "/stack/a.env", FROM_FILE: "1", B: "2" });
 });

@@ -43,6 +43,6 @@ test.each([
   [`a: ${"[".repeat(50_000)}`, "not valid YAML"],
   [`[${"a,".repeat(10_001)}]`, "compose.yml:1:1 not valid YAML: a list or mapping has more than 10000 entries"],
   ["#".repeat(1024 * 1024 + 1), "compose.yml: file is longer than 1048576 characters"],
-])("rejects %.50j", (text, message) => {
+])("rejects invalid YAML input: %.50j", (text, message) => {
   expect(() => read(text)).toThrow(message);
 });

@@ -68,7 +68,7 @@ describe("extends", () => {
     });
   });
 
-  test("resolves paths relative to the other file and ignores its other services", () => {
+  test("resolves paths relative to the extended file, and ignores that file's other services", () => {
     const files = {
       "main.yml": `services: { web: { extends: { file: common/base.yml, service: web }, env_file: own.env } }`,
       "common/base.yml": `services:
@@ -109,7 +109,7 @@ describe("extends", () => {
 describe("include", () => {
   const db = `services: { db: { image: "postgres:$TAG", volumes: [./data:/data], hostname: $SHELL } }\nnetworks: { back: }`;
 
-  test("resolves an included file against its own directory and .env file, with shell variables taking precedence over .env", () => {
+  test("uses an included file's own directory and .env file, and lets shell variables override that .env file", () => {
     const files = {
       "main.yml": "include: [db/compose.yml]\nservices: { web: { image: nginx, networks: [back] } }",
       "db/compose.yml": db,
@@ -142,7 +142,7 @@ describe("include", () => {
     expect(loadServices(files)).toEqual({ db: { image: "postgres:b", hostname: "shell", init: true, volumes } });
   });
 
-  test("lets a later -c file override definitions that an earlier file pulls in with include", () => {
+  test("lets a later `-c` file override definitions that an earlier file includes", () => {
     const files = {
       "main.yml": "include: [db.yml]",
       "db.yml": "services: { db: { image: postgres } }",
@@ -151,7 +151,7 @@ describe("include", () => {
     expect(loadServices(files, "over.yml")).toEqual({ db: { image: "postgres", hostname: "x" } });
   });
 
-  test("when the including and included files define the same name differently, warns and uses the including file's definition", () => {
+  test("warns and uses the including file's definition when an included file defines the same name differently", () => {
     const files = {
       "main.yml": "include: [a.yml, b.yml]\nservices: { web: { image: mine } }",
       "a.yml": "include: [b.yml]\nservices: { web: { image: theirs } }",

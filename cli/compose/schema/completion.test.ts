@@ -9,7 +9,7 @@ test.each([
   [["services", "web", "depends_on", "db", "condition"], "value", "service_healthy"],
   [["services", "web", "deploy", "update_config", "failure_action"], "value", "rollback"],
   [["networks", "back", "internal"], "value", "true"],
-])("at %j, suggests as a %s: %s", (path, kind, word) => {
+])("suggests a completion for a position in the file (path %j, kind %s, suggestion %s)", (path, kind, word) => {
   expect(getCompletions(path, kind)).toContain(word);
 });
 

@@ -50,7 +50,7 @@ describe("a service_completed_successfully dependency", () => {
     [", deploy: { replicas: 2 }", { mode: "replicated-job", replicas: 2, restart_policy: { condition: "none" } }],
     [", deploy: { update_config: { delay: 1s } }", { mode: "replicated-job", restart_policy: { condition: "none" } }],
     [", deploy: { mode: global-job }", { mode: "global-job" }],
-  ])("becomes a job%s", (more, deploy) => {
+  ])("is converted to a job%s", (more, deploy) => {
     expect(load(file(more))?.["migrate"]?.deploy).toEqual(deploy);
   });
 });

@@ -55,14 +55,17 @@ function findRow(key: string, rows: ReadonlyMap<string, string>): string | undef
 }
 
 const page = readFileSync(new URL("../../../docs/reference/compose.md", import.meta.url), "utf8");
-test.each(everyKey)("%s: %s behaves as documented in docs/reference/compose.md", (section, key, values) => {
-  const rows = parseTableRows(titles[section] ?? "");
-  const outcomes = new Set(values.map((value) => getOutcome(section, key, value)));
-  // Some forms of a key never have an effect, such as `command:` without a value. So ignore the "no effect" outcome if
-  // another form of the key has a different outcome.
-  if (outcomes.size > 1) outcomes.delete("no effect");
-  expect([...outcomes]).toEqual([rows.get(findRow(key, rows) ?? "")]);
-});
+test.each(everyKey)(
+  "a compose key behaves as documented in docs/reference/compose.md (section %s, key %s)",
+  (section, key, values) => {
+    const rows = parseTableRows(titles[section] ?? "");
+    const outcomes = new Set(values.map((value) => getOutcome(section, key, value)));
+    // Some forms of a key never have an effect, such as `command:` without a value. So ignore the "no effect" outcome if
+    // another form of the key has a different outcome.
+    if (outcomes.size > 1) outcomes.delete("no effect");
+    expect([...outcomes]).toEqual([rows.get(findRow(key, rows) ?? "")]);
+  },
+);
 
 test("docs/reference/compose.md lists only keys from the specification", () => {
   for (const [section, title] of Object.entries(titles)) {

@@ -13,11 +13,11 @@ test.each<[readonly string[], readonly string[], readonly string[]]>([
     ["disk=3", "gpu=u2", "gpu=u1"],
   ],
   [["gpu=u1", "gpu=u2"], ["gpu=1"], ["gpu=1"]],
-])("updates %j with %j to %j", (before, add, after) => {
+])("replaces or adds generic resources in an update (before %j, added %j, after %j)", (before, add, after) => {
   expect(updateGenericResources(read(before), read(add), [])).toEqual(read(after));
 });
 
-test("removes all resources of a kind, and fails if there are none", () => {
+test("removes all generic resources of a given kind, and fails if the service has no resources of that kind", () => {
   expect(updateGenericResources(read(["gpu=u1", "gpu=u2", "disk=3"]), [], ["gpu"])).toEqual(read(["disk=3"]));
   expect(() => updateGenericResources(read(["disk=3"]), [], ["gpu"])).toThrow(
     "--generic-resource-rm gpu matches nothing (current values: disk)",

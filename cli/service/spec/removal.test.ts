@@ -119,7 +119,7 @@ describe("removes only the specified item", () => {
   });
 });
 
-describe("lists the current values and uses docker's exit code when nothing matches", () => {
+describe("lists the current values and exits with docker's exit code when a removal flag matches nothing", () => {
   test.each([
     ["--label-rm z", "a, ab, b,c"],
     ["--label-rm a=1", "a, ab, b,c"],
@@ -156,7 +156,7 @@ describe("lists the current values and uses docker's exit code when nothing matc
     expect(await change(...line.split(" "), "--label-add", "n=1")).toEqual({ exitCode: 1, stderr, gone: [], come: [] });
   });
 
-  test("warns about a network or credential spec that the service does not have", async () => {
+  test("warns when asked to remove a network or credential spec that the service does not have", async () => {
     await run("update", "--network-rm", "back", "web");
     expect(await change("--network-rm", "back")).toMatchObject({
       exitCode: 0,
@@ -237,7 +237,7 @@ test("keeps several named GPUs in the reservation when an unrelated limit is upd
   expect(getCurrentSpec()).toMatchObject({ TaskTemplate: { Resources: { Reservations: { GenericResources } } } });
 });
 
-describe("node update --label-rm", () => {
+describe("`node update --label-rm`", () => {
   const update = async (...args: readonly string[]) => {
     const outcome = await skein(["node", "update", ...args, "w1"], { host: stub.host });
     const [sent] = stub.writes().slice(-1);
