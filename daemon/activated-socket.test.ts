@@ -16,7 +16,7 @@ const directory = mkdtempSync(join(tmpdir(), "skein-socket-"));
 const socket = join(directory, "api.sock");
 afterAll(() => rmSync(directory, { recursive: true }));
 
-test("keeps a systemd-activated socket open across a restart, and then serves the clients that connected in the meantime", async () => {
+test("keeps a systemd-activated socket open across a restart, and serves clients that connected during the restart", async () => {
   const systemd = await holdSocket(socket);
   const { ino } = statSync(socket);
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
@@ -48,7 +48,7 @@ test.each([
   [{ LISTEN_FDS: "1", LISTEN_PID: "7" }, [{ fd: 3 }, undefined]],
   [{ LISTEN_FDS: "2", LISTEN_PID: "7" }, [{ fd: 3 }, { fd: 4 }]],
   [{ LISTEN_FDS: "1", LISTEN_PID: "6" }, [undefined, undefined]],
-])("given the environment %o and PID 7, takes the activated sockets %o", (environment, expected) => {
+])("finds the sockets that systemd passes to PID 7 (environment: %o, sockets: %o)", (environment, expected) => {
   const given = new ActivatedSocket(environment, 7);
   expect([given.take(), given.take(), given.take()]).toEqual([...expected, undefined]);
 });
@@ -62,17 +62,20 @@ test.each([
   ["a component fails to start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
 ])("reports the startup error to clients when %s", expectStartupError);
 
-test.runIf(process.getuid?.() === 0)("reports to clients which required command is missing on the host", async () => {
-  const programs = mkdtempSync(join(directory, "programs-"));
-  for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
-    symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
-  }
-  await expectStartupError(
-    "",
-    { PATH: programs },
-    /skeind failed to start: this host is missing the nft command.* install or upgrade nftables/,
-  );
-});
+test.runIf(process.getuid?.() === 0)(
+  "sends clients the name of a required command that is missing on the host",
+  async () => {
+    const programs = mkdtempSync(join(directory, "programs-"));
+    for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
+      symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
+    }
+    await expectStartupError(
+      "",
+      { PATH: programs },
+      /skeind failed to start: this host is missing the nft command.* install or upgrade nftables/,
+    );
+  },
+);
 
 async function expectStartupError(
   _: string,

@@ -18,11 +18,11 @@ describe("parseFlags", () => {
     [["--metrics-addr", "9323"], "--metrics-addr"],
     [["--no-such"], "--no-such"],
     [["words"], "words"],
-  ])("rejects %j and names the flag", (argv, name) => {
+  ])("rejects invalid arguments with an error that names the flag (%j)", (argv, name) => {
     expect(() => parseFlags(argv, {})).toThrow(name);
   });
 
-  test("names the environment variable that has an invalid value", () => {
+  test("includes the variable's name in the error when an environment variable is invalid", () => {
     expect(() => parseFlags([], { SKEIND_METRICS_ADDR: "9324" })).toThrow('SKEIND_METRICS_ADDR: "9324" must be');
   });
 
@@ -31,7 +31,7 @@ describe("parseFlags", () => {
     expect(findUnknownVariables(environment)).toEqual(["SKEIND_LOGLEVEL"]);
   });
 
-  test("documents every flag and how to create a swarm in --help", () => {
+  test("`--help` lists every flag and explains how to create a swarm", () => {
     const parsed = parseFlags(["--help"], {});
     const text = parsed.kind === "say" ? parsed.text : "";
     const names = ["state-dir", "socket", "engine-socket", "advertise-addr", "listen-addr", "data-path-addr"];

@@ -20,6 +20,6 @@ function countFullCollections(setup: string): number {
   return output.slice(output.indexOf("start\n")).split("Mark-Compact").length - 1;
 }
 
-test("with large buffer allocations, runs fewer than half as many full garbage collections as with V8's default settings", () => {
+test("tuning the garbage collector more than halves the number of full collections when large buffers are allocated", () => {
   expect(countFullCollections("configureGarbageCollector();")).toBeLessThan(countFullCollections("") / 2);
 }, 120_000);

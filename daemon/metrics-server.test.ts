@@ -69,7 +69,7 @@ test("serves current cluster metrics on the leader only", async () => {
   expect((await scrape("/")).status).toBe(404);
 });
 
-test("names the flag and the port when the port is in use", async () => {
+test("reports the flag and the port number when the metrics port is already in use", async () => {
   const server = await serveMetrics("127.0.0.1:0", new FakeNode(), "1.2.3");
   cleanups.push(() => once(server.close(), "close"));
   const { port } = server.address() as AddressInfo; // The cast is safe because the server listens on a TCP port, not on a Unix socket.

@@ -134,7 +134,7 @@ describe("desired state", () => {
     expect(computeDesiredState(toAssignments(nowhere), 1_500)).toBeUndefined();
   });
 
-  test("excludes the node's own items from peers and remote endpoints", () => {
+  test("does not list the node itself as a peer, or its own tasks as remote endpoints", () => {
     expect(desired.peers.map((peer) => peer.nodeId)).toEqual(["n2", "n3"]);
     expect(desired.networks.get(app)?.remotes).toEqual([{ address: "10.0.1.11", dataPathAddress: "192.0.2.2" }]);
   });
@@ -143,7 +143,7 @@ describe("desired state", () => {
     expect([app, back].map((id) => buildDesired(assignments, 9_000).networks.get(id)?.mtu)).toEqual([8_950, 1_300]);
   });
 
-  test("omits assignments without an address so that they do not end up in nftables rules", () => {
+  test("keeps assignments that have no address out of the nftables rules", () => {
     const blank = items.map((item): AssignmentItem => {
       if (item.kind === "peer") return { ...item, dataPathAddress: "" };
       if (item.kind === "task") return { ...item, gatewayAddress: "" };
@@ -173,7 +173,7 @@ describe("host rules", () => {
     expect(rules).toContain("add element ip skein published { tcp . 8080 : goto port-tcp-8080 }");
   });
 
-  test("leaves other addresses untouched when a port is published on specific addresses", () => {
+  test("applies a published port only to its configured addresses when it has any", () => {
     const on = ["127.0.0.1", "10.0.0.0/8", "10.1.0.0/16"];
     const some = items.map((item): AssignmentItem => (item.kind === "port" ? { ...item, on } : item));
     expect(buildHostRules(buildDesired(toAssignments(some)))).toContain(
@@ -294,7 +294,7 @@ describe("mesh", () => {
     expect(planMeshSetup(desired, 1_450, left)).toEqual([up, ...peerRoutes, ...replyRouting]);
   });
 
-  test("removes the route to a node that has left, and removes configuration for this node's previous node index", () => {
+  test("removes the routes for a node that has left and for this node's previous node index", () => {
     const observed = {
       ...built,
       routes: [...built.routes, { ...route, to: "10.200.9.0/24", via: "10.200.9.1" }],
@@ -306,7 +306,7 @@ describe("mesh", () => {
     ]);
   });
 
-  test("removes the reply routing rule and table of a node that left, without touching other programs' rules", () => {
+  test("removes a departed node's routing rule and table for replies, and keeps other programs' rules", () => {
     const left = { ...route, to: "default", via: "10.200.9.1", table: 50_770_009 };
     const rules = [...built.rules, { ...peerRule, table: left.table }, { ...peerRule, table: 100 }];
     expect(planMeshSetup(desired, 1_450, { ...built, rules, replyRoutes: [...built.replyRoutes, left] })).toEqual([
@@ -355,7 +355,7 @@ describe("DNS names", () => {
   });
 });
 
-test("forwards external queries only for tasks with a non-internal network and no custom nameservers", () => {
+test("forwards a task's external queries only if the task is on a non-internal network and has no custom nameservers", () => {
   const ContainerSpec = { ...job.spec.ContainerSpec, DNSConfig: { Nameservers: ["9.9.9.9"] } };
   const named = {
     ...web1,
@@ -372,7 +372,7 @@ test("forwards external queries only for tasks with a non-internal network and n
 });
 
 describe("container network configuration", () => {
-  test("lists overlay attachments in the task's order followed by the gateway attachment, and sets a single DNS server", () => {
+  test("lists the task's overlay networks in order, then the gateway network, and sets a single DNS server", () => {
     const { attachments, dns } = getContainerNetworking(web1, assignments);
     expect(attachments.map(({ network, address }) => [network.name, address, network.internal])).toEqual([
       ["back", "10.0.2.10", true],
@@ -408,7 +408,7 @@ describe("container network configuration", () => {
     });
   });
 
-  test("gives a standalone container a dedicated gateway network so that containers on other networks cannot resolve its name", () => {
+  test("gives a standalone container its own gateway network, so that containers on other networks cannot resolve the container's name", () => {
     const standalone = { ...job, spec: { ...job.spec, Runtime: "attachment" as const } };
     const getGateway = (task: typeof job) => getContainerNetworking(task, assignments).attachments.at(-1);
     const [shared, dedicated] = [getGateway(job), getGateway(standalone)];
@@ -449,7 +449,7 @@ describe("container network configuration", () => {
     });
   });
 
-  test("throws when a required item is not assigned yet", () => {
+  test("throws when the node has not yet received an assignment that the task needs", () => {
     const unknown = toAssignments(items.filter((item) => item.kind !== "network"));
     expect(() => getContainerNetworking(job, unknown)).toThrow("network n-back not found");
     expect(() => getContainerNetworking(job, new Map())).toThrow(SkeinError);

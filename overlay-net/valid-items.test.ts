@@ -98,7 +98,7 @@ const allowedTokens = [
 ];
 const other = new RegExp(`^(${allowedTokens.join("|")})$`);
 
-test("generates scripts without injected tokens for any field value", () => {
+test("does not let any field value inject tokens into the generated scripts", () => {
   const start = fc.constantFrom("", "10.0.1.3", "192.0.2.0/24", "tcp", "n-app", "1500");
   const text = fc.tuple(start, fc.string({ unit: "binary" })).map((parts) => `${parts.join("")}\nevil`);
   const location = fc.constantFrom(

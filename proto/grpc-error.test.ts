@@ -14,7 +14,7 @@ test("converts an error correctly when several calls fail with the same error ob
   expect(failure.code).toBe("OUTCOME_UNKNOWN");
 });
 
-test("sends OUTCOME_UNKNOWN with the text that older nodes match", () => {
+test("sends OUTCOME_UNKNOWN with the exact message that older nodes recognize", () => {
   expect(toServiceError(new SkeinError("OUTCOME_UNKNOWN", {})).details).toBe(
     "outcome unknown: leadership was lost while the change was being agreed; look, then retry",
   );

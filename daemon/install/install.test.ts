@@ -8,12 +8,15 @@ const template = (name: string): string =>
   readFileSync(new URL(`../../deploy/systemd/${name}`, import.meta.url), "utf8");
 
 describe("renderUnit", () => {
-  test.each(["skeind.service", "skeind-clear.service"])("points %s at the installed binary", (name) => {
-    const unit = renderUnit(template(name), { program: "/opt/my 100% $&/bin/skeind" });
-    expect(unit).toContain('\nExecStart="/opt/my 100%% $&/bin/skeind" --state-dir');
-    expect(unit).not.toContain("/usr/bin/skeind");
-    expect(unit).not.toContain("PATH=");
-  });
+  test.each(["skeind.service", "skeind-clear.service"])(
+    "writes the path of the installed binary into the systemd unit (%s)",
+    (name) => {
+      const unit = renderUnit(template(name), { program: "/opt/my 100% $&/bin/skeind" });
+      expect(unit).toContain('\nExecStart="/opt/my 100%% $&/bin/skeind" --state-dir');
+      expect(unit).not.toContain("/usr/bin/skeind");
+      expect(unit).not.toContain("PATH=");
+    },
+  );
 
   test("adds the Node.js directory to PATH when Node.js is not bundled", () => {
     const unit = renderUnit(template("skeind.service"), { program: "/opt/skeind", nodeDirectory: "/opt/node/bin" });
@@ -25,7 +28,7 @@ describe("renderUnit", () => {
   });
 });
 
-test("rejects --install-systemd together with other flags, because those flags would not be saved in the systemd units", () => {
+test("rejects `--install-systemd` when other flags are given, because the systemd units would not include them", () => {
   expect(parseFlags(["--install-systemd"], {})).toEqual({ kind: "install-systemd" });
   expect(() => parseFlags(["--install-systemd", "--log-level", "debug"], {})).toThrow("/etc/default/skeind");
 });
@@ -39,7 +42,7 @@ describe("checkPlatform", () => {
     expect(() => checkPlatform({ platform: "linux", arch: "arm" })).toThrow("linux/arm: skeind requires 64-bit Linux");
   });
 
-  test("names the native package when npm has not installed it", () => {
+  test("reports which native package is missing when npm has not installed it", () => {
     const arch = process.arch === "x64" ? "arm64" : "x64";
     expect(() => checkPlatform({ platform: "linux", arch })).toThrow(`@koromix/koffi-linux-${arch} is missing`);
   });

@@ -95,7 +95,7 @@ describe("peerName", () => {
     { who: "a process in the same container as skeind", pid: 6, uid: 1_000, name: "alice" },
     { who: "a standalone container", pid: 7, uid: 0, name: "container dddddddddddd" },
     { who: "a process in another PID namespace", pid: 0, uid: 0, name: "root" },
-  ])("$who: $name", ({ pid, uid, name }) => {
+  ])('identifies $who as "$name"', ({ pid, uid, name }) => {
     expect(getPeerName({ pid, uid }, { node, read: (path) => files[path] ?? "" })).toBe(name);
   });
 });

@@ -65,7 +65,7 @@ test("signs a user in with a token, and applies the token's permissions until it
   expect((await sendRequest("/api/services", { ...fromPage, ...signedIn })).status).toBe(401);
 });
 
-test("signs in automatically with a client certificate, but only from the dashboard's origin", async () => {
+test("signs a browser in automatically with its client certificate, but only for requests from the dashboard's origin", async () => {
   const bob = endpoint.client("bob");
   endpoint.grant("bob", { kind: "key", digest: bob.digest });
   const clientTls = { cert: readFileSync(bob.cert), key: readFileSync(bob.key) };

@@ -44,7 +44,7 @@ async function waitForExit(child: ChildProcess, input = ""): Promise<CommandResu
 }
 
 describe.runIf(hasDocker)("the docker CLI over TLS", () => {
-  test("connects when given the TLS files of an access grant, and explains the failure when those files are missing", async () => {
+  test("connects with the TLS files of an access grant, and prints an explanation when the files are missing", async () => {
     const [alice, mallory] = [endpoint.client("alice"), endpoint.client("mallory")];
     endpoint.grant("alice", { kind: "key", digest: alice.digest });
     expect(await waitForExit(start(alice, "info", "--format", "{{.Swarm.LocalNodeState}}"))).toMatchObject({
@@ -58,7 +58,7 @@ describe.runIf(hasDocker)("the docker CLI over TLS", () => {
     });
   });
 
-  test("prints all exec output after the input has ended", async () => {
+  test("prints all output of `docker exec` even after stdin is closed", async () => {
     const alice = endpoint.client("alice");
     endpoint.grant("alice", { kind: "key", digest: alice.digest });
     endpoint.base.engine.replyTo = (path) => {

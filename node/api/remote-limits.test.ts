@@ -23,7 +23,7 @@ async function sendRequest(socket: Socket, token: string): Promise<string> {
 test.each([
   ["with TLS", {}],
   ["without", undefined],
-])("evicts idle connections to admit new clients: %s", async (_, settings) => {
+])("closes idle connections to make room for new clients (%s)", async (_, settings) => {
   const port = await endpoint.listen(settings);
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
   const open = async (): Promise<Socket> => {

@@ -13,7 +13,7 @@ afterEach(() => endpoint.stop());
 test.each([
   ["whose grant is being looked up", "skein_1"],
   ["that is being rejected", "skein_2"],
-])("survives a connection reset by a client %s", async (_, token) => {
+])("keeps running when a client %s resets its connection", async (_, token) => {
   const port = await endpoint.listen();
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
   const { promise: known, resolve: finishLookup } = Promise.withResolvers<void>();

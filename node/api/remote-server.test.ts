@@ -76,7 +76,7 @@ describe("over TLS", () => {
     expect(reply.text).not.toContain("skein_1");
   });
 
-  test("rejects all other clients with a hint, in Docker's error format", async () => {
+  test("rejects clients without a valid certificate or token, and returns a hint in Docker's error format", async () => {
     const port = await endpoint.listen({});
     const unknownClient = endpoint.client("stranger");
     endpoint.grant("former", { kind: "token", digest: sha256("skein_2") }, { expiresAt: Date.UTC(2020, 0, 1) });
@@ -99,7 +99,7 @@ describe("over TLS", () => {
     expect(endpoint.base.engine.requests).toEqual([]);
   });
 
-  test("treats a client with a certificate signed by --tlscacert as an admin, even without a leader", async () => {
+  test("gives the admin role to a client whose certificate is signed by the `--tlscacert` CA, even when there is no leader", async () => {
     const companyCa = endpoint.client("company");
     const port = await endpoint.listen({ clientCa: companyCa.cert });
     const [bob, other] = [endpoint.client("bob", companyCa), endpoint.client("other")];
@@ -136,7 +136,7 @@ describe("over TLS", () => {
     expect(reply).toMatchObject({ status: 400, text: expect.stringContaining("requires TLS at this address") });
   });
 
-  test("checks grants on a follower only after it has caught up with the leader", async () => {
+  test("makes a follower catch up with the leader before it checks access grants", async () => {
     const port = await endpoint.listen({});
     const { manager } = endpoint.base;
     endpoint.node.route = () => ({
@@ -173,7 +173,7 @@ describe("over TLS", () => {
   );
 });
 
-test("reports an unusable listen address together with a suggested fix", async () => {
+test("reports an error and suggests a fix when it cannot listen on the address", async () => {
   const port = await endpoint.listen({});
   const taken = `--host tcp://127.0.0.1:${port}: another process is listening on this port: stop it, or choose another port`;
   await expect(endpoint.listen({}, "127.0.0.1", port)).rejects.toThrow(taken);
@@ -195,7 +195,7 @@ describe("on loopback without TLS", () => {
     ["that loads the API as an image", { "sec-fetch-site": "cross-site" }],
     ["whose hostname resolves to this host", { host: "example.com:2375" }],
     ["whose hostname looks like an IP address", { host: "127.0.0.1.example.com" }],
-  ])("rejects a web page %s unless it sends a token", async (_, headers) => {
+  ])("requires a token for requests by a web page %s", async (_, headers) => {
     const port = await endpoint.listen();
     endpoint.grant("page", { kind: "token", digest: sha256("skein_1") });
     expect(await requestWithoutTls(port, "/images/json", headers)).toMatchObject({ status: 403 });
@@ -277,7 +277,7 @@ describe("when a grant becomes invalid", () => {
     await cut;
   });
 
-  test("closes a caller's connections when the caller's grant expires, or when the cluster has no leader for longer than a normal election", async () => {
+  test("closes a caller's connections when the grant expires or when the cluster stays leaderless for longer than a normal election", async () => {
     vi.useFakeTimers({ toFake: ["setInterval"] });
     const expiring = await openConnection("GET /slow", { expiresAt: Date.now() + 60_000 });
     endpoint.clock.now = () => Date.now() + 60_001;

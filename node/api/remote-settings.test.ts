@@ -51,7 +51,7 @@ describe("--host accepts dockerd's formats", () => {
       "[",
       "://",
     ],
-  ])("rejects %s with an error that includes the flag name and an example", (host) => {
+  ])("rejects an invalid address with an error that shows the flag and an example (%s)", (host) => {
     expect(() => parseHosts(["--host", host])).toThrow(
       /^--host: ".*" (must have a form such as tcp:|must have a port between)/,
     );
@@ -64,7 +64,7 @@ describe("--host accepts dockerd's formats", () => {
     expect(() => more("/var/run/docker.sock")).toThrow("is the Docker Engine's own socket: choose another path");
   });
 
-  test("accepts several addresses as repeated flags, or separated by commas or spaces in the environment variable", () => {
+  test("accepts several addresses, either from repeated flags or from a comma- or space-separated environment variable", () => {
     const expected = ["tcp://127.0.0.1:1", "tcp://[::1]:2"];
     expect(parseHosts(["-H", "tcp://127.0.0.1:1", "-H", "tcp://[::1]:2", "-H", "tcp://127.0.0.1:1"])).toEqual(expected);
     expect(parseHosts([], { SKEIND_HOST: "tcp://127.0.0.1:1, tcp://[::1]:2" })).toEqual(expected);
@@ -88,7 +88,7 @@ describe("TLS", () => {
       { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: "/etc/tls" },
       { clientCa: "/ca", server: { certificate: "/etc/tls/cert.pem", key: "/etc/tls/key.pem" } },
     ],
-  ])("%j with %j", (argv, environment, tls) => {
+  ])("reads the TLS settings from the flags %j and the environment %j", (argv, environment, tls) => {
     expect(parseSettings([...host, ...argv], environment).tls).toEqual(tls);
   });
 

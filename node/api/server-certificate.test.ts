@@ -39,7 +39,7 @@ test("issues a certificate from the swarm's CA for all of the host's names and a
   expect(certificate.checkHost("example.com")).toBeUndefined();
 });
 
-test("serves an untrusted certificate and logs the reason until the node joins a swarm", async () => {
+test("serves an untrusted certificate until the node joins a swarm, and logs why", async () => {
   const { credentials } = endpoint.node;
   endpoint.node.credentials = undefined;
   const port = await endpoint.listen({});
@@ -79,7 +79,7 @@ test("reuses the certificate, and renews it well before it expires", async () =>
   expect(await serial(80)).toBe(second);
 });
 
-test("after a CA rotation, serves a certificate that is still accepted by clients that trust only the previous root CA", async () => {
+test("stays trusted after a CA rotation by clients that have only the previous root CA", async () => {
   const port = await endpoint.listen({});
   const first = await openConnection(port);
   const next = createRoot(realClock.now(), realRandom);
@@ -103,7 +103,7 @@ test("keeps the previous certificate while a new certificate cannot be signed", 
   expect(endpoint.logged.join("")).toContain("failed to renew the API certificate; keeping the current certificate");
 });
 
-test("when the node has no cluster state and cannot reach a manager, responds with 401 to clients that skip certificate verification", async () => {
+test("responds with 401 when the node has no cluster state, no manager is reachable, and the client skips certificate verification", async () => {
   endpoint.node.rows = undefined;
   const port = await endpoint.listen({});
   await expect(openConnection(port)).rejects.toThrow();

@@ -137,11 +137,14 @@ const impostors = {
   ],
 } as const satisfies Record<string, readonly [FakeAuthorityOptions, string]>;
 
-test.each(Object.entries(impostors))("rejects %s before sending the token", async (_, [options, message]) => {
-  const { address, calls } = await startAuthority(options);
-  await expect(join(address)).rejects.toThrow(message);
-  expect(calls).toEqual(["getRoot"]);
-});
+test.each(Object.entries(impostors))(
+  "does not send the join token to an impostor (%s)",
+  async (_, [options, message]) => {
+    const { address, calls } = await startAuthority(options);
+    await expect(join(address)).rejects.toThrow(message);
+    expect(calls).toEqual(["getRoot"]);
+  },
+);
 
 test.each([1, -1])("rejects the issued certificate when the leader's clock is off by %i day", async (days) => {
   const { address } = await startAuthority({ root: genuine, by: genuine, aheadMs: days * 24 * 3_600_000 });

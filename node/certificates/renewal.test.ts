@@ -72,7 +72,7 @@ test("renews again when the root CAs change during a request", async () => {
   expect(identity.root).toBe("third");
 });
 
-test("when the leader and a lagging manager report different root CAs, uses the leader's root CAs", async () => {
+test("uses the leader's root CAs when a lagging manager reports different root CAs", async () => {
   respond = issueWithRoot("second");
   renewal.setTrustedRoots({ roots: "outdated", spreadMs: 0 });
   await vi.advanceTimersByTimeAsync(hourMs);

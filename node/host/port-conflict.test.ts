@@ -19,7 +19,7 @@ afterEach(async () => {
 test.each([
   ["active", /^Docker Engine on this host is in swarm mode and is listening on .* swarm leave --force/],
   ["inactive", /^another process is listening on 127\.0\.0\.1:\d+: stop it, or choose another port/],
-])("explains a port conflict when the engine's swarm state is %s", async (LocalNodeState, reason) => {
+])("explains why the port is in use, based on the engine's swarm state (%s)", async (LocalNodeState, reason) => {
   const testNode = await cluster.start("m1");
   const headers = { "api-version": "1.41" };
   engine = createServer((request, response) =>

@@ -130,7 +130,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
   return await promise;
 }
 
-test("when a role change and a CA rotation each need a certificate, sends the requests one at a time and authenticates each with the latest certificate", async () => {
+test("sends the certificate requests for a role change and a CA rotation one at a time, each authenticated with the latest certificate", async () => {
   const context = await startMember(await createIdentity("w1", "worker"));
   const other = new Trust(await createIdentity("w2", "worker"));
   const presented: string[] = [];

@@ -54,7 +54,7 @@ describe("promotion", () => {
     expect(nextRoleAction(state, worker)).toBe("requestCertificate");
   });
 
-  test("retries the promotion when the certificate was stored but the manager failed to start", () => {
+  test("retries a promotion that stored the certificate but failed to start the manager", () => {
     const halfway: CurrentRole = { role: "manager", isManagerRunning: false };
     const state = replay("worker", assigned("manager"), requested, issued("manager"), stopped);
     expect(nextRoleAction(state, halfway)).toBe("requestCertificate");

@@ -47,25 +47,28 @@ test("moves the directory to memory and back, keeping its path and file modes", 
   }
 });
 
-test.each(["disk", "memory"] as const)("completes a move to %s that was interrupted at any step", async (storage) => {
-  const other = storage === "disk" ? "memory" : "disk";
-  const [former, next] = [`${worker}.former`, `${worker}.former.next`];
-  // Simulates an interruption at three points: during the copy, after the old directory was renamed, and when both the
-  // new and the old directory exist.
-  await place(other);
-  mkdirSync(next);
-  await place(storage);
-  expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
-  await place(other);
-  renameSync(worker, former);
-  symlinkSync(memory, next);
-  await place(storage);
-  expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
-  cpSync(worker, former, { recursive: true });
-  await place(storage);
-  expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
-  expect(() => lstatSync(former)).toThrow("ENOENT");
-});
+test.each(["disk", "memory"] as const)(
+  "finishes an interrupted move to %s, whichever step was interrupted",
+  async (storage) => {
+    const other = storage === "disk" ? "memory" : "disk";
+    const [former, next] = [`${worker}.former`, `${worker}.former.next`];
+    // Simulates an interruption at three points: during the copy, after the old directory was renamed, and when both the
+    // new and the old directory exist.
+    await place(other);
+    mkdirSync(next);
+    await place(storage);
+    expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
+    await place(other);
+    renameSync(worker, former);
+    symlinkSync(memory, next);
+    await place(storage);
+    expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
+    cpSync(worker, former, { recursive: true });
+    await place(storage);
+    expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
+    expect(() => lstatSync(former)).toThrow("ENOENT");
+  },
+);
 
 test("recreates an empty directory after a reboot", async () => {
   await place("memory");

@@ -55,7 +55,7 @@ describe("DNS responses", () => {
     [undefined, 30],
     [1_232, 75],
     [65_535, 254],
-  ])("sets the TC flag and includes only the records that fit when the EDNS size is %s", (udpPayloadSize, length) => {
+  ])("truncates the response to the client's EDNS size and sets the TC flag (size: %s)", (udpPayloadSize, length) => {
     const edns = { type: "OPT", name: ".", udpPayloadSize } as OptAnswer;
     const additionals = udpPayloadSize === undefined ? [] : [edns];
     const query = assertPresent(
@@ -69,7 +69,7 @@ describe("DNS responses", () => {
   });
 
   test.each([1, 2])(
-    "returns every address over repeated truncated responses, even if the client sends only one in every %d queries",
+    "rotates truncated responses so that a client eventually receives every address (rotation step: %d)",
     (stride) => {
       const answers = Array.from({ length: 50 }, (_, at) =>
         respond("many", "A", { protocol: "udp", rotation: at * stride }),

@@ -12,7 +12,7 @@ test("enforces the per-client slot limit", () => {
   expect(acquire(limiter, "a")).toBeDefined();
 });
 
-test("when the limiter is full, evicts the busiest client's oldest slot only if that distributes the slots more evenly", () => {
+test("frees a slot in a full limiter by evicting the busiest client's oldest request, but only if that is fairer", () => {
   const limiter = new FairLimiter({ perClientMax: 10, totalMax: 4 });
   const greedy = ["a", "a", "a", "b"].map((client) => acquire(limiter, client));
   const lost = (): (boolean | undefined)[] => greedy.map((slot) => slot?.isLost);
@@ -23,7 +23,7 @@ test("when the limiter is full, evicts the busiest client's oldest slot only if 
   expect(limiter.count).toBe(4);
 });
 
-test("stays within its limits, and always admits a client's first request by evicting another request if necessary", () => {
+test("never exceeds its limits, and always admits a client's first request, even if another request must be evicted", () => {
   const move = fc.record({ client: fc.constantFrom("a", "b", "c", "d"), leaves: fc.boolean() });
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), (moves) => {

@@ -40,7 +40,7 @@ test("parses queries encoded by dns-packet", () => {
   expect(parseQuery(encodeQuery({ name: ".", type: "A" }))).toMatchObject({ name: "" });
 });
 
-test("for arbitrary input, returns a matching response, a FORMERR with the same id, or no response", () => {
+test("handles arbitrary input by returning a matching response, a FORMERR with the same ID, or nothing", () => {
   fc.assert(
     fc.property(arbitraryBytes, fc.nat(200), (message, count) => {
       const question = parseQuery(message);
@@ -66,7 +66,7 @@ test.each([
   ["a dot within a label", [7, ..."web.app".split("").map(toCharCode), 0]],
   ["invalid UTF-8", [3, 0xff, 0xc3, 0x28, 0]],
   ["a NUL byte within a label", [3, 0x77, 0, 0x62, 0]],
-])("treats a name with %s as unknown and echoes the name unchanged", (_, labels) => {
+])("treats an unusual name as unknown and echoes it unchanged (%s)", (_, labels) => {
   const question = parseOrThrow(Uint8Array.from([...header, ...labels, 0, 1, 0, 1]));
   expect(["web.app", "web", "w"]).not.toContain(question.name);
   const answer = encodeResponse(question, { code: "unknownName" }, { protocol: "udp", rotation: 0 });
@@ -115,7 +115,7 @@ describe("upstream response matching", () => {
     ["a different name", { questions: [{ name: "wab.example", type: "TXT" }] }, false],
     ["a different type", { questions: [{ name: "web.example", type: "A" }] }, false],
     ["a question", { type: "query" }, false],
-  ] as const)("checks %s with %j", (_, change, matches) => {
+  ] as const)("decides whether a message is the response to a query (%s: %j)", (_, change, matches) => {
     expect(isResponseTo(question, answer(change as Partial<Packet>))).toBe(matches);
   });
 

@@ -105,7 +105,7 @@ describe("nameserver selection", () => {
 describe("nameserver health", () => {
   const dead: Servers = { a: undefined, b: [5, "answer"] };
 
-  test("deprioritizes a nameserver for a minute after other nameservers were faster on three queries", () => {
+  test("deprioritizes a nameserver for a minute once it has been slower than the other nameservers on three queries", () => {
     const health = new NameserverHealth();
     const took = [0, 2_000, 4_000, 6_000, 64_000, 66_000].map((start) => simulateQuery(dead, health, start).tookMs);
     expect(took).toEqual([1_005, 1_005, 1_005, 5, 5, 1_005]);
@@ -119,7 +119,7 @@ describe("nameserver health", () => {
     }
   });
 
-  test("when one nameserver is unresponsive and another returns NXDOMAIN, waits for the timeout only on the first query", () => {
+  test("waits for an unresponsive nameserver only on the first query when another nameserver returns NXDOMAIN", () => {
     const health = new NameserverHealth();
     const denied: Servers = { a: undefined, b: [5, "denial"] };
     expect([0, 5_000, 10_000].map((start) => simulateQuery(denied, health, start).tookMs)).toEqual([timeoutMs, 5, 5]);

@@ -19,7 +19,7 @@ test.each([
   ["server failure", { flags: 0x82 }, "failure", "failure"],
   ["no such name", { flags: 0x83 }, "denial", "denial"],
   ["refused", { flags: 0x85 }, "failure", "failure"],
-] as const)("classifies %s", (_, change, byUdp, byTcp) => {
+] as const)("classifies an upstream response as an answer, a denial or a failure (%s)", (_, change, byUdp, byTcp) => {
   const message = reply(change as Partial<Packet>);
   expect([classifyResponse(message, "udp"), classifyResponse(message, "tcp")]).toEqual([byUdp, byTcp]);
 });

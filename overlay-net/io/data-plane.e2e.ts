@@ -97,7 +97,7 @@ test("lets a task reach itself through its own service and published port", asyn
   expect(tally(published.map(getServer))).toEqual(["web1", "web2"]);
 });
 
-test.each(hosts)("serves the published port on %s and preserves the client address", async (host) => {
+test.each(hosts)("serves the published port on every host and preserves the client address (%s)", async (host) => {
   const responses = splitLines(await cluster.onHost("client", requestCommand(hostAddresses[host], web, 30)));
   expect(tally(responses)).toEqual([`web1 ${client}`, `web2 ${client}`]);
   expect(responses).toHaveLength(30);
@@ -141,7 +141,7 @@ test("routes a host-mode port only to the task on that node", async () => {
   expect(await cluster.onHost("client", `nc -w 3 ${hostAddresses.w3} ${near} 2>&1 </dev/null`)).toContain("refused");
 });
 
-test("resolves service, tasks.*, round-robin, task and reverse DNS names", async () => {
+test("resolves service names, `tasks.*` names, round-robin services, task names and reverse lookups", async () => {
   const lookup = async (name: string): Promise<string[]> =>
     parseAddresses(await cluster.inTask("rr1", `nslookup ${name} || :`));
   expect(await lookup("web")).toEqual(["10.0.1.100"]);
@@ -163,7 +163,7 @@ test("resolves only names on the task's own networks", async () => {
   expect(await cluster.inTask("alone", "nslookup tasks.rr 2>&1 || :")).toMatch(/NXDOMAIN|SERVFAIL/);
 });
 
-test("queries a task's custom nameservers for external names from inside the task", async () => {
+test("sends a task's external DNS queries to its custom nameservers from inside the task's container", async () => {
   // Responds to every A query with the client's source address.
   const server = `
     const socket = require("dgram").createSocket("udp4");
@@ -234,7 +234,7 @@ test("updates every load balancer when a task becomes ready or unready", async (
   });
 });
 
-test("for a sticky service, sends each client to the same task through any node, and spreads different clients across tasks", async () => {
+test("sends each client of a sticky service to the same task through any node, and spreads clients across tasks", async () => {
   const services = base.services.map((service) => ({ ...service, isSticky: true as const }));
   await cluster.apply({ ...base, services });
   const servers = await Promise.all(
@@ -247,7 +247,7 @@ test("for a sticky service, sends each client to the same task through any node,
   await cluster.apply(base);
 });
 
-test("when a task exits, moves a continuously sending UDP client to the replacement task, even if the replacement starts later", async () => {
+test("moves an active UDP flow from an exited task to its replacement, even if the replacement starts late", async () => {
   const outside = startUdpClient(cluster, { address: hostAddresses.w3, port: udp });
   const clients = await Promise.all([
     outside,

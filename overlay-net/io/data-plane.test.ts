@@ -109,7 +109,7 @@ test.runIf(isRoot)(
   },
 );
 
-test("logs an invalid item once instead of on every change", async () => {
+test("logs an invalid assignment only once, even when other assignments change", async () => {
   const logged: string[] = [];
   const stateDir = join(directory, "other");
   mkdirSync(stateDir);
@@ -147,19 +147,22 @@ test.each([
   [300, "10.201.44.7", 32],
   [3, "10.200.3.7", 32],
   [3, "10.201.44.7", 24], // No node uses this block of the mesh pool, so the address may belong to an overlay network.
-])("on node %d, assigns address %s a prefix length of %d", async (slice, address, prefix) => {
-  const stateDir = join(directory, `ipam-${slice}-${prefix}`);
-  await new AttachmentStore(stateDir).setSelf({ ...self, slice, meshPool: "10.200.0.0/16" });
-  const dataPlane = createDataPlane({ stateDir, pluginDir: stateDir, log: () => {} });
-  await dataPlane.start();
-  onTestFinished(() => dataPlane.stop());
-  const options = {
-    socketPath: join(stateDir, "skein.sock"),
-    method: "POST",
-    path: "/IpamDriver.RequestAddress",
-    agent: false,
-  };
-  const body = JSON.stringify({ PoolID: `skein/${address.replace(/7$/, "0/24")}`, Address: address });
-  const [response] = await once(request(options).end(body), "response");
-  expect(await json(response)).toMatchObject({ Address: `${address}/${prefix}` });
-});
+])(
+  "chooses the prefix length according to whether an address is a mesh address (node index %d, address %s, prefix /%d)",
+  async (slice, address, prefix) => {
+    const stateDir = join(directory, `ipam-${slice}-${prefix}`);
+    await new AttachmentStore(stateDir).setSelf({ ...self, slice, meshPool: "10.200.0.0/16" });
+    const dataPlane = createDataPlane({ stateDir, pluginDir: stateDir, log: () => {} });
+    await dataPlane.start();
+    onTestFinished(() => dataPlane.stop());
+    const options = {
+      socketPath: join(stateDir, "skein.sock"),
+      method: "POST",
+      path: "/IpamDriver.RequestAddress",
+      agent: false,
+    };
+    const body = JSON.stringify({ PoolID: `skein/${address.replace(/7$/, "0/24")}`, Address: address });
+    const [response] = await once(request(options).end(body), "response");
+    expect(await json(response)).toMatchObject({ Address: `${address}/${prefix}` });
+  },
+);

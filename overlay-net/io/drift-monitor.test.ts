@@ -33,7 +33,7 @@ function startMonitor() {
   return { monitor, target, log, onCutOff, stop };
 }
 
-test("runs a full check on the first poll and then once a minute when nothing changes", async () => {
+test("runs a full check on the first poll, and then once a minute while nothing changes", async () => {
   const { target } = startMonitor();
   await vi.advanceTimersByTimeAsync(1_000);
   expect(target.runFullCheck).toHaveBeenCalledTimes(1);
@@ -50,7 +50,7 @@ test.each([
   { change: { sysctls: true }, fullChecks: 0, sysctlRepairs: 1 },
   { change: { anyRules: true }, fullChecks: 0, sysctlRepairs: 0 },
 ] as const)(
-  "runs $fullChecks full checks and $sysctlRepairs sysctl repairs after the change $change",
+  "runs only the checks that a change requires (change: $change, full checks: $fullChecks, sysctl repairs: $sysctlRepairs)",
   async ({ change, fullChecks, sysctlRepairs }) => {
     const { target } = startMonitor();
     await vi.advanceTimersByTimeAsync(1_000);
@@ -92,7 +92,7 @@ test("retries an unfinished reconcile every second until it succeeds", async () 
   expect(log).toHaveBeenCalledWith("failed to reconcile the data plane; retrying", error);
 });
 
-test("reconciles and repeats the full check after a full check fails", async () => {
+test("reconciles after a failed full check, and then repeats the check", async () => {
   const { target } = startMonitor();
   await vi.advanceTimersByTimeAsync(1_000);
   target.poll.mockResolvedValueOnce({ ...noChanges, network: true });

@@ -78,18 +78,21 @@ const restriction = {
   },
 } as const;
 
-test.each(["DOCKER-USER", "an nftables chain"] as const)("honors a drop rule in %s for a single port", async (kind) => {
-  const { add, remove } = restriction[kind];
-  expect(await everywhere()).toEqual(all);
-  for (const host of hosts) {
-    expect(await cluster.onHost(host, `{ ${add}\n} 2>&1`)).toBe("");
-    expect(await servers("client", `${address[host]}:${web}`, blockedClient)).toEqual(["none"]);
-  }
-  expect(await servers("client", `${address.w1}:${near}`, blockedClient)).toEqual(["web1"]);
-  expect(await everywhere()).toEqual(all);
-  for (const host of hosts) expect(await cluster.onHost(host, `{ ${remove}; } 2>&1`)).toBe("");
-  expect(await servers("client", `${address.w3}:${web}`, blockedClient)).toEqual(["web1", "web2"]);
-});
+test.each(["DOCKER-USER", "an nftables chain"] as const)(
+  "respects an administrator's rule that drops traffic to one port (%s)",
+  async (kind) => {
+    const { add, remove } = restriction[kind];
+    expect(await everywhere()).toEqual(all);
+    for (const host of hosts) {
+      expect(await cluster.onHost(host, `{ ${add}\n} 2>&1`)).toBe("");
+      expect(await servers("client", `${address[host]}:${web}`, blockedClient)).toEqual(["none"]);
+    }
+    expect(await servers("client", `${address.w1}:${near}`, blockedClient)).toEqual(["web1"]);
+    expect(await everywhere()).toEqual(all);
+    for (const host of hosts) expect(await cluster.onHost(host, `{ ${remove}; } 2>&1`)).toBe("");
+    expect(await servers("client", `${address.w3}:${web}`, blockedClient)).toEqual(["web1", "web2"]);
+  },
+);
 
 test("keeps default bridge containers working while Docker's rules are flushed", async () => {
   const ping = (): Promise<string> =>
@@ -115,7 +118,7 @@ test.each([
   "ip route flush dev mesh0",
   "for link in $(ls /sys/class/net | grep ^sku); do ip link delete $link; done",
   "echo 0 >/proc/sys/net/ipv4/ip_forward",
-])("restores published ports within seconds after: %s", async (line) => {
+])("restores published ports within seconds after `%s`", async (line) => {
   for (const host of hosts) await cluster.onHost(host, line);
   await waitForRecovery(line);
 });
@@ -164,7 +167,7 @@ describe.each(["iptables", "nftables"] as const)("with only the documented ports
 });
 
 test.each(["nft", "legacy"])(
-  "lets the engine set the FORWARD policy with iptables-%s even if Skein started first",
+  "does not stop the engine from setting the FORWARD policy when Skein starts first (iptables-%s)",
   async (kind) => {
     await cluster.onHost("w3", "kill $(pidof dockerd); while pidof dockerd; do sleep 0.1; done");
     await cluster.agent("w3").kill();

@@ -83,7 +83,7 @@ test("keeps traffic flowing after a firewalld reload", async () => {
   await untilAllFlows();
 });
 
-test("leaves an interface in the administrator's chosen zone, even if that zone rejects requests", async () => {
+test("keeps an interface in the zone that the administrator chose, even if that zone rejects requests", async () => {
   await on(
     "w1",
     "firewall-cmd --zone=public --change-interface=mesh0; firewall-cmd --zone=trusted --remove-interface=sku+",

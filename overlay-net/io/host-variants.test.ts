@@ -35,7 +35,7 @@ describe.runIf(isRoot).each([
     ["fd99:2::2", 8_081, clientAddress[6]],
     ["fd99:1::2", 8_080, clientAddress[6]],
     ["fd99:1::2", 8_090, clientAddress[6]],
-  ])("preserves the client address on %s port %d", async (host, port, client) => {
+  ])("preserves the client address for requests to a published port (host %s, port %d)", async (host, port, client) => {
     await expect.poll(() => cluster.request("client", host, port), pollOptions).toBe(client);
   });
 
@@ -51,7 +51,7 @@ describe.runIf(isRoot).each([
     await expect.poll(() => cluster.request("task2", virtualIp, 80), pollOptions).toBe("10.0.1.12");
   });
 
-  test("resolves names when a DNS server bound the host's port 53 first, including after a crash", async () => {
+  test("resolves names when another DNS server already uses the host's port 53, even after a crash", async () => {
     for (const isRestarted of [false, true]) {
       if (isRestarted) await cluster.startNode(1);
       for (const task of ["task1", "gatewayTask"] as const)
@@ -82,7 +82,7 @@ describe.runIf(isRoot).each([
     await cluster.at.node1.sh("nft delete table ip firewall");
   });
 
-  test("passes the doctor probes and removes the doctor's tables afterwards", async () => {
+  test("passes the `doctor` probes, and removes their nftables tables afterwards", async () => {
     expect(await cluster.diagnose()).toEqual([]);
     expect(await cluster.at.node1.sh("nft list tables")).not.toContain("doctor");
   });
@@ -97,7 +97,7 @@ describe.runIf(isRoot).each([
     expect(await cluster.resolve("gatewayTask", "udp")).toBe(virtualIp);
   });
 
-  test("removes the reply routing configuration of older versions on startup", async () => {
+  test("removes the routing configuration that older versions used for replies when it starts", async () => {
     await cluster.killNode(2);
     await cluster.at.node2.sh(`
       nft add table netdev skein
@@ -154,7 +154,7 @@ describe.runIf(isRoot)("when node 2 advertises an address behind 1:1 NAT", { tim
     await expectTraffic();
   });
 
-  test("fails the doctor's mesh check when only forwarded client requests are dropped", async () => {
+  test("fails the `doctor` mesh check when a firewall drops forwarded client requests but no other traffic", async () => {
     await cluster.at.node2.sh(`nft 'table ip strict {
       chain filter { type filter hook prerouting priority 0; iifname mesh0 fib saddr . iif oif missing drop; }
     }'`);

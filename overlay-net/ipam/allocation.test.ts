@@ -11,7 +11,7 @@ import {
 import { allocatePort, dynamicPorts } from "./published-port.ts";
 import { allocateVni, ingressVni, meshVni } from "./vni.ts";
 
-test("allocates VNIs above the ingress and mesh VNIs and reuses gaps", () => {
+test("allocates VNIs above the ingress and mesh VNIs, and reuses freed VNIs", () => {
   expect(allocateVni(new Set())).toBe(4_097);
   expect(allocateVni(new Set([meshVni, ingressVni, 4_097, 4_099]))).toBe(4_098);
 });
@@ -21,7 +21,7 @@ describe("node indexes", () => {
   const upTo = (last: number) => new Set(Array.from({ length: last }, (_, index) => index + 1));
   const allocate = (taken: ReadonlySet<number>) => allocateNodeIndex((slice) => taken.has(slice));
 
-  test("allocates consecutive indexes with few lookups each", () => {
+  test("allocates consecutive indexes, and needs only a few lookups for each allocation", () => {
     expect([0, 1, 2, 3, 7, 254, 255, 300, 8_000].map((last) => allocate(upTo(last)))).toEqual([
       1, 2, 3, 4, 8, 255, 256, 301, 8_001,
     ]);
@@ -33,7 +33,7 @@ describe("node indexes", () => {
     expect(lookups).toBeLessThan(30);
   });
 
-  test("reuses a freed index when all other indexes are taken, if not sooner", () => {
+  test("finds a freed index even when all other indexes are taken", () => {
     expect(allocate(new Set([1, 2, 4]))).toBe(3);
     const nearlyAll = upTo(8_191);
     nearlyAll.delete(77);
@@ -41,7 +41,7 @@ describe("node indexes", () => {
     expect(() => allocate(upTo(8_191))).toThrow("the routing mesh is full: it supports at most 8191 nodes");
   });
 
-  test("maps each index to a /24 with the node at .1, and continues in the next /16 when the pool is full", () => {
+  test("gives each index a /24 subnet in which the node has address .1, and uses the next /16 when the pool is full", () => {
     expect(getNodeSubnet(meshPool, 254)).toBe("10.200.254.0/24");
     expect(getNodeGateway(meshPool, 3)).toBe("10.200.3.1");
     expect(getNodeSubnet(meshPool, 8_191)).toBe("10.231.255.0/24");

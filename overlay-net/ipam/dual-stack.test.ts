@@ -77,14 +77,14 @@ test("routes IPv6 on a node only when a task or published port needs IPv6", () =
   expect(routesIpv6(desired([{ ...port, ipv6: "direct", backends: [] }]))).toBe(true);
 });
 
-test("keeps an MTU of 1280 on IPv6 interfaces when the path MTU is smaller", () => {
+test("keeps IPv6 interfaces at an MTU of 1280 even when the path MTU is smaller", () => {
   expect(desired([network], 1_280).networks.get(network.id)?.mtu).toBe(1_280);
   expect([desired([network]), desired([port])].map((state) => raiseMeshMtuForIpv6(state, 1_230))).toEqual([
     1_280, 1_230,
   ]);
 });
 
-test("while a service is being moved to a dual-stack network, sends IPv6 clients only to tasks that have already moved", () => {
+test("sends IPv6 clients only to tasks that have already moved while a service moves to a dual-stack network", () => {
   const backends = [backend, { ...backend, address: "10.200.2.3", hasIpv6: true } as const];
   expect(buildHostRules6(desired([{ ...port, ipv6: "direct", backends }]))).toContain(
     "dnat to [fd73:6b65:696e::ac8:203]:80;",
@@ -102,7 +102,7 @@ test.each<[Partial<PortItem>, string, readonly string[]]>([
   [{ ipv6: "relay", backends: [] }, "fd99::1", []],
   [{ ipv6: "relay", protocol: "sctp" }, "fd99::1", []],
 ])(
-  "given a port with %j on node %s, runs the IPv6 relay on the addresses %j",
+  "chooses the addresses on which the IPv6 relay listens (port: %j, node: %s, addresses: %j)",
   (overrides, dataPathAddress, addresses) => {
     const relayed = getRelayedPorts(
       desired([

@@ -116,7 +116,7 @@ describe("allocateAddress", () => {
   });
 });
 
-test("finds the last free subnet when the default pool has 65,535 networks, and then reports that the pool is exhausted", () => {
+test("finds the last free subnet when 65,535 subnets of the default pool are taken, and then reports that the pool is exhausted", () => {
   const taken = Array.from({ length: 65_536 }, (_, at) => `10.${at >> 8}.${at & 255}.0/24`).reverse();
   const request = { pools: ["10.0.0.0/8"], size: 24 };
   expect(allocateSubnet({ ...request, taken: taken.slice(1) })).toBe("10.255.255.0/24");

@@ -141,7 +141,7 @@ describe("backend filtering", () => {
     const { networks } = withoutUnresponsive(desired, new Set([2]));
     expect(networks.get(network)?.remotes).toEqual(desired.networks.get(network)?.remotes);
   });
-  test("probes only nodes that have tasks, using a probe address that is never assigned to a task", () => {
+  test("probes only nodes that have tasks, and uses an address that is never assigned to a task", () => {
     expect([...getBackendNodeIndexes(desired)]).toEqual([2, 3]);
     expect([getProbeAddress("10.200.0.0/16", 3), getProbeAddress("10.200.0.0/16", 259)]).toEqual([
       "10.200.3.255",

@@ -33,7 +33,7 @@ test("changes nothing when the rules are already correct", () => {
   expect(planForwardRules([...docker, skeinJump, dockerJump, ...skeinChain])).toBeUndefined();
 });
 
-test("when Docker inserts rules ahead of the jump to Skein's chain, moves that jump back to directly after DOCKER-USER", () => {
+test("moves the jump to Skein's chain back to right after DOCKER-USER when Docker inserts rules ahead of the jump", () => {
   const [policy = "", chain = "", jump = ""] = docker;
   expect(forwardAfter([policy, chain, skeinJump, jump, ...skeinChain])).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD"]);
   const far = [policy, chain, jump, "-A FORWARD -j REJECT", skeinJump, skeinJump, ...skeinChain];

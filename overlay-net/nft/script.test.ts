@@ -32,7 +32,7 @@ const injections = [
   "\u0660",
 ];
 
-test.each(injections)("rejects a valid value followed by %j", (end) => {
+test.each(injections)("rejects a valid value that has extra characters appended (%j)", (end) => {
   expect(() => token.address(`10.0.1.3${end}`)).toThrow("is not an IPv4 address");
   expect(() => token.address6(`fd00::3${end}`)).toThrow("is not an IPv6 address");
   expect(() => token.subnet6(`fd00::/64${end}`)).toThrow("is not an IPv6 address or subnet");
@@ -45,7 +45,7 @@ test.each(injections)("rejects a valid value followed by %j", (end) => {
   expect(() => token.protocol(`tcp${end}`)).toThrow("is not a protocol with ports");
 });
 
-test.each(injections.slice(0, -1))("rejects a path followed by %j", (end) => {
+test.each(injections.slice(0, -1))("rejects a path that has extra characters appended (%j)", (end) => {
   expect(() => token.path(`/run/a${end}`)).toThrow("is not a path");
 });
 

@@ -63,12 +63,15 @@ test.each([
     ],
     false,
   ],
-])("decides whether a container's rule update can be deferred for %s: %j, %j", (_, before, after, expected) => {
-  const addresses = ["10.0.1.10", "10.0.1.11"];
-  const services = (list: typeof before) =>
-    list.map(([address, count]) => makeService(String(address), addresses.slice(0, Number(count))));
-  expect(onlyAddsBackends(services(before), services(after))).toBe(expected);
-});
+])(
+  "defers a container's rule update only if it removes nothing and adds no service (%s: from %j to %j)",
+  (_, before, after, expected) => {
+    const addresses = ["10.0.1.10", "10.0.1.11"];
+    const services = (list: typeof before) =>
+      list.map(([address, count]) => makeService(String(address), addresses.slice(0, Number(count))));
+    expect(onlyAddsBackends(services(before), services(after))).toBe(expected);
+  },
+);
 
 function makePort(publishedPort: number, addresses: readonly string[]): PortItem {
   const backends = addresses.map((address) => ({ taskId: asId<"task">(address), address, port: 5_140 }));

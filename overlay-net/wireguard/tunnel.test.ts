@@ -27,7 +27,7 @@ test("uses a peer's data path address as its WireGuard endpoint unless the peer 
   ]);
 });
 
-test("keeps the endpoint that WireGuard learned for a peer when the peer's key changes, but replaces it when the peer's address changes", () => {
+test("keeps a peer's learned WireGuard endpoint when its key changes, but not when its address changes", () => {
   const before = buildConfig(node(2));
   expect(diffConfig(learned, before)).toEqual({ text: "", removedKeys: [] });
   expect(diffConfig(learned, buildConfig(node(2, { publicKey: "next" })), before)).toEqual({
@@ -37,7 +37,7 @@ test("keeps the endpoint that WireGuard learned for a peer when the peer's key c
   expect(diffConfig(learned, buildConfig(node(2, {}, "192.0.2.99")), before).text).toContain("192.0.2.99:4790");
 });
 
-test("does not let a node take another node's address by claiming its key", () => {
+test("does not let a node take over another node's address by claiming that node's key", () => {
   expect(buildConfig(node(2), node(300, { publicKey: "key2" })).peers).toMatchObject([
     { publicKey: "key2", allowedIps: "240.0.0.2/32,240.0.1.44/32" },
   ]);

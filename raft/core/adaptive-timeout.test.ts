@@ -68,7 +68,7 @@ test("extends the election timeout and denies votes for longer when heartbeats a
   expect(slow.core(3).soft.role).toBe("leader");
 });
 
-test("delays the leader's quorum check by a bounded amount when responses are late", () => {
+test("delays the leader's quorum check when responses are late, but only up to a limit", () => {
   const fastNet = createSlowCluster(1);
   fastNet.tick(1, 20);
   expect(fastNet.core(1).soft.role).toBe("follower");

@@ -40,7 +40,7 @@ test.each([
   [{ voters: [1, 2], outgoing: [1] }, "v3 v4", "the configuration is already joint"],
   [{ voters: [3], outgoing: [1, 2], learnersNext: [2] }, "", { voters: [3], learners: [2] }],
   [{ voters: [1] }, "", "the configuration is not joint"],
-])("from %j, applying %s yields %j", (before, tokens, after) => {
+])("applies or rejects a configuration change (before: %j, change: %s, result: %j)", (before, tokens, after) => {
   expect(applyChanges(before, tokens)).toEqual(after);
 });
 

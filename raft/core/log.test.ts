@@ -49,13 +49,13 @@ test.each([
   { index: 2, term: 5, result: { index: 2, term: 1 } },
   { index: 5, term: 0, result: { index: 0, term: 0 } },
 ])(
-  "returns $result as the last position where the logs may match when the peer has term $term at index $index",
+  "finds the last position at which two logs may match (peer's term: $term, index: $index, result: $result)",
   ({ index, term, result }) => {
     expect(createLog([1, 1, 2, 4, 4]).findConflictByTerm(Math.min(index, 5), term)).toEqual(result);
   },
 );
 
-test("when entries are overwritten during a save, does not mark the new entries as durable once that save completes", () => {
+test("does not mark entries as durable when the completed save contained the entries that they overwrote", () => {
   const log = createLog([1]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1), entry(3, 1)], 0);
   log.takeUnsaved(1);
@@ -88,7 +88,7 @@ test("applies nothing while a snapshot is waiting to be installed", () => {
   expect(log.takeApplicable(false, 1_000).map(({ index }) => index)).toEqual([11]);
 });
 
-test("keeps the remaining entries and the term of the last discarded entry after compaction", () => {
+test("keeps the remaining entries after compaction, along with the term of the last discarded entry", () => {
   const log = createLog([1, 1, 2, 2], 4);
   log.takeApplicable(true, 1_000);
   log.appliedTo(3);

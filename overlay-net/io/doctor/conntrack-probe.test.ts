@@ -10,7 +10,7 @@ test.each([
   [799, 1_000, undefined],
   [800, 1_000, "is 1000 and 800 entries are in use; a full table drops new connections"],
   [800, 0, undefined],
-])("reports whether the conntrack table is nearly full with %d entries and a limit of %d", (count, max, failure) => {
+])("fails the check only when the conntrack table is nearly full (%d entries, limit %d)", (count, max, failure) => {
   writeFileSync(`${directory}/nf_conntrack_count`, `${count}\n`);
   writeFileSync(`${directory}/nf_conntrack_max`, `${max}\n`);
   expect(probeConntrackTable(directory).failure).toBe(failure);

@@ -11,7 +11,7 @@ test.each<[Pick<DesiredNetwork, "mtu" | "ipv6">, number]>([
   [{ mtu: 1_280, ipv6 }, 0],
   [{ mtu: 1_300, ipv6 }, 1],
 ])(
-  "when the path MTU is 1400, an encrypted network with %j produces %i warnings about an oversized MTU",
+  "warns when an encrypted network's MTU is too large for a path MTU of 1400 (network: %j, warnings: %i)",
   (overrides, count) => {
     const network = {
       id: asId<"network">("n"),

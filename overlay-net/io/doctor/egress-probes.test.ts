@@ -19,10 +19,13 @@ describe.runIf(kernelHasIpv6())("egress target that is reachable only over IPv6"
     ["::1", 4, "ipv6Egress"],
     ["registry.test", 4, "hostEgress"],
     ["127.0.0.1", 6, "hostEgress"],
-  ] as const)("probing %s from an IPv%i node yields a result of kind %s", async (host, family, kind) => {
-    const { port } = server.address() as AddressInfo; // A TCP server's address is always an AddressInfo.
-    expect(await probeEgress([], { host, port }, "/no/namespace", family)).toEqual([
-      { kind, subject: expect.stringContaining(`:${port}`), failure: expect.any(String) },
-    ]);
-  });
+  ] as const)(
+    "classifies a failed egress probe by target and address family (target %s, IPv%i node: %s)",
+    async (host, family, kind) => {
+      const { port } = server.address() as AddressInfo; // A TCP server's address is always an AddressInfo.
+      expect(await probeEgress([], { host, port }, "/no/namespace", family)).toEqual([
+        { kind, subject: expect.stringContaining(`:${port}`), failure: expect.any(String) },
+      ]);
+    },
+  );
 });

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { checkNeighbourTables, probeNeighbourTables } from "./neighbour-probes.ts";
 
-test("reads the limit of the running kernel", async () => {
+test("reads the neighbour table limit from the running kernel", async () => {
   const subjects = (await probeNeighbourTables()).map(({ subject }) => subject);
   expect(subjects).toContain("net.ipv4.neigh.default.gc_thresh3");
 });
 
-test("fails for the kernel's default limit, and passes for the limit that the package sets", () => {
+test("fails with the kernel's default neighbour table limit, and passes with the limit that Skein's package sets", () => {
   const tables = [
     { family: "inet", thresh3: 1_024, table_fulls: 7 },
     { family: "inet", dev: "lo" },

@@ -36,7 +36,7 @@ test("keeps network records after a power loss even if endpoint records are lost
   expect([after.self, after.network("engine-app"), after.endpoints.size]).toEqual([self, app, 0]);
 });
 
-test("stores all records in a file that older Skein versions can read, and loads changes that those versions made to the file", async () => {
+test("shares its file format with older Skein versions, so that each version reads the other's changes", async () => {
   const file = join(directory, "attachments.json");
   const store = new AttachmentStore(directory);
   await store.setSelf(self);

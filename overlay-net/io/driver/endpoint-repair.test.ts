@@ -40,7 +40,7 @@ test("keeps a task's route when a stale endpoint has the same address", async ()
   expect(await repairedRoutes(current)).toEqual([]);
 });
 
-test("keeps the route to a task on an overlay network when a stale endpoint has the same mesh address", async () => {
+test("keeps a task's overlay route when a stale endpoint has the same mesh address", async () => {
   expect(await repairedRoutes(current, { network: "app", address: "10.0.1.5", mesh: address })).toEqual([]);
 });
 

@@ -48,7 +48,7 @@ afterAll(() => {
 test.each([
   [24, 41],
   [44, 52],
-])("removes networks from an engine that supports API 1.%i to 1.%i", async (min, max) => {
+])("removes networks from an engine that supports API versions 1.%i to 1.%i", async (min, max) => {
   [oldest, newest] = [min, max];
   await removeEngineNetworks(socket);
   expect(requests).toEqual([

@@ -77,7 +77,7 @@ test("does not sync to disk when a container joins a known network", async () =>
   expect(written()).toBe(before);
 });
 
-test("rejects a container on an unknown network and suggests a fix", async () => {
+test("rejects a container that joins an unknown network, and suggests a fix", async () => {
   await expect(createEndpoint("engine-other", "10.0.9.10/24")).rejects.toThrow("remove it from the engine");
 });
 
@@ -91,18 +91,21 @@ test.each([
       StaticRoutes: [{ Destination: "10.200.3.1/32", RouteType: 0, NextHop: "10.0.1.1" }],
     },
   ],
-])("joins a container to an overlay: %s", async (_, extraOptions, routes) => {
-  const Options = { "skein.mesh-address": "10.200.3.20", "skein.interface": "eth", ...extraOptions };
-  const call = { NetworkID: "engine-app", EndpointID: "joining", SandboxKey: "/run/docker/netns/x" };
-  await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.0.1.20/24" }, Options });
-  expect(await methods["/NetworkDriver.Join"]?.(call)).toEqual({
-    InterfaceName: { SrcName: "skcjoining", DstPrefix: "eth" },
-    ...routes,
-  });
-  expect(store.endpoint("joining")).toMatchObject({ mesh: "10.200.3.20", sandbox: call.SandboxKey });
-});
+])(
+  "returns the interface and routes when a container joins an overlay network (%s)",
+  async (_, extraOptions, routes) => {
+    const Options = { "skein.mesh-address": "10.200.3.20", "skein.interface": "eth", ...extraOptions };
+    const call = { NetworkID: "engine-app", EndpointID: "joining", SandboxKey: "/run/docker/netns/x" };
+    await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.0.1.20/24" }, Options });
+    expect(await methods["/NetworkDriver.Join"]?.(call)).toEqual({
+      InterfaceName: { SrcName: "skcjoining", DstPrefix: "eth" },
+      ...routes,
+    });
+    expect(store.endpoint("joining")).toMatchObject({ mesh: "10.200.3.20", sandbox: call.SandboxKey });
+  },
+);
 
-test("adds no default route for additional networks and orders their interfaces after eth0", async () => {
+test("adds no default route for a container's additional networks, and numbers their interfaces after eth0", async () => {
   const call = { NetworkID: "engine-app", EndpointID: "further", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.interface": "eth1" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.0.1.21/24" }, Options });
@@ -123,7 +126,7 @@ test("routes outbound traffic through the mesh when a container on the default b
   });
 });
 
-test("provides a default route on a network recorded by an older version", async () => {
+test("provides a default route on a network whose record was written by an older version", async () => {
   await store.setNetwork("engine-former", { kind: "overlay", network: asId("n-former"), vni: 4_098 });
   const call = { NetworkID: "engine-former", EndpointID: "newcomer", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.mesh-address": "10.200.3.22", "skein.interface": "eth" };

@@ -102,7 +102,7 @@ test("delivers a call made during a restart to the new process, including the re
   await once(second.server.close(), "close");
 });
 
-test("rejects a retried call with a missing body, but serves calls that take no arguments", async () => {
+test("rejects a retried call whose body is missing, unless the call takes no arguments", async () => {
   const calls: unknown[] = [];
   const { server, engine } = await serve("killed", (call) => {
     calls.push(call);

@@ -18,7 +18,7 @@ test("runs iptables only after firewall rules have changed", async () => {
   expect(allow).toHaveBeenCalledTimes(2);
 });
 
-test("after Skein changes its own firewall rules, runs iptables again only once, at the next full check", async () => {
+test("waits until the next full check to run iptables after Skein's own firewall changes, and then runs it once", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
   forwarding.recordChanges({ rules: false, anyRules: true });

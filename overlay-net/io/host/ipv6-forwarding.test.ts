@@ -36,7 +36,7 @@ describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", {
     rmSync(marker, { force: true });
   });
 
-  test("keeps the advertised default route and continues to accept router advertisements", async () => {
+  test("keeps the default route learned from router advertisements, and continues to accept them", async () => {
     sh(host, `ip link add eth0 up type veth peer eth0 netns ${router}`);
     sh(router, "ip link set eth0 addrgenmode none; ip link set eth0 up; ip addr add fe80::1/64 dev eth0 nodad");
     await expect.poll(() => advertise(600), { timeout: 20_000 }).toContain("via fe80::1");
@@ -49,7 +49,7 @@ describe.runIf(process.getuid?.() === 0 && kernelHasIpv6())("IPv6 forwarding", {
     expect(sh(host, `cat ${all}`)).toBe("0");
   });
 
-  test.each(["before", "after"])("stays enabled if an administrator enables it %s Skein", (when) => {
+  test.each(["before", "after"])("stays enabled when an administrator also enables it (%s Skein does)", (when) => {
     if (when === "before") sh(host, `echo 1 >${all}; echo 0 >${all.replace("all", "default")}`);
     onHost((forwarding) => forwarding.enable());
     expect(onHost((forwarding) => forwarding.isEnabledOnlyBySkein)).toBe(when === "after");

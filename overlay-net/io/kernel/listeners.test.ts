@@ -16,7 +16,7 @@ test.each([
   ["127.0.0.1", "loopback"],
   ["::1", "loopback"],
   ["::ffff:127.0.0.1", "loopback"],
-])("reports a socket bound to %s as listening on %s", async (address, on) => {
+])("classifies a listening socket by its bind address (%s: %s)", async (address, on) => {
   const port = await listen(address);
   expect(listTcpListeners()).toContainEqual({ port, on });
 });

@@ -109,7 +109,7 @@ test.runIf(isRoot)("finds an interface that another process deleted and recreate
   await expect(host.change([route])).rejects.toThrow("link skg1: ENODEV");
 });
 
-test.runIf(isRoot)("reports which change failed and why, and ignores missing objects on removal", async () => {
+test.runIf(isRoot)("reports which change failed and why, but ignores attempts to remove a missing object", async () => {
   await expect(
     host.change([
       { do: "addBlackhole", to: "10.0.0.0/8" },
@@ -136,7 +136,7 @@ test.runIf(isRoot)("updates nftables rules in place without leaving the process'
   expect(readlinkSync("/proc/self/ns/net")).toBe(before);
 });
 
-test.runIf(isRoot)("drops DNS queries to a closed port silently but rejects other traffic", async () => {
+test.runIf(isRoot)("silently drops DNS queries to a closed port, but rejects other traffic", async () => {
   await host.change([
     { do: "addVeth", link: "near", mtu: 1_450, peer: { link: "far", mtu: 1_450, namespace: overlayPath } },
   ]);
@@ -153,7 +153,7 @@ test.runIf(isRoot)("drops DNS queries to a closed port silently but rejects othe
   expect(runIn(names[0], "node", "-e", refused).trim()).toBe("54");
 });
 
-test.runIf(isRoot)("lists a UDP flow with its reply source and deletes it", async () => {
+test.runIf(isRoot)("lists a UDP flow with the source address of its replies, and deletes the flow", async () => {
   await overlay.change([{ do: "up", link: "lo" }]);
   const rules = [
     "table ip t {",
@@ -216,7 +216,7 @@ test.runIf(isRoot)("adds and removes IPv6 tunnels, addresses, routes, rules and 
   expect(shown()).not.toMatch(/ fd00:| fd99:|5077:\s/);
 });
 
-test.runIf(isRoot)("lists IPv6 UDP flows separately and deletes them", async () => {
+test.runIf(isRoot)("lists IPv6 UDP flows separately from IPv4 flows, and deletes them", async () => {
   await overlay.change([{ do: "up", link: "lo" }]);
   runIn(
     names[1],

@@ -67,7 +67,7 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
     for (const client of [first, second]) expect(await text(client.end("still here"))).toBe("still here");
   });
 
-  test("keeps a sticky client on one task and spreads other clients", async () => {
+  test("sends a sticky client to the same task every time, and spreads other clients across tasks", async () => {
     const tasks = await Promise.all(
       ["127.0.0.1", "127.0.0.2"].map((address) => startTcpTask((socket) => socket.resume().end(address), address)),
     );
@@ -82,7 +82,7 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
     expect(await countResponders()).toBe(1);
   });
 
-  test("reports a port that is in use and still opens the other ports", async () => {
+  test("reports that one port is in use, and still opens the other ports", async () => {
     const { dial, relay, port } = await startRelay([await startTcpTask((socket) => socket.end("hello"))]);
     const taken = await startTcpTask(() => {}, "::1");
     await relay.set([]);

@@ -58,17 +58,14 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
     ["add a second protocol", [port(80, [2])], [port(80, [2]), port(80, [3, 4], { protocol: "udp" })]],
     ["add an address-restricted port", [], [port(80, [2], restricted)]],
     ["change tasks and addresses", [port(80, [2], restricted)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
-  ])(
-    "produces the same rules with an incremental change to %s as with a full table replacement",
-    async (_, before, next) => {
-      await stack.nft(buildRules(next));
-      const expected = listRuleset();
-      await stack.nft(buildRules(before));
-      expect(listRuleset()).not.toEqual(expected);
-      await stack.nft(diffPortRules(before, next) ?? script`no change`);
-      expect(listRuleset()).toEqual(expected);
-    },
-  );
+  ])("produces the same rules whether the table is updated incrementally or replaced (%s)", async (_, before, next) => {
+    await stack.nft(buildRules(next));
+    const expected = listRuleset();
+    await stack.nft(buildRules(before));
+    expect(listRuleset()).not.toEqual(expected);
+    await stack.nft(diffPortRules(before, next) ?? script`no change`);
+    expect(listRuleset()).toEqual(expected);
+  });
 
   test("changes only set elements when local tasks are replaced", async () => {
     const network: DesiredNetwork = {

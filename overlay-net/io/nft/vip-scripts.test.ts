@@ -58,7 +58,7 @@ function apply(...next: readonly VirtualService[]): Promise<void> {
   return sandboxes.apply([sandbox]);
 }
 
-test("balances over exactly the current backends after each incremental update", async () => {
+test("balances traffic across exactly the current backends after each incremental update", async () => {
   await apply(
     service("10.0.0.1", "10.1.0.1", "10.1.0.2"),
     service("10.0.0.2"),
@@ -114,7 +114,7 @@ test.each([
   [2, 2],
   [300, 2],
   [2, 200],
-])("with %d services of %d tasks each, replaces a backend by changing only two map elements", async (count, tasks) => {
+])("replaces a backend by changing only two map elements (%d services with %d tasks each)", async (count, tasks) => {
   const address = (at: number, task: number): string => `10.${1 + (at >> 8)}.${at & 255}.${task}`;
   const create = (at: number, first: number): VirtualService =>
     service(address(at, 0), ...Array.from({ length: tasks }, (_, task) => address(at, first + task)));
@@ -134,6 +134,6 @@ test.each([
   ["nftables v1.0.6 (Lester Gooch #5)", true],
   ["nftables v1.1.3 (Commodore Bullmoose #4)", true],
   ["", false],
-])("chooses the table layout for nft version %j", (version, expected) => {
+])("chooses the table layout based on the `nft` version (%j)", (version, expected) => {
   expect(supportsVipTable(version)).toBe(expected);
 });
