@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL("../", import.meta.url));
 test.each([
   { environment: {}, limit: "0", filter: "00000000" },
   { environment: { SKEIND_CORE: "1" }, limit: "unlimited", filter: "00000033" },
-])("bin/skeind with $environment limits core dumps to $limit", ({ environment, limit, filter }) => {
+])("bin/skeind sets the core dump limit (environment $environment, limit $limit)", ({ environment, limit, filter }) => {
   const directory = mkdtempSync(join(tmpdir(), "skein-core-"));
   try {
     cpSync(`${root}bin`, `${directory}/bin`, { recursive: true });

@@ -32,7 +32,7 @@ const base = "services:\n  web:\n    image: nginx\n";
 const web = (line: string): string => `${base}    ${line}\n`;
 
 test.each(["$(date)", "$?", "/v2/$1", "^/api$", "5 $ each", "$é"])(
-  "keeps the dollar sign in %s, which is not a variable",
+  "keeps a dollar sign that does not start a variable: %s",
   async (value) => {
     const { stdout } = await config(web(`labels: { a: "${value}" }`));
     expect(parse(stdout).services.web.labels.a.replaceAll("$$", "$")).toBe(value);
@@ -44,7 +44,7 @@ test.each([`\${`, `\${}`, `\${1}`, `\${A B}`])("rejects the malformed variable %
 });
 
 test.each(["[{ driver: nvidia, count: 1 }]", "[{ count: 1, capabilities: [compute] }]"])(
-  "assumes the gpu capability when it is not listed in gpus: %s",
+  "adds the `gpu` capability to a `gpus` entry that omits it: %s",
   async (gpus) => {
     expect(await webService(web(`gpus: ${gpus}`))).toEqual(
       await webService(web("gpus: [{ count: 1, capabilities: [gpu] }]")),
@@ -52,7 +52,7 @@ test.each(["[{ driver: nvidia, count: 1 }]", "[{ count: 1, capabilities: [comput
   },
 );
 
-test("reports that a device reservation has no capabilities key", async () => {
+test("reports an error when a device reservation has no `capabilities` key", async () => {
   const { stderr } = await config(web("deploy: { resources: { reservations: { devices: [{ count: 1 }] } } }"));
   expect(stderr).toContain("capabilities: is required: add capabilities: [gpu]");
 });
@@ -61,7 +61,7 @@ test.each([
   ["always", "any"],
   ["unless-stopped", "any"],
   ["no", "none"],
-])("reads the restart condition %s as %s", async (input, condition) => {
+])("converts the restart condition `%s` to `%s`", async (input, condition) => {
   const service = await webService(web(`deploy: { restart_policy: { condition: ${input} } }`));
   expect(service).toMatchObject({ deploy: { restart_policy: { condition } } });
 });
@@ -127,7 +127,7 @@ test("accepts Markdown code fences and no-break spaces inside values", async () 
 test.each([
   ["UTF-16LE", (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le")],
   ["UTF-16BE", (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
-])("reads compose and .env files in %s", async (_, encode) => {
+])("reads compose and .env files that are encoded as %s", async (_, encode) => {
   expect(await webService(encode(web("user: $WHO")), { ".env": encode("WHO=me\r\n") })).toMatchObject({ user: "me" });
 });
 

@@ -22,7 +22,7 @@ test.each([
     shown: "0.9.0",
     more: " Engine version:    28.0.1\n",
   },
-])("prints the server version of $name", async ({ components, name, shown, more }) => {
+])("prints the server's name and version when the server is $name", async ({ components, name, shown, more }) => {
   const response = stub.state.respond;
   stub.state.respond = (request) =>
     request.path === "/version" ? { status: 200, json: { ...engine, Components: components } } : response(request);

@@ -56,7 +56,7 @@ test.each([
   expect(() => render(template, data)).toThrow(message);
 });
 
-test("rejects an unknown row field and lists the available fields", () => {
+test("rejects a template that uses an unknown field, and lists the available fields", () => {
   expect(() => render("{{.Nope}}", { Name: "x" }, { strict: true })).toThrow(
     "unknown field .Nope; available fields: Name",
   );

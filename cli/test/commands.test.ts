@@ -22,7 +22,7 @@ const updateSwarm =
 const create = ["service", "create", "--no-resolve-image", "--name", "web", "--replicas", "2"];
 
 describe("waiting for convergence", () => {
-  test("create waits for the tasks and reports convergence", async () => {
+  test("`service create` waits for the tasks and reports convergence", async () => {
     const { exitCode, stdout, stderr } = await run(...create, "nginx");
     expect(stdout).toBe("servicewebaaaaaaaaaaaaaaa\nweb: 2/2 running\nService converged\n");
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
@@ -47,7 +47,7 @@ describe("waiting for convergence", () => {
     expect(stdout.split("\n").slice(1, -1)).toEqual(["web: 1/2 running", "web: 2/2 running", "Service converged"]);
   });
 
-  test("--timeout exits with code 1 and lists the tasks that are not running", async () => {
+  test("exits with code 1 and lists the tasks that are not running when --timeout expires", async () => {
     stub.state.tasks = (services) => buildTasks(services, ["running", "pending"], "no suitable node (…)");
     const { exitCode, stderr } = await run(...create, "--timeout", "2s", "nginx");
     expect(exitCode).toBe(1);
@@ -67,7 +67,7 @@ describe("waiting for convergence", () => {
     ["rollback_paused", 1, "rollback paused: because"],
     ["rollback_completed", 1, "the update failed and was rolled back: because"],
     ["completed", 0, ""],
-  ])("an update that is %s exits with code %i", async (State, exitCode, args) => {
+  ])("sets the exit code from the update's final state (%s: exit code %i)", async (State, exitCode, args) => {
     await run(...create, "-d", "nginx");
     stub.state.statusAfterUpdate = { State, Message: "because", StartedAt: "2026-01-01T00:00:00Z" };
     const outcome = await run("service", "update", "--image", "nginx:2", "--no-resolve-image", "web");
@@ -88,7 +88,7 @@ describe("waiting for convergence", () => {
     expect(await run("service", "scale", "web=2")).toMatchObject({ exitCode: 0 });
   });
 
-  test("stack deploy waits for all its services", async () => {
+  test("`stack deploy` waits for all services in the stack", async () => {
     const { exitCode, stdout } = await run("stack", "deploy", "-c", "counter.yml", "counter");
     expect(exitCode).toBe(0);
     expect(stdout).toContain("Creating network counter_backend\n");
@@ -128,14 +128,14 @@ describe("request order", () => {
     expect(stub.requests.map(({ call }) => call)).toEqual(calls);
   });
 
-  test("swarm unlock-key --rotate rotates only the unlock key", async () => {
+  test("`swarm unlock-key --rotate` rotates only the unlock key", async () => {
     stub.state.autolock = true;
     expect((await run("swarm", "unlock-key", "--rotate", "-q")).stdout).toMatch(/^SWMKEY-1-k+\n$/);
     const [, , update = ""] = stub.requests.map(({ call }) => call);
     expect(update).toBe(updateSwarm.replace("UnlockKey=false", "UnlockKey=true"));
   });
 
-  test("stack deploy reads before it writes, and creates networks, secrets and configs before services", async () => {
+  test("`stack deploy` reads before it writes, and creates networks, secrets and configs before services", async () => {
     const environment = { FROM_SHELL: "x", HOME: "/home/user" };
     await skein(["stack", "deploy", "-d", "-c", "full.yml", "full"], { host: stub.host, directory, environment });
     const calls = stub.requests.map(({ call }) => call.replace(/\?.*/, ""));
@@ -205,7 +205,7 @@ describe("errors", () => {
     });
   });
 
-  test("names an unreachable daemon and suggests a fix", async () => {
+  test("reports which daemon is unreachable and suggests a fix", async () => {
     const outcome = await skein(["node", "ls"], { host: "unix:///nowhere/skein.sock" });
     expect(outcome.exitCode).toBe(1);
     expect(outcome.stderr).toContain(
@@ -213,7 +213,7 @@ describe("errors", () => {
     );
   });
 
-  test("stack rm and --prune remove only objects with the stack's label, even if the daemon ignores the filter", async () => {
+  test("`stack rm` and --prune remove only objects with the stack's label, even if the daemon ignores the label filter", async () => {
     await run("stack", "deploy", "-d", "--resolve-image", "never", "-c", "counter.yml", "counter");
     await run(...create, "-d", "nginx");
     const response = stub.state.respond;
@@ -242,7 +242,7 @@ describe("errors", () => {
   });
 });
 
-test("service explain shows whether each node is eligible, and every reason why not", async () => {
+test("`service explain` shows whether each node is eligible, and lists all reasons for an ineligible node", async () => {
   const { exitCode, stdout } = await run("service", "explain", "web");
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,
@@ -256,7 +256,7 @@ test("service explain shows whether each node is eligible, and every reason why 
   expect(stub.requests.map(({ call }) => call)).toContain("GET /skein/v1/services/web/explain");
 });
 
-test("node outage shows where tasks would move, which tasks could not be rescheduled, and whether quorum would be lost", async () => {
+test("`node outage` shows where tasks would move, which tasks could not be rescheduled, and whether quorum would be lost", async () => {
   const { exitCode, stdout, stderr } = await run("node", "outage", "m1");
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,
@@ -275,13 +275,16 @@ describe("help", () => {
     isGroup(entry) ? Object.keys(entry.commands).map((name) => [group, name]) : [[group]],
   );
 
-  test.each(args.map((line) => [line.join(" "), line] as const))("%s --help shows two examples", async (name, line) => {
-    const { exitCode, stdout } = await run(...line, "--help");
-    expect(exitCode).toBe(0);
-    expect(stdout).toMatch(new RegExp(`^Usage:  skein ${name}( |$)`, "m"));
-    expect(stdout.match(/^ {2}\$ .*\bskein\b/gm)).toHaveLength(2);
-    expect(stub.requests).toEqual([]);
-  });
+  test.each(args.map((line) => [line.join(" "), line] as const))(
+    "`%s --help` shows two examples",
+    async (name, line) => {
+      const { exitCode, stdout } = await run(...line, "--help");
+      expect(exitCode).toBe(0);
+      expect(stdout).toMatch(new RegExp(`^Usage:  skein ${name}( |$)`, "m"));
+      expect(stdout.match(/^ {2}\$ .*\bskein\b/gm)).toHaveLength(2);
+      expect(stub.requests).toEqual([]);
+    },
+  );
 
   test("lists the available commands for skein and for a command group", async () => {
     expect((await run()).stdout).toContain("skein swarm init");
@@ -312,7 +315,7 @@ describe("CLI process", () => {
     });
   });
 
-  test("exits with code 130 on Ctrl-C and says that the operation continues", async () => {
+  test("exits with code 130 on Ctrl-C and reports that the operation continues", async () => {
     stub.state.tasks = () => [];
     const options = { cwd: tempDirectory, env: { SKEIN_HOST: stub.host } };
     const outcome = await new Promise<Outcome>((resolve) => {
@@ -334,7 +337,7 @@ describe("CLI process", () => {
     expect(outcome.stderr).toMatch(/Cannot connect|lost the connection to the daemon/);
   });
 
-  test("swarm unlock reads the key from the first line of standard input", async () => {
+  test("`swarm unlock` reads the key from the first line of standard input", async () => {
     stub.state.localNodeState = "locked";
     const outcome = await runProcess(["swarm", "unlock"], "SWMKEY-1-k\nmore\n", { SKEIN_HOST: stub.host });
     expect(outcome).toEqual({ exitCode: 0, stdout: "", stderr: "" });

@@ -78,7 +78,7 @@ describe("escapes control characters and newlines from responses in every comman
   });
 });
 
-test("when redrawing progress, prints the CLI's own cursor movements but no control characters from responses", async () => {
+test("keeps the CLI's own cursor movements in progress output, but prints no control characters from API responses", async () => {
   stub.transformString = (text) => text + hostile;
   const args = ["service", "scale", "--timeout", "1s", "web=2"];
   const { stdout } = await skein(args, { host: stub.host, isInteractive: true });
@@ -90,7 +90,7 @@ test("when redrawing progress, prints the CLI's own cursor movements but no cont
 describe("user-supplied template", () => {
   const args = (format: string): readonly string[] => ["service", "ls", "--format", format];
 
-  test("passes data unchanged to a pipe and escapes it on a terminal", async () => {
+  test("prints data unchanged to a pipe, but escapes the data on a terminal", async () => {
     stub.transformString = (text) => text + hostile;
     const piped = await skein(args("{{.Name}}"), { host: stub.host });
     expect(piped.stdout).toContain(`web${hostile}\n`);
@@ -107,7 +107,7 @@ describe("user-supplied template", () => {
   });
 
   test.each(["{{json .}}", "{{json .Spec.Name}}", "json"])(
-    "%s prints equivalent JSON to terminals and pipes",
+    "prints equivalent JSON to terminals and pipes with the format %s",
     async (format) => {
       stub.transformString = (text) => text + hostile;
       const inspect = ["service", "inspect", "--format", format, "web"];
@@ -135,10 +135,13 @@ describe("service logs", () => {
   test.each([
     { args: ["--raw"], isInteractive: true },
     { args: [], isInteractive: false },
-  ])("are printed unchanged for $args (interactive: $isInteractive)", async ({ args, isInteractive }) => {
-    const { stdout } = await skein(["service", "logs", ...args, "web"], { host: stub.host, isInteractive });
-    expect(stdout).toContain(`${line}\n`);
-  });
+  ])(
+    "are printed unchanged with --raw or when output is not a terminal (args: $args, interactive: $isInteractive)",
+    async ({ args, isInteractive }) => {
+      const { stdout } = await skein(["service", "logs", ...args, "web"], { host: stub.host, isInteractive });
+      expect(stdout).toContain(`${line}\n`);
+    },
+  );
 });
 
 function failedTask(service: Row): Row {

@@ -47,7 +47,7 @@ const unrecorded = {
 test.each([
   ["create", createFlags],
   ["update", updateFlags],
-] as const)("covers every flag of service %s in a recorded command line", (verb, flags: Flags) => {
+] as const)("has a recorded command line for every flag of `service %s`", (verb, flags: Flags) => {
   const lines = commandLines.filter(({ args }) => args[0] === "service" && args[1] === verb);
   const input = lines.flatMap(({ args }) => {
     const { values } = parseFlags(flags, args.slice(2), verb === "create");
@@ -56,7 +56,7 @@ test.each([
   expect(Object.keys(flags).filter((name) => !input.includes(name))).toEqual(unrecorded[verb]);
 });
 
-test("service update sends the credential spec and the health check start interval", async () => {
+test("`service update` sends the credential spec and the health check start interval", async () => {
   const run = (...args: readonly string[]) => skein(args, { host: stub.host });
   await run("service", "create", "--detach", "--no-resolve-image", "--name", "web", "nginx");
   const flags = ["--credential-spec", "config://key", "--health-start-interval", "6s"];

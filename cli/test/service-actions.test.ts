@@ -12,7 +12,7 @@ afterEach(() => stub.stop());
 const run = (...args: readonly string[]): Promise<Outcome> => skein(args, { host: stub.host });
 const create = ["service", "create", "--no-resolve-image", "--name", "web", "--replicas", "2"];
 
-test("stop waits until all tasks have exited, and start and restart wait until all are running", async () => {
+test("`service stop` waits until all tasks have exited, and `service start` and `service restart` wait until all tasks are running", async () => {
   await run(...create, "-d", "nginx");
   expect(await run("service", "start", "web")).toMatchObject({
     exitCode: 0,
@@ -32,7 +32,7 @@ test("stop waits until all tasks have exited, and start and restart wait until a
 });
 
 describe("history", () => {
-  test("service history marks the current revision, and rollback --to selects a revision", async () => {
+  test("`service history` marks the current revision, and `service rollback --to` selects a revision", async () => {
     await run(...create, "-d", "nginx");
     const { stdout } = await skein(["service", "history", "web"], { host: stub.host, now: Date.now });
     expect(stdout.split("\n").map((line) => line.trimEnd())).toEqual([
@@ -48,7 +48,7 @@ describe("history", () => {
 });
 
 describe("rebalance", () => {
-  test("previews the moves, makes them and reports the result", async () => {
+  test("previews the task moves, performs them and reports the result", async () => {
     await run(...create, "-d", "nginx");
     expect((await run("service", "rebalance", "--dry-run", "--all")).stdout.replace(/ +/g, " ")).toBe(
       "TASK FROM TO\nweb.2 m1 w1\n",
@@ -67,7 +67,7 @@ describe("rebalance", () => {
       { State: "running", Message: "moving tasks" },
       "web: timed out after 2s; the rebalance continues in the background",
     ],
-  ])("exits with code 1 for %j", async (status, args) => {
+  ])("exits with code 1 when the rebalance does not complete: %j", async (status, args) => {
     await run(...create, "-d", "nginx");
     stub.state.rebalance = status;
     const outcome = await run("service", "rebalance", "--timeout", "2s", "--all");

@@ -49,7 +49,7 @@ test("decodes the same frames regardless of chunk boundaries", () => {
   );
 });
 
-test("when an environment variable is set twice, keeps only the last entry, in that entry's position", () => {
+test("keeps only the last entry of a duplicate environment variable, without moving that entry", () => {
   const line = fc
     .tuple(fc.constantFrom("A", "B", "C"), fc.constantFrom("", "=", "=1", "=2"))
     .map((parts) => parts.join(""));

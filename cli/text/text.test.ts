@@ -34,7 +34,7 @@ test.each([
   ["docker.io/team/app", "team/app:latest"],
   ["host:5000/app", "host:5000/app:latest"],
   [`app${digest}`, `app${digest}`],
-])("%s is sent as %s", (image, sent) => {
+])("normalizes the image reference %s to %s in requests", (image, sent) => {
   expect(withTag(image)).toBe(sent);
 });
 
@@ -42,7 +42,7 @@ test.each([
   [`nginx:1${digest}`, "nginx:1"],
   [`nginx${digest}`, `nginx${digest}`],
   ["host:5000/app:1", "host:5000/app:1"],
-])("%s is shown as %s", (image, shown) => {
+])("displays the image reference %s as %s", (image, shown) => {
   expect(withoutDigest(image)).toBe(shown);
 });
 

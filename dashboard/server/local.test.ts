@@ -71,7 +71,7 @@ test("serves static files to any browser, but the API only to the first browser 
   expect((await sendRequest("/api/services", { authorization: `Bearer ${session}` })).status).toBe(200);
 });
 
-test("rejects requests for any other Host", async () => {
+test("rejects requests with an unexpected Host header", async () => {
   const { text: session } = await open();
   const headers = { host: `evil.example:${port}`, authorization: `Bearer ${session}` };
   for (const path of ["/", "/api/services"]) expect((await sendRequest(path, headers)).status).toBe(421);

@@ -42,7 +42,7 @@ test.each([
   ["/assets/index-a1.js", 200, "text/javascript", script],
   ["/assets/../../secret", 404, undefined, ""],
   ["/assets/index-former.js", 404, undefined, ""],
-])("responds to %s with %s", async (path, status, type, body) => {
+])("responds to a request for %s with status %s", async (path, status, type, body) => {
   const reply = await open(path);
   expect({ status: reply.statusCode, type: reply.headers["content-type"] }).toEqual({ status, type });
   expect(await text(reply)).toBe(body);

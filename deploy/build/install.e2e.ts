@@ -39,7 +39,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("skeind installed from a tarball creates a swarm, and skein installed from a git URL deploys a stack to it", async () => {
+test("skeind works when installed from a tarball, and the skein CLI can deploy a stack when installed from a git URL", async () => {
   for (const project of [skein.ofTarball, skein.ofGit]) {
     expect(readdirSync(`${project}/node_modules`).filter((name) => !name.startsWith("."))).toEqual([
       "@koromix",
@@ -69,7 +69,7 @@ test("skeind installed from a tarball creates a swarm, and skein installed from 
   await response("stack", "rm", "shop");
 });
 
-test("raft-ts installs without Skein, from a tarball and from a git repository that has only the raft-ts files", async () => {
+test("raft-ts can be installed without Skein, from a tarball or from a git repository that contains only raft-ts", async () => {
   const program = 'import { startRaft } from "raft-ts";\nconsole.log(typeof startRaft);\n';
   for (const project of [raft.ofTarball, raft.ofGit]) {
     writeFileSync(`${project}/main.mjs`, program);

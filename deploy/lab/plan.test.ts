@@ -23,7 +23,7 @@ test("assigns unique addresses in the largest possible lab", () => {
   assert.equal(new Set(hosts.map((host) => host.hardwareAddress)).size, 151);
 });
 
-test("socket paths fit the kernel's limit of 107 bytes with the longest names", () => {
+test("socket paths fit the kernel's 107-byte limit even with the longest names", () => {
   const hosts = planHosts("a".repeat(16), { managers: 0, workers: 100 });
   assert.ok(hosts.every((host) => host.engineSocket.length <= 107));
 });
@@ -44,7 +44,7 @@ test.each([-1, 51, 1.5, Number.NaN])("rejects a lab with %d managers", (managers
   assert.throws(() => planHosts("lab", { managers, workers: 0 }), /managers/);
 });
 
-test("the hosts file lists every host by name", () => {
+test("the hosts file lists the hostname of every lab host", () => {
   const text = formatHostsFile(planHosts("lab", { managers: 1, workers: 0 }));
   assert.match(text, /^10\.99\.0\.11 m1$/m);
   assert.match(text, /^fd99::250 client-ipv6$/m);

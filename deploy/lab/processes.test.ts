@@ -22,22 +22,22 @@ const machine = [
   row(80, 1, { innerPids: [80, 1], pidNamespace: "pid:[4]", argv: ["sh", "host-init.sh"], mark: "other/w1" }),
 ];
 
-test("finds a host's daemons among the children of its PID 1 and ignores the real machine's engine", () => {
+test("finds a lab host's daemons among the children of its PID 1, and ignores the real machine's Docker Engine", () => {
   const found = findHostProcesses(machine, host);
   assert.deepEqual([found.init?.pid, found.engine?.pid, found.agent?.pid], [50, 51, 53]);
 });
 
-test("includes a host's own containers in its processes, but not those of other hosts", () => {
+test("lists a lab host's own containers among its processes, but not other hosts' containers", () => {
   const pids = findHostProcesses(machine, host).all.map((sample) => sample.pid);
   assert.deepEqual(pids, [50, 51, 52, 53, 54, 55]);
 });
 
-test("treats a host without PID 1 as off, even if other processes have the host's marker variable", () => {
+test("treats a lab host without PID 1 as powered off, even if other processes have the host's marker environment variable", () => {
   const stray = [row(52, 1, { innerPids: [52], pidNamespace: "pid:[0]", mark: "lab/w1" })];
   assert.deepEqual(findHostProcesses(stray, host), { init: undefined, engine: undefined, agent: undefined, all: [] });
 });
 
-test("treats a host whose PID 1 is a zombie as off", () => {
+test("treats a lab host as powered off when its PID 1 is a zombie", () => {
   const dead = [row(50, 1, { innerPids: [50, 1], mark: "lab/w1", state: "Z" })];
   assert.equal(findHostProcesses(dead, host).init, undefined);
 });

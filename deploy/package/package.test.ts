@@ -17,7 +17,7 @@ test.each([
   ["x86_64", "amd64"],
   ["arm64", "arm64"],
   ["aarch64", "arm64"],
-])("the control file for %s names the architecture %s", (name, architecture) => {
+])("maps the CPU architecture %s to %s in the Debian control file", (name, architecture) => {
   const text = formatControlFile({ ...metadata, architecture: parseArchitecture(name) });
   expect(text).toContain(`\nVersion: 1.2.3\nArchitecture: ${architecture}\nMaintainer: A B <a@b.example>\n`);
   expect(text.endsWith("\n")).toBe(true);
@@ -27,7 +27,7 @@ test("rejects a 32-bit architecture", () => {
   expect(() => parseArchitecture("armhf")).toThrow('unsupported architecture "armhf"');
 });
 
-test("depends on the binaries that the data plane runs", () => {
+test("declares dependencies on the binaries that the data plane runs", () => {
   expect(formatControlFile(metadata)).toMatch(/\nDepends: .* iproute2, nftables, iptables, libnftables1, docker\.io /);
 });
 

@@ -12,7 +12,7 @@ test.each([
     "mirror+file:/etc/apt/mirrors/debian.list",
   ],
   [["http://ubuntu.example/ubuntu/", ""], undefined],
-])("given the apt sources %j, selects the Debian mirror %s", (addresses, mirror) => {
+])("selects the Debian mirror from the apt sources (sources %j, mirror %s)", (addresses, mirror) => {
   expect(findDebianMirror(addresses)).toBe(mirror);
 });
 

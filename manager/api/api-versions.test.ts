@@ -73,12 +73,15 @@ test.each([
   ["GET", "/containers/a/logs?format=json", undefined, "format needs engine API 1.54"],
   ["POST", "/containers/a/update", { BlkioDeviceReadBps: [{ Path: "/dev/sda", Rate: 1 }] }, "BlkioDeviceReadBps needs"],
   ["POST", "/networks/a/connect", { EndpointConfig: { MacAddress: "02:00:00:00:00:01" } }, "MacAddress needs"],
-])("rejects %s %s, because the older engine would silently ignore it", async (method, path, body, message) => {
-  const reply = await endpoint.send(method, `/v1.55${path}`, body, { "content-type": "application/json" });
-  expect(reply).toMatchObject({ status: 400, text: expect.stringContaining(message) });
-});
+])(
+  "rejects a request that uses a feature that an older engine would silently ignore: %s %s",
+  async (method, path, body, message) => {
+    const reply = await endpoint.send(method, `/v1.55${path}`, body, { "content-type": "application/json" });
+    expect(reply).toMatchObject({ status: 400, text: expect.stringContaining(message) });
+  },
+);
 
-test("passes a container update without new fields to the engine", async () => {
+test("passes a container update to an older engine when the update uses no newer fields", async () => {
   const body = { Memory: 1, BlkioDeviceReadBps: [] };
   const { value } = await endpoint.post("/v1.55/containers/a/update", body);
   expect(value).toMatchObject({ url: "/v1.41/containers/a/update", body: JSON.stringify(body) });
@@ -89,12 +92,15 @@ test.each([
   ["1.52", "*/*", "application/jsonl", ""],
   ["1.52", "application/json-seq;q=0.5, application/x-ndjson;q=0.9", "application/x-ndjson", ""],
   ["1.52", "application/json-seq", "application/json-seq", "\u001e"],
-])("sends events for API %s and Accept: %s as %s", async (version, accept, type, separator) => {
-  endpoint.engine.onEvents = (response) => response.end('{"a":1}\n{"a":2}\n');
-  const reply = await endpoint.open("GET", `/v${version}/events`, { headers: { accept } });
-  expect(reply.headers["content-type"]).toBe(type);
-  expect(Buffer.concat(await reply.toArray()).toString()).toBe(`${separator}{"a":1}\n${separator}{"a":2}\n`);
-});
+])(
+  "selects the event stream's content type from the API version and the Accept header (API %s, Accept %s, content type %s)",
+  async (version, accept, type, separator) => {
+    endpoint.engine.onEvents = (response) => response.end('{"a":1}\n{"a":2}\n');
+    const reply = await endpoint.open("GET", `/v${version}/events`, { headers: { accept } });
+    expect(reply.headers["content-type"]).toBe(type);
+    expect(Buffer.concat(await reply.toArray()).toString()).toBe(`${separator}{"a":1}\n${separator}{"a":2}\n`);
+  },
+);
 
 test("caps the API version in a forwarded URL for older leaders, and passes the client's version to newer leaders", async () => {
   const leader = await FakeEndpoint.start();

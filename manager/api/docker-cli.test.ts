@@ -85,7 +85,7 @@ function runAt(host: string, ...argv: readonly string[]): Promise<CommandOutput>
 }
 
 describe.runIf(isDockerInstalled)("the docker CLI", () => {
-  test("node ls marks the leader and this node", async () => {
+  test("`node ls` marks the leader and the current node", async () => {
     const { out, err } = await run("node", "ls");
     expect(err).toBe("");
     expect(out).toMatch(/nodeonenodeonenodeonenode \*\s+one\s+Ready\s+Active\s+Leader\s+20\.10\.24/);
@@ -101,25 +101,25 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     expect(out).toBe("taskonetaskonetaskonetask\ntasktwotasktwotasktwotask\n");
   });
 
-  test("service ls counts the tasks and shows the ports", async () => {
+  test("`service ls` counts the tasks and shows the ports", async () => {
     const { out } = await run("service", "ls");
     expect(out).toMatch(/serviceonese\s+shop_web\s+replicated\s+1\/2\s+busybox:latest\s+\*:8080->80\/tcp/);
   });
 
-  test("service ps shows both tasks with their states", async () => {
+  test("`service ps` shows both tasks with their states", async () => {
     const { out } = await run("service", "ps", "shop_web", "--no-trunc");
     expect(out).toMatch(/shop_web\.1\s+busybox:latest\s+one\s+Running\s+Running/);
     expect(out).toMatch(/shop_web\.2\s+busybox:latest\s+one\s+Shutdown\s+Failed .*"task: non-zero exit \(1\)"/);
   });
 
-  test("service inspect --pretty prints the service", async () => {
+  test("`service inspect --pretty` prints the service", async () => {
     const { out, err } = await run("service", "inspect", "--pretty", "shop_web");
     expect(err).toBe("");
     expect(out).toContain("Name:\t\tshop_web");
     expect(out).toContain("PublishedPort = 8080");
   });
 
-  test("reports a previous spec equal to the current spec after a no-op update, because tools detect no-op updates that way", async () => {
+  test("reports PreviousSpec equal to Spec after a no-op update, because tools compare the two fields to detect a no-op", async () => {
     const image = (spec: string): string => `{{.${spec}.TaskTemplate.ContainerSpec.Image}}`;
     const format = `${image("PreviousSpec")} ${image("Spec")}`;
     expect((await run("service", "inspect", "shop_web", "--format", format)).code).toBe(1);
@@ -136,19 +136,19 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     });
   });
 
-  test("stack ls, stack services and stack ps list the stack's objects", async () => {
+  test("`stack ls`, `stack services` and `stack ps` list the stack's objects", async () => {
     expect((await run("stack", "ls")).out).toMatch(/shop\s+1/);
     expect((await run("stack", "services", "shop")).out).toContain("shop_web");
     expect((await run("stack", "ps", "shop")).out).toContain("shop_web.1");
   });
 
-  test("network ls lists each swarm and engine network once", async () => {
+  test("`network ls` lists each swarm network and engine network once", async () => {
     const { out } = await run("network", "ls");
     expect(out).toMatch(/netonenetone\s+shop_default\s+overlay\s+swarm/);
     expect(out).toMatch(/bbbbbbbbbbbb\s+bridge\s+bridge\s+local/);
   });
 
-  test("info and version print the swarm and server details", async () => {
+  test("`info` and `version` print the swarm and server details", async () => {
     const info = await run("info");
     expect(info.out).toContain("Swarm: active");
     expect(info.out).toContain("NodeID: nodeonenodeonenodeonenode");
@@ -156,11 +156,11 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     expect((await run("version")).out).toMatch(/Server:.*API version:\s+1\.55 \(minimum version 1\.24\).*Skein:/s);
   });
 
-  test("swarm join-token prints the token", async () => {
+  test("`swarm join-token` prints the token", async () => {
     expect((await run("swarm", "join-token", "-q", "worker")).out).toBe("SWMTKN-1-worker\n");
   });
 
-  test("service create sends a spec that Skein accepts", async () => {
+  test("`service create` sends a spec that Skein accepts", async () => {
     const flags = [
       "--detach",
       "--name",
@@ -192,7 +192,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     ]);
   });
 
-  test("service scale sends the object version from its earlier inspect request", async () => {
+  test("`service scale` sends the object version from its earlier inspect request", async () => {
     await run("service", "scale", "--detach", "shop_web=5");
     expect(endpoint.manager.commands).toMatchObject([
       {
@@ -204,7 +204,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     ]);
   });
 
-  test("service logs prints lines with the task's name", async () => {
+  test("`service logs` prints lines with the task's name", async () => {
     const line = {
       kind: "line",
       nodeId: asId<"node">("nodeonenodeonenodeonenode"),
@@ -230,22 +230,25 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     ["--mode=replicated-job", "skein.schedule=@hourly", scheduled, /waiting for its next run at 20\d\d-/],
     ["--mode=global-job", "skein.schedule=@hourly", scheduled, /waiting for its next run at 20\d\d-/],
     ["--replicas=2", "skein.stopped=true", {}, /the service is stopped/],
-  ])("service create %s with the label %s returns without waiting for tasks", async (mode, label, state, message) => {
-    const { manager } = endpoint;
-    manager.nextResult = () => {
-      const command = manager.commands.at(-1);
-      if (command?.kind === "createService") {
-        manager.put("service", sample.service("jobonejobonejobonejobonej", command.spec, state));
-      }
-      return { id: asId("jobonejobonejobonejobonej"), warnings: [] };
-    };
-    const flags = ["--name", "backup", mode, "--label", label];
-    const { code, out } = await run("service", "create", ...flags, "busybox");
-    expect([code, out.includes("jobonejobonejobonejobonej")]).toEqual([0, true]);
-    expect((await run("service", "inspect", "--pretty", "backup")).out).toMatch(message);
-  });
+  ])(
+    "`service create` returns without waiting for tasks when it is given %s and the label %s",
+    async (mode, label, state, message) => {
+      const { manager } = endpoint;
+      manager.nextResult = () => {
+        const command = manager.commands.at(-1);
+        if (command?.kind === "createService") {
+          manager.put("service", sample.service("jobonejobonejobonejobonej", command.spec, state));
+        }
+        return { id: asId("jobonejobonejobonejobonej"), warnings: [] };
+      };
+      const flags = ["--name", "backup", mode, "--label", label];
+      const { code, out } = await run("service", "create", ...flags, "busybox");
+      expect([code, out.includes("jobonejobonejobonejobonej")]).toEqual([0, true]);
+      expect((await run("service", "inspect", "--pretty", "backup")).out).toMatch(message);
+    },
+  );
 
-  test("service rm and node update submit their commands", async () => {
+  test("`service rm` and `node update` submit their commands to the manager", async () => {
     await run("service", "rm", "shop_web");
     await run("node", "update", "--availability", "drain", "two");
     expect(endpoint.manager.commands).toEqual([
@@ -259,7 +262,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     ]);
   });
 
-  test("stack deploy creates networks before the services that use them", async () => {
+  test("`stack deploy` creates networks before the services that use them", async () => {
     const compose = `
 services:
   web:
@@ -300,7 +303,7 @@ networks: { default: { driver_opts: { com.docker.network.driver.mtu: "1400" } } 
     });
   });
 
-  test("swarm init, join and leave reach the node backend", async () => {
+  test("`swarm init`, `swarm join` and `swarm leave` reach the node backend", async () => {
     expect((await run("swarm", "init", "--advertise-addr", "192.168.9.11")).out).toContain("Swarm initialized");
     expect((await run("swarm", "join", "--token", "t", "192.168.9.12:2377")).code).toBe(0);
     expect((await run("swarm", "leave", "--force")).out).toContain("Node left the swarm.");

@@ -10,6 +10,6 @@ test.each([
   ["a:\n  ports:\n  - target: 80\n  ima", "key", ["a"]],
   ["a:\n  - bind:\n      pro", "key", ["a", 0, "bind"]],
   ["a:\n  # comm", undefined, undefined],
-])("after typing %j, detects that the cursor is on a %s at path %j", (text, kind, path) => {
+])("detects the cursor's position in the YAML (text %j, kind %s, path %j)", (text, kind, path) => {
   expect([getCursorContext(text)?.kind, getCursorContext(text)?.path]).toEqual([kind, path]);
 });

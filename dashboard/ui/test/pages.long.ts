@@ -126,7 +126,7 @@ test("offers no actions to a read-only user", async () => {
   expect(await page.locator("main button").count()).toBe(0);
 });
 
-test("reports a lost connection without a layout shift, and asks a signed-out browser for a new link", async () => {
+test("reports a lost connection without a layout shift, and prompts a signed-out user to open a new link", async () => {
   cluster.write(edgeCaseCluster());
   const { link: address, close } = await cluster.open();
   await page.goto(address);
@@ -245,7 +245,7 @@ describe("logs", () => {
     cluster.endpoint.manager.logs = (_, signal) => addAbortSignal(signal, records);
   });
 
-  test("keep the scroll position when the user scrolls up, and resume following at the end", async () => {
+  test("keep the scroll position when the user scrolls up, and resume following when the user scrolls to the end", async () => {
     send(0, 100);
     await open("/services/long/logs");
     const log = page.getByRole("log");
@@ -293,7 +293,7 @@ describe("logs", () => {
     ]);
   });
 
-  test("show a warning about a node until its logs resume", async () => {
+  test("show a warning about a node until that node's logs resume", async () => {
     const warning = { ...record(0), kind: "warning", at: 0 };
     records.write({ ...warning, message: "node w3 is not available" });
     send(0, 1);
@@ -336,7 +336,7 @@ test("wraps a long node name to two lines on a card and keeps it on one line in 
   }
 });
 
-test("shows up-to-date relative times immediately after a long stay on a page that had no relative times", async () => {
+test("shows up-to-date relative times when the user returns from a long stay on a page without relative times", async () => {
   cluster.write(edgeCaseCluster());
   await page.clock.install();
   const { link: address, close } = await cluster.open();
@@ -358,7 +358,7 @@ test("shows the reason when a node cannot serve the cluster state", async () => 
   await user.waitForText("This node is not a swarm manager.");
 });
 
-test("closes the connection in a hidden tab and catches up when the tab is shown", async () => {
+test("closes the connection while the browser tab is hidden, and catches up when the tab is visible again", async () => {
   await open();
   await user.waitForText("No problems detected.");
   const hide = (value) =>
@@ -397,7 +397,7 @@ describe("with the real planner", () => {
   const spec = (name) => planned.rows.serviceByName(name)?.spec;
   const updateWeb = (...flags) => planned.skein("service", "update", "--detach", ...flags, "shop_web");
 
-  test("plans dropped files and deploys them under the caller's name", async () => {
+  test("shows a deploy plan for drag-and-dropped files, and deploys them as the current user", async () => {
     cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
     await user.visit("/deploy");
     const files = {
@@ -463,7 +463,7 @@ describe("with the real planner", () => {
     await user.waitForText("Changes already applied were not rolled back.");
   });
 
-  test("gives a pasted compose file no access to the server's files or variables, and deploys it with only the user's permissions", async () => {
+  test("deploys a pasted compose file with only the user's permissions, and without access to the server's files or environment variables", async () => {
     const path = `${cluster.endpoint.directory}/private.env`;
     writeFileSync(path, "A=1");
     cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
@@ -490,7 +490,7 @@ describe("with the real planner", () => {
     expect(spec("blog_web")).toBeUndefined();
   });
 
-  test("offers completions from the schema, marks errors and does not trap keyboard focus in the editor", async () => {
+  test("the editor offers completions from the schema, marks errors and does not trap keyboard focus", async () => {
     await user.open("Deploy");
     await user.paste("services:\n  web:\n    imaeg: a\n    deploy:\n      ");
     for (const [typed, offered] of [
@@ -508,7 +508,7 @@ describe("with the real planner", () => {
     await page.locator("textarea:focus").waitFor();
   });
 
-  test("shows a stack's map, and exports a compose file whose deploy plan has no changes", async () => {
+  test("shows a stack's map, and exports a compose file that would deploy without changes", async () => {
     await user.open("shop");
     const map = page.getByRole("region", { name: "Map" });
     await map.getByRole("link", { name: "back", exact: true }).focus();
@@ -535,7 +535,7 @@ describe("with the real planner", () => {
     expect(spec("shop_web").TaskTemplate.ContainerSpec.Image).toContain("1.4");
   });
 
-  test("lists unschedulable tasks before a drain and then shows its progress", async () => {
+  test("lists unschedulable tasks before a node is drained, and then shows the drain's progress", async () => {
     await user.open("w2");
     await user.confirmAction("Drain", /shop_db: 1 task could not be scheduled/);
     await user.waitForText(/\d tasks remaining/);
@@ -545,7 +545,7 @@ describe("with the real planner", () => {
     await user.waitForText("No tasks are running on w2.");
   });
 
-  test("applies a change only once when its response is lost", async () => {
+  test("does not apply a change twice when the response is lost", async () => {
     await user.open("web");
     await page.route("**/restart", (route) => route.fetch().then(() => route.abort()), { times: 1 });
     await user.confirmAction("Restart", "skein service restart shop_web");
@@ -670,7 +670,7 @@ describe("with the real planner", () => {
     expect(barriers).toEqual([]);
   }, 300_000);
 
-  test("offers a read-only user no actions and sends no forbidden requests, and the API denies that user's writes", async () => {
+  test("shows a read-only user no actions and sends no forbidden requests, and the API denies writes by that user", async () => {
     await updateWeb("--env-add=TOKEN=hunter2");
     cluster.endpoint.caller = { name: "visitor", role: "view" };
     const deniedUrls = [];

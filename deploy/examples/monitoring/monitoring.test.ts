@@ -111,18 +111,21 @@ test("each alert fires only when its condition holds", () => {
   expect(printed).toContain("SUCCESS");
 });
 
-test.each(["local", "remote"] as const)("discovers exactly the managers and the labeled tasks: %s", async (access) => {
-  expect(await prometheus[access].targets(2)).toEqual([
-    { job: "skeind", instance: "m1" },
-    { job: "tasks", instance: `127.0.0.1:${port}`, node: "m1", service: "db" },
-  ]);
-  // Poll, because Alertmanager discovery runs separately from target discovery and may finish later.
-  await expect
-    .poll(() => prometheus[access].request("alertmanagers"))
-    .toMatchObject({ activeAlertmanagers: [{ url: `http://127.0.0.1:${port}/api/v2/alerts` }] });
-});
+test.each(["local", "remote"] as const)(
+  "Prometheus discovers only the managers and the labeled tasks (%s)",
+  async (access) => {
+    expect(await prometheus[access].targets(2)).toEqual([
+      { job: "skeind", instance: "m1" },
+      { job: "tasks", instance: `127.0.0.1:${port}`, node: "m1", service: "db" },
+    ]);
+    // Poll, because Alertmanager discovery runs separately from target discovery and may finish later.
+    await expect
+      .poll(() => prometheus[access].request("alertmanagers"))
+      .toMatchObject({ activeAlertmanagers: [{ url: `http://127.0.0.1:${port}/api/v2/alerts` }] });
+  },
+);
 
-test("the relay responds with metrics for any request path", async () => {
+test("the metrics relay returns metrics regardless of the request path", async () => {
   await prometheus.local.targets(2);
   expect(await (await fetch(`http://127.0.0.1:${relayPort}/services`)).text()).toMatch(/^# HELP /);
 });
@@ -134,7 +137,7 @@ test("every documented alert has a rule", () => {
   expect(documented.filter((query) => !read("rules.yml").includes(`expr: ${query}\n`))).toEqual([]);
 });
 
-test.each(queries)("%s, %s: the panel's query returns data", async (_, __, query) => {
+test.each(queries)("a Grafana panel's query returns data (%s, %s)", async (_, __, query) => {
   const filled = query
     .replace(" or vector(0)", "")
     .replaceAll("$__rate_interval", "1m")

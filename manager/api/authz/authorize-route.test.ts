@@ -20,16 +20,19 @@ test.each([
   ["PRECONDITION", 400],
   ["FORBIDDEN", 403],
   ["UNKNOWN", 500],
-] as const)("keeps the HTTP status when hiding another stack's service in an error: %s", async (code, status) => {
-  endpoint.caller = authenticate("shop");
-  endpoint.manager.nextResult = () => {
-    throw new SkeinError(code, { reason: "port 80 is taken by 'bank_db' (bankdb), its task bank_db.1 runs" });
-  };
-  const reply = await endpoint.post("/secrets/create", { Name: "shop_key", Labels: getLabels("shop"), Data: "YQ==" });
-  expect(reply.status).toBe(status);
-  expect(reply.text).toContain("port 80 is taken by '(of another stack)' ((of another stack)), its task (of another");
-  expect(reply.text).not.toContain("bank");
-});
+] as const)(
+  "keeps the HTTP status when it hides another stack's service from an error message: %s",
+  async (code, status) => {
+    endpoint.caller = authenticate("shop");
+    endpoint.manager.nextResult = () => {
+      throw new SkeinError(code, { reason: "port 80 is taken by 'bank_db' (bankdb), its task bank_db.1 runs" });
+    };
+    const reply = await endpoint.post("/secrets/create", { Name: "shop_key", Labels: getLabels("shop"), Data: "YQ==" });
+    expect(reply.status).toBe(status);
+    expect(reply.text).toContain("port 80 is taken by '(of another stack)' ((of another stack)), its task (of another");
+    expect(reply.text).not.toContain("bank");
+  },
+);
 
 test.each([
   ["GET", "/services/NAME"],
@@ -56,17 +59,20 @@ test.each([
 test.each([
   ["shop", "remove", { name: "web", ...getLabels("shop") }],
   ["bank", "create", { name: "web", ...getLabels("bank") }],
-])("when a service moves between stacks, %s receives a %s event", async (stack, Action, Attributes) => {
-  endpoint.caller = authenticate(stack);
-  const reply = await endpoint.open("GET", "/events");
-  const before = sample.service("web", sample.spec("web", { Labels: getLabels("shop") }));
-  const row = sample.service("web", sample.spec("web", { Labels: getLabels("bank") }));
-  endpoint.manager.emitChange({ change: { table: "service", id: "web", row }, before, at: sample.at });
-  for await (const line of reply) {
-    expect(JSON.parse(String(line))).toMatchObject({ Type: "service", Action, Actor: { ID: "web", Attributes } });
-    break;
-  }
-});
+])(
+  "sends each stack the matching event when a service moves between stacks (stack %s, %s event)",
+  async (stack, Action, Attributes) => {
+    endpoint.caller = authenticate(stack);
+    const reply = await endpoint.open("GET", "/events");
+    const before = sample.service("web", sample.spec("web", { Labels: getLabels("shop") }));
+    const row = sample.service("web", sample.spec("web", { Labels: getLabels("bank") }));
+    endpoint.manager.emitChange({ change: { table: "service", id: "web", row }, before, at: sample.at });
+    for await (const line of reply) {
+      expect(JSON.parse(String(line))).toMatchObject({ Type: "service", Action, Actor: { ID: "web", Attributes } });
+      break;
+    }
+  },
+);
 
 test("omits the services of other stacks when explaining why a node cannot run a task", async () => {
   endpoint.caller = authenticate("shop");
@@ -93,12 +99,12 @@ function runWithLogDriver(LogDriver: { readonly Name: string; readonly Options: 
   endpoint.caller = authenticate("shop");
 }
 
-test("lets a deployer exec in a container regardless of the swarm's default log driver", async () => {
+test("lets a user with the deploy role exec in a container regardless of the swarm's default log driver", async () => {
   runWithLogDriver({ Name: "awslogs", Options: {} });
   expect(await endpoint.post("/containers/c1/exec", { Cmd: ["true"] })).toMatchObject({ status: 200 });
 });
 
-test("hides the token in the swarm's default log options from a deployer", async () => {
+test("hides a token in the swarm's default log options from a user with the deploy role", async () => {
   runWithLogDriver({ Name: "splunk", Options: { "splunk-token": "opal" } });
   for (const path of ["/tasks", "/tasks/t1", "/containers/c1/json"]) {
     expect((await endpoint.get(path)).text, path).toContain('"splunk-token":""');
@@ -106,7 +112,7 @@ test("hides the token in the swarm's default log options from a deployer", async
   expect((await endpoint.get("/containers/c1/json")).text).toContain("MODE=own");
 });
 
-test("shows a deployer the service's own log options", async () => {
+test("shows the service's own log options to a user with the deploy role", async () => {
   const LogDriver = { Name: "json-file", Options: { "max-size": "1m" } };
   runWithLogDriver(LogDriver);
   const spec = sample.spec("shop_web", { Labels: getLabels("shop") });

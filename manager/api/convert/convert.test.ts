@@ -248,7 +248,7 @@ test.each([
   [{ away: sample.at - 30_000 }, { "skein.on-lost": "keep" }, "running"],
   [{ away: sample.at - 30_000 }, { "skein.on-lost": "fence" }, "running"],
 ] as const)(
-  "reports the desired state as shutdown while a task on a down node is being replaced: %j %j",
+  "reports the desired state as shutdown while a task on a down node is being replaced (%j, %j)",
   (part, labels, shown) => {
     const task = sample.task("t1", web, { ...part, serviceLabels: labels });
     expect(convertTask(task, { networkOf: () => undefined, now: sample.at })["DesiredState"]).toBe(shown);
@@ -279,7 +279,7 @@ test.each([
 });
 
 describe("node conversion", () => {
-  test("omits the manager status of a worker and the port of its address", () => {
+  test("omits a worker's manager status and the port in its address", () => {
     const shown = convertNode(
       sample.node("n1", "one", { status: { state: "down", message: "heartbeat failure", address: "10.0.0.1:4242" } }),
       undefined,
@@ -364,7 +364,7 @@ describe("event conversion", () => {
     });
   });
 
-  test("emits a single remove event, when the removal is requested", () => {
+  test("emits the remove event when removal is requested, and not again when the object is deleted", () => {
     const removed = { ...web, removedAt: 5 };
     expect(convertEvent({ change: { table: "service", id: web.id, row: removed }, before: web, at: 5 })?.Action).toBe(
       "remove",

@@ -65,7 +65,7 @@ test("reports a warning for an older node, and an error for a node that is down 
   expect(stdout).not.toContain("\u001b");
 });
 
-test("warns about a low neighbour table limit, and names the fix", async () => {
+test("warns about a low neighbour table limit, and suggests the fix", async () => {
   addNode("a", { reply: { results: [{ kind: "neighbourTable", subject: "gc_thresh3", failure: "is 1024" }] } });
   const stdout = expect.stringMatching(
     /neighbour-table +warning.*warning: a.*: gc_thresh3 is 1024; .*sysctl --system/s,
@@ -102,6 +102,6 @@ test.each([
   [["--egress", "[fd00::x]:443"], "use HOST:PORT"],
   [["--egress", "localhost:70000"], "use HOST:PORT"],
   [["nobody"], "node nobody not found"],
-])("rejects %j", async (args, error) => {
+])("rejects invalid arguments: %j", async (args, error) => {
   expect(await doctor(...args)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(error) });
 });

@@ -35,7 +35,7 @@ test.each([
   ["/v1.55/images/json", "/v1.52/images/json"],
   [`/v1.41/volumes/prune?filters=${encodeURIComponent('{"label":["a"]}')}`, `/v1.44/volumes/prune?filters=${all}`],
   ["/v1.42/volumes/prune", "/v1.44/volumes/prune"],
-])("rewrites %s to %s for an engine with API 1.44 to 1.52", async (url, requested) => {
+])("rewrites the path %s to %s for an engine that supports API 1.44 to 1.52", async (url, requested) => {
   const engine = await startEngine({ ApiVersion: "1.52", MinAPIVersion: "1.44" });
   expect(await engine.translatePath(url)).toBe(requested);
 });
@@ -44,7 +44,7 @@ test.each([
   ["/v1.50/images/json", "/v1.41/images/json"],
   ["/v1.24/volumes/prune", "/v1.24/volumes/prune"],
   ["/images/json", "/images/json"],
-])("rewrites %s to %s for an engine with API 1.12 to 1.41", async (url, requested) => {
+])("rewrites the path %s to %s for an engine that supports API 1.12 to 1.41", async (url, requested) => {
   const engine = await startEngine({ ApiVersion: "1.41", MinAPIVersion: "1.12" });
   expect(await engine.translatePath(url)).toBe(requested);
 });

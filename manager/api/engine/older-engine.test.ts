@@ -11,7 +11,7 @@ test.each([
   ["/images/a/b/json?platform={}", 49],
   ["/images/a?platforms={}", 50],
   ["/build/prune?min-free-space=1", 48],
-])("rejects %s for engines before API 1.%i, which would ignore it", (url, minor) => {
+])("rejects a request parameter that an old engine would ignore (%s requires API 1.%i)", (url, minor) => {
   expect(translateForOlderEngine(url, minor)).toBe(url);
   expect(() => translateForOlderEngine(url, minor - 1)).toThrow(`needs engine API 1.${minor} (Docker Engine `);
 });
@@ -26,7 +26,7 @@ test.each([
   expect(translateForOlderEngine(url, 41)).toBe(url);
 });
 
-test("renames reserved-space to keep-storage for an old engine's build prune", () => {
+test("renames the `reserved-space` parameter to `keep-storage` in a build prune request to an old engine", () => {
   const url = "/build/prune?all=1&reserved-space=10";
   expect(translateForOlderEngine(url, 47)).toBe("/build/prune?all=1&keep-storage=10");
   expect(translateForOlderEngine(url, 48)).toBe(url);
@@ -44,7 +44,7 @@ test.each<[string, number, Record<string, unknown>]>([
   ["HostConfig.Annotations", 43, { HostConfig: { Annotations: { a: "b" } } }],
   ["EndpointsConfig.GwPriority", 48, onNetworks({ GwPriority: 1 })],
   ["a MAC address on a second network", 44, onNetworks({}, { MacAddress: "02:00:00:00:00:01" })],
-])("rejects %s for engines before API 1.%i", (field, minor, body) => {
+])("rejects a container setting that an old engine does not support (%s requires API 1.%i)", (field, minor, body) => {
   expect(() => rejectUnsupportedFields(body, minor)).not.toThrow();
   expect(() => rejectUnsupportedFields(body, minor - 1)).toThrow(
     `${field} needs engine API 1.${minor} (Docker Engine `,

@@ -30,7 +30,7 @@ describe("plain requests", () => {
     ["/v1.30/images/json", "/v1.30/images/json"],
     ["/images/json", "/images/json"],
     ["/v1.41/auth", "/v1.41/auth"],
-  ])("rewrites %s to %s", async (path, requested) => {
+  ])("have their path %s forwarded as %s", async (path, requested) => {
     expect(await endpoint.get(path)).toMatchObject({ status: 200, value: { url: requested } });
   });
 
@@ -124,7 +124,7 @@ describe("hijacked connections", () => {
   const length = `Content-Length: ${body.length}\r\n`;
   const upgrade = `Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Type: application/json\r\n${length}`;
 
-  test("with Upgrade, relay raw bytes both ways and preserve half-close when the body arrives with the headers", async () => {
+  test("relay raw bytes both ways and preserve half-close when the body arrives with the headers of an Upgrade request", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.50/exec/e1/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,
@@ -138,7 +138,7 @@ describe("hijacked connections", () => {
     expect(endpoint.engine.requests).toContain("UPGRADE POST /v1.41/exec/e1/start");
   });
 
-  test("with Upgrade, relay a body that arrives after the headers", async () => {
+  test("relay a body that arrives after the headers of an Upgrade request", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.41/exec/e1/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n`,
@@ -150,7 +150,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("with Upgrade, are closed after an error so that the client cannot reuse them to bypass Skein", async () => {
+  test("are closed after an Upgrade request fails, so that the client cannot reuse them to bypass Skein", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.41/exec/missing/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,
@@ -160,7 +160,7 @@ describe("hijacked connections", () => {
     expect(socket.text()).toContain("No such exec instance");
   });
 
-  test("without Upgrade, return a plain 200, then relay raw bytes and preserve half-close", async () => {
+  test("return a plain 200, then relay raw bytes and preserve half-close when the request has no Upgrade header", async () => {
     const head = `POST /v1.41/containers/c1/attach?stream=1 HTTP/1.1\r\nHost: docker\r\n${length}\r\n`;
     const socket = await dial(endpoint.socketPath, head + body);
     await socket.until(`body:${body};`);

@@ -59,7 +59,7 @@ const changes: readonly (readonly [string, unknown?])[] = [
 ];
 
 test.each(changes)(
-  "%s returns the first response and is not repeated when retried with the same key",
+  "returns the first response and does not repeat the change when a request is retried with the same idempotency key: %s",
   async (line, sent) => {
     const first = await change(line, sent);
     expect(first.status).toBeLessThan(300);
@@ -74,7 +74,7 @@ test.each(changes)(
   },
 );
 
-test("rejects a different request that reuses a key", async () => {
+test("rejects a different request that reuses an idempotency key", async () => {
   await change("POST /services/create", body);
   storeResult(endpoint.manager.commands[0]);
   for (const [line, sent] of [
@@ -90,14 +90,14 @@ test("rejects a different request that reuses a key", async () => {
   expect(endpoint.manager.commands).toHaveLength(1);
 });
 
-test("rejects a guessable key and ignores a key on a read request", async () => {
+test("rejects a guessable idempotency key, and ignores an idempotency key on a read request", async () => {
   const headers = { "idempotency-key": "1" };
   const reply = await change("POST /services/create", body, headers);
   expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("invalid Idempotency-Key") } });
   expect((await endpoint.get("/services", headers)).status).toBe(200);
 });
 
-test("submits no key when the request has none", async () => {
+test("submits no idempotency key when the request has none", async () => {
   await change("POST /services/create", body, {});
   expect(endpoint.manager.commands[0]).not.toHaveProperty("key");
 });
@@ -116,7 +116,7 @@ function failLeaderOnce(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
   };
 }
 
-test("retries a change on the next leader when it was definitely not applied", async () => {
+test("retries a change on the next leader when the change was definitely not applied", async () => {
   failLeaderOnce("NO_LEADER");
   expect((await change("POST /services/create", body, {})).status).toBe(201);
 });

@@ -38,7 +38,7 @@ describe("a write on a leader that has not confirmed its leadership", () => {
     expect(endpoint.manager.commands.map(({ kind }) => kind)).toEqual(["createSecret"]);
   });
 
-  test("when a write fails before it is submitted, confirms leadership with a quorum before returning the error", async () => {
+  test("confirms leadership with a quorum before it returns an error that occurred before the write was submitted", async () => {
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
     expect(quorumChecks).toEqual(["after"]);

@@ -33,7 +33,7 @@ test("sends server headers with every response and ends JSON with a newline", as
 });
 
 describe("API versions", () => {
-  test.each(["/services", "/v1.24/services", "/v1.50/services"])("accepts %s", async (path) => {
+  test.each(["/services", "/v1.24/services", "/v1.50/services"])("accepts the path %s", async (path) => {
     expect((await endpoint.get(path)).status).toBe(200);
   });
 
@@ -53,7 +53,7 @@ test.each([
   ["GET", "/services/x/unknown"],
   ["PATCH", "/services"],
   ["GET", "/v1.41/swarm/nonsense"],
-])("returns 404 for %s %s without proxying it to the engine", async (method, path) => {
+])("returns 404 for an unknown swarm route without proxying the request to the engine: %s %s", async (method, path) => {
   expect(await endpoint.send(method, path, undefined, {})).toMatchObject({
     status: 404,
     value: { message: "page not found" },
@@ -61,7 +61,7 @@ test.each([
   expect(endpoint.engine.requests).toEqual([]);
 });
 
-test.each(["/services", "/images/json"])("serves %s with a URL of nearly 1 MiB", async (path) => {
+test.each(["/services", "/images/json"])("serves a request whose URL is nearly 1 MiB long: %s", async (path) => {
   expect((await endpoint.get(`${path}?options=${"x".repeat(1_000_000)}`)).status).toBe(200);
 });
 
@@ -120,7 +120,7 @@ describe("request bodies", () => {
   });
 });
 
-test("returns 500 with the message and logs an unexpected error", async () => {
+test("logs an unexpected error and returns 500 with the error's message", async () => {
   endpoint.manager.nextResult = () => {
     throw new Error("surprise");
   };

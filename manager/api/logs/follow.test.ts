@@ -59,7 +59,7 @@ test("fails instead of repeating lines when the new leader runs an older version
   expect(text).toMatch(/^a\n.*lost.*\n.*the new leader runs an older version of Skein\n$/);
 });
 
-test("fails when the manager that the client is connected to is demoted", async () => {
+test("fails when the client's manager is demoted", async () => {
   expect((await follow(leaderWithLine("a\n"))).text).toContain(
     "failed to resume the log stream: This node is not a swarm manager",
   );

@@ -25,12 +25,12 @@ test.each([
     '{"content":"web is not running\\n<!everyone> & @everyone\\nskein service logs web","allowed_mentions":{"parse":[]}}',
   ],
   ["https://ntfy.sh/cluster", "ntfy", "web is not running\n<!everyone> & @everyone\nskein service logs web"],
-])("formats messages for %s as %s without triggering chat mentions", (url, format, body) => {
+])("formats an alert for a chat webhook without triggering mentions (URL %s, format %s)", (url, format, body) => {
   expect(detectAlertFormat(url)).toBe(format);
   expect(buildWebhookRequest({ url, format: detectAlertFormat(url) }, { kind: "begins", problem }).body).toBe(body);
 });
 
-test("sends the full problem as JSON to other webhooks", () => {
+test("sends the full problem as JSON to a webhook that is not a known chat service", () => {
   const url = "https://example.com/hook";
   const { body } = buildWebhookRequest({ url, format: detectAlertFormat(url) }, { kind: "begins", problem });
   expect(JSON.parse(body)).toMatchObject({

@@ -6,7 +6,7 @@ import { dayMs, getRootValidity } from "../../ca/renewal.ts";
 import { FakeManager, sample } from "../test/fake-manager.ts";
 import { findProblems } from "./problem.ts";
 
-test("reports the root certificate during the last month before it expires", () => {
+test("reports a problem when the root CA certificate expires within a month", () => {
   const manager = new FakeManager();
   manager.put("cluster", { ...sample.cluster(), rootCa: createRoot(sample.at, realRandom) });
   const levels = (days) =>

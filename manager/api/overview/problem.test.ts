@@ -23,7 +23,7 @@ test("reports no problems for a healthy cluster", () => {
 });
 
 describe("service problems", () => {
-  test("include the cause and the explain command when tasks are unschedulable", () => {
+  test("include the cause and suggest `service explain` when tasks are unschedulable", () => {
     const status = { state: "pending", timestamp: sample.at, message: "", error: "no suitable node" };
     const problems = found((manager) => {
       manager.put("service", web);
@@ -36,7 +36,7 @@ describe("service problems", () => {
     ]);
   });
 
-  test("include a new task that has been unschedulable for a minute while all others run", () => {
+  test("include a new task that has been unschedulable for a minute while all other tasks are running", () => {
     const status = { state: "pending", timestamp: sample.at, message: "", error: "no suitable node" };
     const fill = (manager) => {
       manager.put("service", web);

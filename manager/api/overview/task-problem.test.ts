@@ -16,7 +16,7 @@ function problemsAfter(...lines) {
 
 const after = (...lines) => problemsAfter(...lines).map(({ title }) => title);
 
-test("keeps reporting a service with a missing image between retries", () => {
+test("keeps reporting a service whose image is missing, even between retries", () => {
   expect(after("create web", "report web.1a=rejected")).toEqual(["web is not running"]);
   expect(problemsAfter("report web.1b=rejected")).toMatchObject([
     { title: "web is not running", command: "skein service ps --no-trunc web" },
@@ -25,7 +25,7 @@ test("keeps reporting a service with a missing image between retries", () => {
 });
 
 test.each(["none", "on-failure:0:1"])(
-  "reports a service when its restart policy %s stops restarting tasks",
+  "reports a service whose restart policy no longer restarts its tasks (%s)",
   (policy) => {
     after(`create web replicas=2 restart=${policy}`, "work", "report web.1a=failed:1", "work");
     if (policy !== "none") after("report web.1b=failed:1");
@@ -36,7 +36,7 @@ test.each(["none", "on-failure:0:1"])(
   },
 );
 
-test("reports a global service that is no longer restarted on an eligible node", () => {
+test("reports a global service whose task on an eligible node is no longer restarted", () => {
   after("nodes w1", "create agent global restart=none", "work");
   expect(after("report agent.w1a=failed:1")).toEqual(["agent: 1 of 2 tasks are running"]);
   expect(after("availability w1 drain")).toEqual([]);

@@ -58,7 +58,7 @@ test.each([
   ["shop", 2],
   ["blog", 1],
 ])(
-  "when the caller is limited to stack %s, retries a failed registry lookup only with that stack's credentials",
+  "retries a failed registry lookup only with credentials from the stack that the caller is limited to (%s)",
   async (stack, requests) => {
     const spec = {
       ...sample.spec("web", work("registry.example/app:1")),

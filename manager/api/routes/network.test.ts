@@ -117,7 +117,7 @@ describe("network inspect", () => {
     expect(reply.value).toMatchObject(message === undefined ? {} : { message });
   });
 
-  test("finds a recreated network by name while the engine still has the old network", async () => {
+  test("resolves a name to the recreated network while the engine still has the old network with that name", async () => {
     const side = {
       ...engineNetwork,
       Name: "old",
@@ -195,7 +195,7 @@ describe("containers on swarm networks", () => {
     expect(JSON.parse(searchParams.get("filters") ?? "")).toEqual({ network: [id, engineNetwork.Id] });
   });
 
-  test("can be filtered with is-task, which the engine does not support", async () => {
+  test("can be filtered with `is-task`, although the engine does not support that filter", async () => {
     const [task, other, last] = [{ Labels: { "com.docker.swarm.task.id": "t" } }, { Labels: {} }, { Labels: null }];
     endpoint.engine.replyTo = () => ({ status: 200, value: [task, other, last] });
     const list = (query: string) => endpoint.get(`/v1.41/containers/json?${query}`);
@@ -222,7 +222,7 @@ describe("network create", () => {
     expect(endpoint.manager.commands).toMatchObject([{ kind: "createNetwork", spec: { Name: "a", Attachable: true } }]);
   });
 
-  test("creates non-overlay networks on the engine, with duplicate names disallowed", async () => {
+  test("creates non-overlay networks on the engine and disallows duplicate names", async () => {
     await endpoint.post("/v1.50/networks/create", { Name: "a", Driver: "bridge" });
     await endpoint.post("/v1.41/networks/create", { Name: "b" });
     expect(endpoint.engine.bodies).toEqual(['{"CheckDuplicate":true,"Name":"a","Driver":"bridge"}', '{"Name":"b"}']);
@@ -232,7 +232,7 @@ describe("network create", () => {
   test.each([
     [{ Driver: "overlay", Scope: "local" }, "cannot downgrade network scope for overlay networks"],
     [{ Driver: "bridge", Ingress: true }, "Ingress network can only be global scope network"],
-  ])("rejects %j with Docker's error message", async (settings, message) => {
+  ])("rejects invalid network options with Docker's error message: %j", async (settings, message) => {
     const reply = await endpoint.post("/networks/create", { Name: "a", ...settings });
     expect(reply).toMatchObject({ status: 403, value: { message } });
     expect(endpoint.manager.commands).toEqual([]);

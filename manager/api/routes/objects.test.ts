@@ -75,7 +75,7 @@ describe("services", () => {
     expect(reply).toMatchObject({ status: 400, value: { message } });
   });
 
-  test.each(["null", '{"name":null}', "{}"])("treats the filters %s as empty", async (filters) => {
+  test.each(["null", '{"name":null}', "{}"])("treats the `filters` value %s as no filter", async (filters) => {
     expect(pluck(await endpoint.get(`/services?filters=${filters}`), "ID")).toHaveLength(2);
   });
 
@@ -90,11 +90,11 @@ describe("services", () => {
     ["nobody", 404, "service nobody not found"],
     ["old", 404, "service old not found"],
     ["gone1aaaaaaaaaaaaaaaaaaaa", 404, "service gone1aaaaaaaaaaaaaaaaaaaa not found"],
-  ])("does not find a service by %s", async (key, status, message) => {
+  ])("returns an error for a service reference that is ambiguous or not found: %s", async (key, status, message) => {
     expect(await endpoint.get(`/services/${key}`)).toMatchObject({ status, value: { message } });
   });
 
-  test("explain reports whether each node can run the next task", async () => {
+  test("the explain route reports whether each node can run the next task", async () => {
     expect(await endpoint.get("/v1.41/skein/v1/services/web/explain")).toEqual(
       expect.objectContaining({
         status: 200,
@@ -124,7 +124,7 @@ describe("services", () => {
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("insertDefaults") } });
   });
 
-  test("create returns 201 with the ID and submits non-empty registry credentials", async () => {
+  test("creating a service returns 201 with the ID, and submits the registry credentials unless they are empty", async () => {
     const created = await endpoint.post("/v1.41/services/create", body, { "X-Registry-Auth": "eyJ1IjoiYSJ9" });
     expect(created).toMatchObject({ status: 201, value: { ID: "idofwhatwasmade0000000000", Warnings: null } });
     await endpoint.post("/v1.41/services/create", body, { "X-Registry-Auth": "e30=" });
@@ -182,7 +182,7 @@ describe("services", () => {
     ["version=x", "invalid service version 'x'"],
     ["version=1&rollback=later", "unsupported rollback value: later"],
     ["version=1&registryAuthFrom=me", "unsupported registryAuthFrom value: me"],
-  ])("rejects an update with %j", async (query, message) => {
+  ])("rejects an update with the invalid query %j", async (query, message) => {
     expect(await endpoint.post(`/services/web/update?${query}`, body)).toMatchObject({
       status: 400,
       value: { message },
@@ -250,7 +250,7 @@ describe("tasks", () => {
     expect(await list("/tasks", filters)).toMatchObject({ status, value: { message } });
   });
 
-  test("excludes a task from desired-state=running when it is replaced because its node is down", async () => {
+  test("the desired-state=running filter excludes a task that is being replaced because its node is down", async () => {
     const { manager } = endpoint;
     const [task] = [...manager.view().tasks()].filter(({ id }) => id.startsWith("t1"));
     manager.put("task", { ...assertPresent(task, "t1"), away: sample.at });
@@ -284,7 +284,7 @@ describe("nodes", () => {
     manager.put("node", sample.node("n3aaaaaaaaaaaaaaaaaaaaaaa", "same"));
   });
 
-  test("outage reports where tasks would move, why some tasks cannot move, and whether quorum is kept", async () => {
+  test("the outage route reports where tasks would move, why some tasks cannot move, and whether quorum would be kept", async () => {
     const { manager } = endpoint;
     manager.put("service", sample.service("web1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web")));
     const moves = new Map([[asId<"node">("n2aaaaaaaaaaaaaaaaaaaaaaa"), 2]]);

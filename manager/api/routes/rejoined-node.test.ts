@@ -37,7 +37,7 @@ test("rejects a hostname as ambiguous when two live nodes have it", async () => 
   expect(await endpoint.get("/nodes/w1")).toMatchObject({ status: 400, text: expect.stringContaining("ambiguous") });
 });
 
-test("resolves a hostname to the live node in node update and the task filter, and still finds the old node entry by ID", async () => {
+test("resolves a hostname to the live node in `node update` and in the task filter, and still finds the old node entry by its ID", async () => {
   const service = sample.service("web", sample.spec("web"));
   endpoint.manager.put("service", service);
   for (const id of ["old", "new"]) endpoint.manager.put("task", sample.task(`on-${id}`, service, { nodeId: asId(id) }));
@@ -52,7 +52,7 @@ test("resolves a hostname to the live node in node update and the task filter, a
   ]);
 });
 
-test("node rm with the hostname removes nothing, and the error gives the ID of the old node entry", async () => {
+test("`node rm` removes nothing when given the hostname, and its error shows the ID of the old node entry", async () => {
   const { text } = await endpoint.send("DELETE", "/nodes/w1", undefined, {});
   expect(text).toContain(
     "node new is not down and can't be removed; to remove the previous entry of w1, use its id: old",
@@ -63,7 +63,7 @@ test("node rm with the hostname removes nothing, and the error gives the ID of t
 test.each([
   ["with --force", "ready", "?force=1"],
   ["while the host is down", "down", ""],
-] as const)("node rm %s requires an ID when an old node entry has the same hostname", async (_, state, query) => {
+] as const)("`node rm` requires an ID when an old node entry has the same hostname (%s)", async (_, state, query) => {
   putEntry("new", state);
   expect(await endpoint.send("DELETE", `/nodes/w1${query}`, undefined, {})).toMatchObject({
     status: 400,

@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 describe("swarm routes", () => {
-  test("inspect returns the join tokens but not the CA key", async () => {
+  test("`swarm inspect` returns the join tokens but not the CA key", async () => {
     const { status, value, text } = await endpoint.get("/swarm");
     expect(status).toBe(200);
     expect(value).toMatchObject({
@@ -28,7 +28,7 @@ describe("swarm routes", () => {
     expect(text).not.toContain("secret root key");
   });
 
-  test("update rotates only the requested tokens", async () => {
+  test("`swarm update` rotates only the requested tokens", async () => {
     const query = "version=7&rotateWorkerToken=true&rotateManagerToken=false&rotateManagerUnlockKey=false";
     expect((await endpoint.post(`/swarm/update?${query}`, { Name: "default" })).status).toBe(200);
     expect((await endpoint.post("/swarm/update?version=8", { Name: "default" })).status).toBe(200);
@@ -42,7 +42,7 @@ describe("swarm routes", () => {
     ["version=x", {}, "invalid swarm version 'x'"],
     ["version=1", { Name: "other" }, "modification of cluster name is not allowed"],
     ["version=1&rotateWorkerToken=perhaps", {}, "rotateWorkerToken"],
-  ])("update rejects %j %j", async (query, spec, message) => {
+  ])("`swarm update` rejects an invalid request (query %j, body %j)", async (query, spec, message) => {
     const reply = await endpoint.post(`/swarm/update?${query}`, spec);
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining(message) } });
   });
@@ -59,20 +59,20 @@ describe("swarm routes", () => {
     expect(endpoint.manager.commands).toEqual([{ kind: "tellUnlockKey", unlockKey: "SWMKEY-1-new" }]);
   });
 
-  test("unlock passes the key to the node", async () => {
+  test("`swarm unlock` passes the key to the node", async () => {
     expect((await endpoint.post("/swarm/unlock", { UnlockKey: " x " })).status).toBe(200);
     expect(endpoint.node.unlocks).toEqual(["x"]);
   });
 
   test.each([{ AutoLockManagers: true }, { Spec: { EncryptionConfig: { AutoLockManagers: true } } }])(
-    "init with %j turns autolock on",
+    "`swarm init` enables autolock when the body is %j",
     async (body) => {
       await endpoint.post("/swarm/init", body);
       expect(endpoint.node.inits[0]?.spec.EncryptionConfig).toEqual({ AutoLockManagers: true });
     },
   );
 
-  test("init uses Docker's defaults for an empty body and returns the node ID as a JSON string", async () => {
+  test("`swarm init` uses Docker's defaults for an empty body and returns the node ID as a JSON string", async () => {
     const reply = await endpoint.post("/swarm/init", {});
     expect(reply.text).toBe('"nodeonenodeonenodeonenode"\n');
     expect(endpoint.node.inits).toMatchObject([
@@ -95,7 +95,7 @@ describe("swarm routes", () => {
     ["/swarm/join", {}, "at least 1 RemoteAddr is required to join"],
     ["/swarm/join", { RemoteAddrs: [""] }, "at least 1 RemoteAddr is required to join"],
     ["/swarm/join", { RemoteAddrs: ["m1"] }, "A valid join token is necessary to join this cluster"],
-  ])("rejects %s with %j", async (path, body, message) => {
+  ])("rejects an invalid request body (%s, %j)", async (path, body, message) => {
     const reply = await endpoint.post(path, body);
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining(message) } });
   });
@@ -213,7 +213,7 @@ describe("a follower", () => {
 });
 
 describe("info, ping, version, status", () => {
-  test("ping reports this node's swarm role", async () => {
+  test("/_ping reports this node's swarm role", async () => {
     const reply = await endpoint.get("/_ping");
     expect(reply.text).toBe("OK");
     expect(reply.headers).toMatchObject({
@@ -227,7 +227,7 @@ describe("info, ping, version, status", () => {
     expect(await endpoint.send("HEAD", "/v1.41/_ping", undefined, {})).toMatchObject({ status: 200, text: "" });
   });
 
-  test("ping and info respond when the engine is down", async () => {
+  test("/_ping and /info respond when the engine is down", async () => {
     await endpoint.engine.close();
     expect((await endpoint.get("/_ping")).status).toBe(200);
     expect(await endpoint.get("/info")).toMatchObject({
@@ -239,7 +239,7 @@ describe("info, ping, version, status", () => {
     });
   });
 
-  test("info warns about a two-manager swarm", async () => {
+  test("/info warns about a two-manager swarm", async () => {
     const spec = { Labels: {}, Role: "manager", Availability: "active" } as const;
     endpoint.manager.put("node", sample.node("n1aaaaaaaaaaaaaaaaaaaaaaa", "one", { spec }));
     endpoint.manager.put("node", sample.node("n2aaaaaaaaaaaaaaaaaaaaaaa", "two", { spec }));
@@ -248,7 +248,7 @@ describe("info, ping, version, status", () => {
     });
   });
 
-  test("info reports a missing leader without failing", async () => {
+  test("/info reports a missing leader without failing", async () => {
     endpoint.node.route = () => {
       throw new SkeinError("NO_LEADER", {});
     };
@@ -258,7 +258,7 @@ describe("info, ping, version, status", () => {
     });
   });
 
-  test("status reports the node and the managers", async () => {
+  test("the status route reports the node and the managers", async () => {
     expect(await endpoint.get("/skein/v1/status")).toMatchObject({
       status: 200,
       value: { Node: { Version: "0.1.0", Role: "manager" }, Cluster: { Nodes: 0, Managers: [] } },

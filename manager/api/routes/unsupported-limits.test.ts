@@ -26,7 +26,7 @@ const specWith = (Resources: object) => ({
 test.each([
   [{ Limits: { MemoryBytes: 64e6 } }, /^Resources.Limits.MemoryBytes has no effect on pi: .*cgroup_enable=memory/],
   [{ MemorySwappiness: 0 }, /^Resources.MemorySwappiness has no effect on modern, pi: .*cgroup v1/],
-])("creates a service with %j, and warns about the nodes that cannot enforce it", async (resources, warning) => {
+])("creates a service but warns when some nodes cannot enforce its limits: %j", async (resources, warning) => {
   expect(await endpoint.post("/services/create", specWith(resources))).toMatchObject({
     status: 201,
     value: { Warnings: [expect.stringMatching(warning)] },

@@ -20,7 +20,7 @@ test("shows the requested aliases before the engine's aliases", () => {
   });
 });
 
-test("shows the address of a stopped container only if the user requested it", () => {
+test("shows a stopped container's address only if the user requested that address", () => {
   expect(inspect({ Aliases: [] }, false)).toEqual({ Aliases: ["c0ffee"], IPAMConfig: {} });
   expect(inspect({ Aliases: [], Address: "10.0.1.7" }, false)).toEqual(inspect(undefined, false));
 });

@@ -101,7 +101,7 @@ test("gives a container an address from the managers and the same network settin
 });
 
 test.each(["lan", "idoflan"])(
-  "keeps a container's MAC address and driver options on the macvlan network %s",
+  "keeps a container's MAC address and driver options on a macvlan network (%s)",
   async (name) => {
     const network = { ...engineNetwork("lan"), driver: "macvlan", labels: { "skein.network": "idoflan000" } };
     const attachments = [{ network, address: "192.168.1.53" }, ...place.networking.attachments];
@@ -145,13 +145,13 @@ test.each([
   [publishing({ "80/tcp": [{ HostPort: "90-80" }] }), "invalid HostPort for port 80"],
   [publishing({ "0/tcp": [{ HostPort: "80" }] }), "invalid container port"],
   [publishing({ "80/icmp": [{ HostPort: "80" }] }), "use tcp, udp or sctp"],
-])("rejects %j without contacting the managers or the engine", async (body, message) => {
+])("rejects an invalid request without contacting the managers or the engine: %j", async (body, message) => {
   expect(await run(body)).toMatchObject({ status: 400, value: { message: expect.stringContaining(message) } });
   expect(endpoint.node.attached).toEqual([]);
   expect(endpoint.engine.bodies).toEqual([]);
 });
 
-test("uses an engine network for the default route and published ports when the container has one", async () => {
+test("uses a container's engine network, if it has any, for the default route and published ports", async () => {
   const EndpointsConfig = { mine: { Aliases: ["own"] }, shop: {} };
   await run({
     ...onShop,
@@ -172,7 +172,7 @@ test("uses an engine network for the default route and published ports when the 
   });
 });
 
-test("connects networks one at a time when the engine accepts only one at creation", async () => {
+test("connects networks one at a time when the engine accepts only one network at container creation", async () => {
   endpoint.engine.networks.push({ Name: "other", Id: "f".repeat(64) });
   const EndpointsConfig = { mine: {}, other: { Aliases: ["b"] } };
   await run({ Image: "busybox", HostConfig: { NetworkMode: "other" }, NetworkingConfig: { EndpointsConfig } });
@@ -215,7 +215,7 @@ test("does not contact the managers when the network is given as an ID prefix of
   expect(endpoint.node.attached).toEqual([]);
 });
 
-test("connects nothing and explains what to check when there is no leader", async () => {
+test("connects no network and explains what to check when there is no leader", async () => {
   endpoint.engine.replyTo = (path) =>
     path.endsWith("/json") ? { status: 200, value: { Id: "c1", Name: "/box" } } : undefined;
   endpoint.node.onAttach = () => {

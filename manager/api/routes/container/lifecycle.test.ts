@@ -35,7 +35,7 @@ test("keeps a container's networks when the `docker start` client exits while th
   expect(endpoint.node.detached).toEqual([]);
 });
 
-test("does not inherit published ports from an image created by docker commit", async () => {
+test("does not inherit published ports from an image created by `docker commit`", async () => {
   endpoint.engine.replyTo = () => ({ status: 201, value: { Id: "box" } });
   await endpoint.post("/containers/create", { Image: "committed", HostConfig: { NetworkMode: "blue" } });
   const imageLabels = { "skein.ports": '{"PortBindings":{"80/tcp":[{"HostPort":"8080"}]}}' };

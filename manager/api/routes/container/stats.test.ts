@@ -37,20 +37,20 @@ async function command(name = "Docker-Client/28.2.2 (linux)") {
   };
 }
 
-test("docker stats lists tasks on other nodes, but a concurrent docker ps does not", async () => {
+test("`docker stats` lists tasks on other nodes, but a concurrent `docker ps` does not", async () => {
   const stats = await command();
   await stats.events();
   expect(await (await command()).list()).toEqual([]);
   expect(await stats.list()).toMatchObject([{ Id: "shop" }, { Id: "bank" }]);
 });
 
-test("lists only local containers for other clients that send the same requests", async () => {
+test("lists only local containers when another client sends the same requests as `docker stats`", async () => {
   const other = await command("Traefik");
   await other.events();
   expect(await other.list()).toEqual([]);
 });
 
-test("docker stats includes only tasks of the caller's stacks", async () => {
+test("`docker stats` includes only tasks of the caller's stacks", async () => {
   endpoint.caller = { name: "ann", role: "view", stacks: ["shop", "blog"] };
   const stats = await command();
   const events = await stats.events();

@@ -65,7 +65,7 @@ test.each([
   [{ ExpiresIn: -1 }, "ExpiresIn must be a whole number, 0 or more"],
   [{ Credential: undefined }, "Credential.Kind: must be certificate or token"],
   [{ Credential: { Kind: "token", Digest: "skein_secret" } }, "Credential.Digest: must be the lowercase hex SHA-256"],
-])("rejects %j without changing any grant", async (part, message) => {
+])("rejects an invalid request without changing any grant: %j", async (part, message) => {
   const body = { Name: "alice", Role: "deploy", Credential: credential, ...part };
   const reply = await endpoint.post("/skein/v1/access", body);
   expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining(message) } });
@@ -101,7 +101,7 @@ test("revokes a grant only by its full name", async () => {
   expect(endpoint.manager.commands).toEqual([{ kind: "removeGrant", id: alice.id }]);
 });
 
-test("lets any caller inspect their own identity but only admins list grants", async () => {
+test("lets any caller inspect their own identity, but lets only admins list grants", async () => {
   endpoint.manager.put("grant", alice);
   endpoint.node.appliedRows = () => endpoint.manager.view();
   expect((await endpoint.get("/skein/v1/access/whoami")).value).toEqual({ Name: "root", Role: "admin" });

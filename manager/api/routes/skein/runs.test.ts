@@ -22,7 +22,7 @@ function put(labels: Record<string, string>, runs = activeRuns): void {
   endpoint.manager.put("service", sample.service("job1aaaaaaaaaaaaaaaaaaaaa", spec, { jobIteration: 4, runs }));
 }
 
-test("lists a scheduled job's runs with the queued run last", async () => {
+test("lists a scheduled job's runs and puts the queued run last", async () => {
   put({ "skein.schedule": "@hourly" });
   expect(await endpoint.get("/skein/v1/services/backup/runs")).toMatchObject({
     status: 200,
@@ -47,7 +47,7 @@ test("reports a job's next run time unless the job is suspended", async () => {
   expect(await inspect()).not.toHaveProperty("value.JobStatus.NextExecution");
 });
 
-test("reports a completed update between a job's runs so that clients do not wait", async () => {
+test("reports an update as completed while a job is between runs, so that clients do not wait", async () => {
   const inspect = () => endpoint.get("/services/backup");
   put({ "skein.schedule": "@hourly" });
   expect(await inspect()).not.toHaveProperty("value.UpdateStatus");

@@ -10,7 +10,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-test("submits stop, start and restart commands for a service given by name", async () => {
+test("looks up a service by its name and submits stop, start and restart commands", async () => {
   for (const verb of ["stop", "start", "restart"]) {
     const reply = await endpoint.post(`/skein/v1/services/web/${verb}`, undefined);
     expect(reply).toMatchObject({ status: 200, value: { Warnings: null } });
@@ -48,7 +48,7 @@ test("lists the changes of each revision, newest first, and rolls back to a give
   expect(wrong).toMatchObject({ status: 400, value: { message: "invalid revision 'previous'" } });
 });
 
-test("GET rebalance returns the planned moves and last status, and POST starts a rebalance", async () => {
+test("GET on the rebalance route returns the planned moves and the last status, and POST starts a rebalance", async () => {
   const status = { state: "completed", startedAt: sample.at, endedAt: sample.at, message: "moved 1 task" } as const;
   const web = sample.service(id, sample.spec("web"), { rebalance: status });
   endpoint.manager.put("service", web);

@@ -28,7 +28,7 @@ test("lists task usage for all services or for selected services", async () => {
   ]);
 });
 
-test("shows a caller limited to one stack only that stack's task usage", async () => {
+test("shows only one stack's task usage to a caller who is limited to that stack", async () => {
   endpoint.caller = { name: "ann", role: "view", stacks: ["shop"] };
   expect((await get("usage/tasks")).value).toMatchObject([{ id: "shop1" }]);
   for (const path of ["services/shop/usage", "tasks/shop1/usage", "usage/tasks?services=shop"]) {
