@@ -18,7 +18,7 @@ beforeAll(async () => {
   helpTexts = await readCliHelp();
 }, 60_000);
 
-test("every skein command in the docs exists", () => {
+test("every `skein` command in the docs exists", () => {
   const mentions = pages.flatMap(({ path, text }) =>
     [...text.matchAll(/(?:^|`|\$ )skein ([a-z]+)(?: ([a-z][a-z-]*))?/gm)].map(([, command = "", subcommand = ""]) => ({
       path,
@@ -34,7 +34,7 @@ test("every skein command in the docs exists", () => {
   expect(unknown).toEqual([]);
 });
 
-test("every flag in the guides is a flag of skein or skeind", () => {
+test("every flag in the guides is a flag of `skein` or `skeind`", () => {
   const allHelp = [readDaemonHelp(), ...helpTexts.values()].join("\n");
   const mentions = pages
     .filter(({ path }) => /^docs\/(guides\/|getting-started|troubleshooting)/.test(path))

@@ -183,7 +183,7 @@ test("delays a read on a single member until an entry of the current term is com
   expect(core.ready().reads).toEqual([{ id: 2, index: 2 }]);
 });
 
-test("completes a pending read once the members that have not confirmed the read are removed from the cluster", () => {
+test("completes a pending read when the members that have not confirmed it are removed from the cluster", () => {
   const net = new CoreNetwork([1, 2], { voters: [1, 2] });
   net.elect(1);
   net.passes = ({ kind }) => kind !== "heartbeat";
@@ -373,7 +373,7 @@ test("cancels a transfer when the target is the leader itself", () => {
   expect(net.core(1).soft.role).toBe("leader");
 });
 
-test("limits the total size of entries that were handed out for applying but are not yet applied", () => {
+test("limits the total size of entries that the state machine has received but not yet applied", () => {
   const core = createCore(2, threeVoters, { applyUnsaved: true, maxApplyBytes: 100 });
   const entries = [2, 3, 4].map((index) => ({ kind: "normal", index, term: 2, data: new Uint8Array(30) }) as const);
   const place = { previousIndex: 1, previousTerm: 1, commit: 4 };
@@ -385,7 +385,7 @@ test("limits the total size of entries that were handed out for applying but are
   expect(core.ready().committed.map(({ index }) => index)).toEqual([3]);
 });
 
-test("includes the votes and acknowledgements that a member sends to itself in Ready.promises", () => {
+test("lists a member's votes and acknowledgements to itself in `Ready.promises`", () => {
   const core = createCore(1, threeVoters, { preVote: false });
   core.campaign();
   const { messagesAfterSave, promises } = core.ready();

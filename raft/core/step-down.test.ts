@@ -26,7 +26,7 @@ test("waits for a normal election timeout when the leader steps down and no vote
   expect(net.core(1).soft.role).toBe("leader");
 });
 
-test("votes but does not campaign or accept a transfer when not electable", () => {
+test("lets an unelectable member vote, but not campaign or accept a leadership transfer", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).setElectable(false);
@@ -54,7 +54,7 @@ test("when the leader's process exits, elects a new leader without waiting for t
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("when a report of the leader's exit turns out to be wrong, follows that leader again and restores the normal election timeout", () => {
+test("follows the leader again with the normal election timeout when a report of its exit was wrong", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).suspectLeader(3);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { DamagedError } from "./errors.ts";
 
-test("advises against restoring an older copy of a member's corrupt data directory", () => {
+test("warns against restoring an older copy when a member's data directory is corrupt", () => {
   const { message, file, offset } = new DamagedError({ file: "/log/1", offset: 7, why: "checksum mismatch" });
   expect([file, offset]).toEqual(["/log/1", 7]);
   expect(message).toMatch(/^\/log\/1 is damaged at byte 7: checksum mismatch\. /);

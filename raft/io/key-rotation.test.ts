@@ -79,7 +79,7 @@ test("requires the old key when restarted during a rotation, and then completes 
   expect(member.recorder.values).toEqual(values);
 });
 
-test('reads unencrypted files only when "plain" is allowed, and then encrypts them', async () => {
+test('reads and encrypts unencrypted files only when "plain" is among the allowed keys', async () => {
   await bootstrapMember({});
   expect(member.running.keysInUse()).toEqual([plain]);
   const values = [...member.recorder.values];

@@ -47,7 +47,7 @@ test("replicates to three members and reports the leader and members on follower
   expect(leader.running.status().members.every((member) => member.reachable === true)).toBe(true);
 });
 
-test("rejects proposals and reads on a follower, and names the leader", async () => {
+test("rejects proposals and reads on a follower with an error that identifies the leader", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   const [follower] = await followers();
@@ -55,7 +55,7 @@ test("rejects proposals and reads on a follower, and names the leader", async ()
   await expect(follower?.running.readIndex()).rejects.toBeInstanceOf(NotLeaderError);
 });
 
-test("sees all earlier writes on a follower that has applied the leader's read index", async () => {
+test("shows all earlier writes on a follower once it has applied the log up to the leader's read index", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   const [follower] = await followers();
@@ -173,7 +173,7 @@ test("sends a snapshot to a follower that was offline for a long time", async ()
   expect(members.every((member) => member.fatal.length === 0)).toBe(true);
 });
 
-test("ignores a repeated addMember, and notifies a removed member", async () => {
+test("ignores a repeated `addMember` call, and notifies a member when it is removed", async () => {
   const [, , third] = await threeMembers();
   const leader = await cluster.leader();
   const victim = leader === third ? cluster.members[0] : third;
@@ -191,7 +191,7 @@ test("ignores a repeated addMember, and notifies a removed member", async () => 
   await leader.running.propose(bytes("still two"));
 });
 
-test("when a member that was removed while offline reconnects, notifies the member of its removal", async () => {
+test("notifies a reconnecting member that it was removed while offline", async () => {
   await threeMembers();
   const [victim] = await followers();
   if (victim === undefined) throw new Error("there are followers");
@@ -257,7 +257,7 @@ test("adds two members concurrently", async () => {
   ]);
 });
 
-test("allows removing an unreachable learner while addMember is still waiting for it to catch up", async () => {
+test("allows removing an unreachable learner while `addMember` is still waiting for it to catch up", async () => {
   const first = await cluster.bootstrap();
   const joining = first.running.addMember({ id: 9, address: "127.0.0.1:1" });
   const outcome = expect(joining).rejects.toMatchObject({ code: "MEMBER_UNKNOWN" });
@@ -323,7 +323,7 @@ test("rejects all pending calls on stop", async () => {
   expect((await outcomes).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
 });
 
-test("under load, lets the leader of a two-member cluster remove itself and then stop immediately", async () => {
+test("lets the leader of a busy two-member cluster remove itself and then stop immediately", async () => {
   const first = await cluster.bootstrap();
   const second = await cluster.join();
   const load = Promise.allSettled(Array.from({ length: 200 }, (_, at) => first.running.propose(bytes(String(at)))));
@@ -335,7 +335,7 @@ test("under load, lets the leader of a two-member cluster remove itself and then
   expect(second.recorder.values.at(-1)).toBe("alone");
 });
 
-test("under load, a removed leader transfers leadership only after the followers have applied the removal", async () => {
+test("makes a removed leader wait until the followers have applied the removal before it transfers leadership, even under load", async () => {
   await threeMembers();
   const old = await cluster.leader();
   let isDone = false;

@@ -38,7 +38,7 @@ const invalidOptions: readonly Partial<RaftOptions>[] = [
   { segmentBytes: 2 ** 31 },
 ];
 
-test.each(invalidOptions)("rejects %o and names the invalid option", async (wrong) => {
+test.each(invalidOptions)("rejects an invalid option with an error that names it (%o)", async (wrong) => {
   // In each test case, the first option is the invalid option.
   const [option] = Object.keys(wrong);
   await expect(startRaft({ ...validOptions, ...wrong })).rejects.toMatchObject({ code: "OPTION_INVALID", option });

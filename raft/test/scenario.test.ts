@@ -31,12 +31,15 @@ describe("raft-ts scenarios", () => {
     expect({ differences, error }).toEqual({ differences: [], error: undefined });
   });
 
-  test.each(listScenarios(ownScenarios))("%s starts with a description and has complete expected output", (_, file) => {
-    const text = readFileSync(file, "utf8");
-    const { commands, outputs } = runScenario(text);
-    expect(text).toMatch(/^# \S/);
-    expect(rewriteScenario(text, commands, outputs)).toBe(text);
-  });
+  test.each(listScenarios(ownScenarios))(
+    "has a description and complete expected output in every scenario (%s)",
+    (_, file) => {
+      const text = readFileSync(file, "utf8");
+      const { commands, outputs } = runScenario(text);
+      expect(text).toMatch(/^# \S/);
+      expect(rewriteScenario(text, commands, outputs)).toBe(text);
+    },
+  );
 });
 
 describe("output comparison", () => {

@@ -23,7 +23,7 @@ async function measure(scale: number): Promise<{ cpuSeconds: number; peakMiB: nu
   return { cpuSeconds, peakMiB: process.resourceUsage().maxRSS / 1024 };
 }
 
-test("uses at most ten times the CPU time and memory when a long-lived cluster is ten times as large", async () => {
+test("needs at most ten times the CPU time and memory when a long-lived cluster grows tenfold", async () => {
   const baseMiB = process.memoryUsage.rss() / 2 ** 20;
   // Measure the small cluster first, because a process's peak memory never decreases.
   const small = await measure(1);

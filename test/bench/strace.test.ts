@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { countStartedProcesses } from "./strace.ts";
 
-test("counts started processes by name, and ignores other trace lines", () => {
+test("counts how often each command was started, and ignores other trace lines", () => {
   const trace = `
 4021  execve("/usr/sbin/ip", ["ip", "link", "show"], 0x7ffd /* 9 vars */) = 0
 4022  execve("/usr/sbin/nft", ["nft", "-f", "-"], 0x7ffd /* 9 vars */) = 0

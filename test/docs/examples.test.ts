@@ -34,7 +34,7 @@ test("every code block is either runnable or excluded with a reason", () => {
   expect(problems).toEqual([]);
 });
 
-test("when an excluded command names a test file that covers it, that file exists", () => {
+test("every test file that is cited as covering an excluded command exists", () => {
   const files = excludedCommands.flatMap(({ coveredBy }) => coveredBy ?? []);
   expect(files.filter((file) => !existsSync(`${root}/${file}`))).toEqual([]);
 });

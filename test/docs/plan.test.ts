@@ -14,7 +14,7 @@ test("finds indented blocks and fenced blocks inside lists, and ignores list ite
   ]);
 });
 
-test("runs a block of docker and skein commands without requiring a recipe", () => {
+test("runs a block of `docker` and `skein` commands without requiring a recipe", () => {
   expect(planPage(formatBlock("docker node ls # all nodes\nskein node inspect \\\n  w1"))).toMatchObject([
     { kind: "in-process", script: { commands: ["docker node ls", "skein node inspect w1"] } },
   ]);

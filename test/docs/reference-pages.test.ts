@@ -5,7 +5,7 @@ import { readCliHelp, readDaemonHelp } from "./help-texts.ts";
 const notice = "<!-- Generated from the --help output by `npx vitest run reference-pages --update`. Do not edit. -->";
 const formatBlock = (text: string): string => `\`\`\`text\n${text.trimEnd()}\n\`\`\``;
 
-test("docs/reference/cli.md matches the help texts (regenerate it with vitest --update)", async () => {
+test("docs/reference/cli.md matches the help texts (regenerate it with `vitest --update`)", async () => {
   const helpTexts = await readCliHelp();
   const commands = [...helpTexts.keys()].filter((command) => command !== "");
   const links = commands
@@ -26,7 +26,7 @@ test("docs/reference/cli.md matches the help texts (regenerate it with vitest --
   await expect(`${page.join("\n\n")}\n`).toMatchFileSnapshot(`${root}/docs/reference/cli.md`);
 }, 60_000);
 
-test("docs/reference/skeind.md matches the help text (regenerate it with vitest --update)", async () => {
+test("docs/reference/skeind.md matches the help text (regenerate it with `vitest --update`)", async () => {
   const page = [
     "# skeind reference",
     notice,

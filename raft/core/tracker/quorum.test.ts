@@ -15,7 +15,7 @@ test.each([
   { voters: [1, 2, 3, 4], index: 5 },
   { voters: [3, 4, 9], index: 3 },
   { voters: [], index: Number.POSITIVE_INFINITY },
-])("computes the majority index of $voters as $index", ({ voters, index }) => {
+])("computes the highest index that a majority has reached (voters: $voters, index: $index)", ({ voters, index }) => {
   expect(majorityIndex(new Set(voters), (id) => indexes.get(id) ?? 0)).toBe(index);
 });
 
@@ -26,10 +26,13 @@ test.each([
   { voters: [1, 2, 3, 4], yes: [1, 2], no: [], result: "pending" },
   { voters: [1, 2, 3, 4], yes: [1, 2], no: [3, 4], result: "lost" },
   { voters: [], yes: [], no: [], result: "won" },
-])("returns $result for the voters $voters when $yes vote yes and $no vote no", ({ voters, yes, no, result }) => {
-  const votes = new Map([...yes.map((id) => [id, true] as const), ...no.map((id) => [id, false] as const)]);
-  expect(majorityVote(new Set(voters), votes)).toBe(result);
-});
+])(
+  "computes the election result (voters: $voters, yes: $yes, no: $no, result: $result)",
+  ({ voters, yes, no, result }) => {
+    const votes = new Map([...yes.map((id) => [id, true] as const), ...no.map((id) => [id, false] as const)]);
+    expect(majorityVote(new Set(voters), votes)).toBe(result);
+  },
+);
 
 test("requires both majorities in a joint configuration", () => {
   expect(jointVote("won", "won")).toBe("won");

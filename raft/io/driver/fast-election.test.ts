@@ -24,7 +24,7 @@ test("reacts only to the exit of the leader", () => {
   expect(collectReactions([[3, "follower"]])).toEqual(["asks"]);
 });
 
-test("does not restart the election timer on repeated exit reports, but retries a failed campaign", () => {
+test("ignores repeated reports of the leader's exit, but retries a failed campaign", () => {
   const states = [
     [3, "follower"],
     [0, "follower"],
@@ -35,7 +35,7 @@ test("does not restart the election timer on repeated exit reports, but retries 
   expect(collectReactions(states)).toEqual(["asks", "waits", "asks later", "asks later", "waits"]);
 });
 
-test("when delayed messages from an exited leader arrive, suspects that leader again until a new leader is elected", () => {
+test("keeps suspecting an exited leader until a new leader is elected, even if delayed messages from the old leader arrive", () => {
   const states = [
     [3, "follower"],
     [3, "follower"],

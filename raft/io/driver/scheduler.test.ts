@@ -27,7 +27,7 @@ test("runs in a microtask when at most one proposal is pending", async () => {
   }
 });
 
-test("batches one event loop iteration of input when several proposals are pending", async () => {
+test("batches the input of one event loop iteration when several proposals are pending", async () => {
   const { scheduler, seen, round } = createScheduler(() => 2);
   setImmediate(() => {
     seen.push("round");
@@ -64,7 +64,7 @@ test("runs in the next event loop iteration, not in a microtask, when `scheduleS
   expect(seen).toEqual(["round", "turn"]);
 });
 
-test("does not run after stop", async () => {
+test("does not run after it is stopped", async () => {
   const { scheduler, seen, round } = createScheduler(() => 0);
   scheduler.scheduleSoon();
   scheduler.stop();

@@ -186,7 +186,7 @@ const faults: readonly Fault[] = [
 ];
 
 test.each(faults)(
-  "on $code from $label, stops confirming saves and keeps the saves that were already confirmed",
+  "stops confirming saves after a disk error, and keeps the saves already confirmed ($code from $label)",
   async (fault) => {
     for (const healthy of [0, 1, 2, 3, 5, 8]) {
       await rm(directory, { recursive: true, force: true });
@@ -221,7 +221,7 @@ test.each(faults)(
   },
 );
 
-test("fails to start and names the file when reading the log returns EIO", async () => {
+test("fails to start and reports the file name when reading the log returns EIO", async () => {
   const { log } = await open();
   await new Appender(log).appended(1, 20);
   await log.close();
@@ -240,7 +240,7 @@ test("fails to start and names the file when reading the log returns EIO", async
   await again.log.close();
 });
 
-test("stops the leader on the first failed fdatasync while the other members continue", async () => {
+test("stops the leader on its first failed fdatasync, and keeps the other members running", async () => {
   const cluster = await TestCluster.create();
   try {
     let broken = false;

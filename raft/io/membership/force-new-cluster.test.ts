@@ -49,7 +49,7 @@ test.each([10_000, 2])(
   },
 );
 
-test("when restarted with the same formerIds, keeps the members that joined after the new cluster was forced", async () => {
+test("keeps members that joined the forced cluster when restarted with the same `formerIds`", async () => {
   const [survivor] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
@@ -93,7 +93,7 @@ const saved = (changes: readonly ConfigChange[]) => ({
 });
 const self = { id: newId, address: "here", formerIds: [1] };
 
-test("writes nothing if the ID is already a member or formerIds matches no member", () => {
+test("writes nothing if the new ID is already a member or `formerIds` matches no member", () => {
   expect(planForcedCluster(saved([change({ changes: [add(newId)] })]), self)).toBeUndefined();
   expect(planForcedCluster(saved([]), { ...self, formerIds: [7] })).toBeUndefined();
   expect(planForcedCluster(saved([]), { ...self, formerIds: [] })).toBeUndefined();

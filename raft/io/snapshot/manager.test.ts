@@ -234,7 +234,7 @@ test("can stop while installing a snapshot, and installs the snapshot on the nex
 });
 
 test.each(["throws immediately", "throws later"] as const)(
-  "retries later without losing data when the state machine's snapshot %s",
+  "retries a snapshot later and loses no data when the state machine %s",
   async (mode) => {
     const member = await cluster.prepare();
     const machine = new FailingRecorder();

@@ -244,7 +244,7 @@ test.each([
   { label: "in its snapshot header", at: 110, kept: 0 },
   { label: "in its first chunk", at: 2_000, kept: 0 },
   { label: "in its fifth chunk", at: 4 * snapshotChunkBytes + 5_000, kept: 4 },
-])("resends the data after a bit flip in the partial file ($label)", async ({ at, kept }) => {
+])("resends the data after a bit flips in the partial file ($label)", async ({ at, kept }) => {
   const content = randomBytes(10 * mebibyte);
   const { snapshot, path } = await createPartialSnapshot(content);
   const file = await open(path, "r+");
@@ -350,7 +350,7 @@ test("sends two snapshots concurrently and queues the rest", async () => {
   expect(opened).toBe(3);
 });
 
-test("when only the receiver's final response is lost, does not resend the accepted snapshot", async () => {
+test("does not resend an accepted snapshot when only the receiver's final response is lost", async () => {
   const snapshot = await createSnapshot(randomBytes(2 * mebibyte));
   await attempt(snapshot);
   const before = proxy.forwardedBytes;

@@ -58,7 +58,7 @@ test("does not delay other message kinds", () => {
   expect(notices.tryDelay(heartbeat)).toBe(false);
 });
 
-test("when `release` sends a delayed empty append, does not send that append again after the delay", () => {
+test("does not send a delayed empty append a second time after `release` has sent it", () => {
   notices.tryDelay(append(2, 7));
   notices.release();
   expect(sent).toEqual([append(2, 7)]);

@@ -17,7 +17,7 @@ function peers(): Peers {
   });
 }
 
-test("still responds to a removed member at its last known address", () => {
+test("responds to a removed member at its last known address", () => {
   const addressBook = peers();
   addressBook.setMembers(new Map([[2, "127.0.0.1:2"]]));
   addressBook.setMembers(new Map());

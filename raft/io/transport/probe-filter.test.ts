@@ -7,7 +7,7 @@ function append(index: number, bytes: number, term = 1): OutgoingMessage {
   return { kind: "append", from: 1, to: 2, term, previousIndex: index - 1, previousTerm: 1, commit: 0, entries };
 }
 
-test("drops a repeated large append until its reply is overdue", () => {
+test("drops retransmissions of a large append until the reply is overdue", () => {
   const filter = new ProbeFilter();
   expect([0, 300, 8_000].map((now) => filter.shouldSend(append(5, 100_000), now))).toEqual([true, false, false]);
   filter.markWritten(8_000);

@@ -133,7 +133,7 @@ test("does not queue heartbeats behind entries", async () => {
   expect(appends).toEqual(appends.toSorted((left, right) => left - right));
 });
 
-test("when a peer stalls, limits its send queue, reports the dropped messages, and does not delay other peers", async () => {
+test("limits a stalled peer's send queue and reports the dropped messages, without delaying other peers", async () => {
   const [frozen, fast] = [await listener(2), await listener(3)];
   const [slowLink, fastLink] = [createLink(2, frozen.address), createLink(3, fast.address)];
   for (const { link } of [slowLink, fastLink]) {
@@ -175,7 +175,7 @@ test("keeps committing while one of three members is stalled with a backlog", as
   await eventually(() => frozen.recorder.values.length === 24, "the frozen member to catch up", 30_000);
 });
 
-test("warns once and keeps retrying when a different member responds at the address", async () => {
+test("logs one warning and keeps retrying when the wrong member responds at a peer's address", async () => {
   const { address } = await listener(2);
   createLink(9, address);
   await eventually(() => findLogs("lost the connection to a peer").length >= 2, "further attempts");
@@ -184,7 +184,7 @@ test("warns once and keeps retrying when a different member responds at the addr
   ]);
 });
 
-test('after a new cluster was forced, sends "you were removed" responses only to members of the old cluster', async () => {
+test('sends "you were removed" responses only to members of the old cluster after a new cluster is forced', async () => {
   const { address } = await listener(2, [1, 9]);
   createLink(9, address);
   await eventually(() => findLogs("failed to communicate with a peer").length === 1, "the response to an old member");
@@ -215,7 +215,7 @@ test("reconnects to a peer that sends a malformed response", async () => {
   expect(findLogs("failed to communicate with a peer").length).toBeGreaterThan(0);
 });
 
-test("keeps retrying a port that speaks another protocol", async () => {
+test("keeps retrying when a peer's port speaks another protocol", async () => {
   let connections = 0;
   const server = createServer((socket) => {
     connections += 1;

@@ -12,7 +12,7 @@ const campaigns = soakSize({
 });
 
 test.each(campaigns)(
-  "keeps a cluster of $members processes linearizable and loses no writes across $kills kills",
+  "stays linearizable and loses no writes when processes are killed ($members members, $kills kills)",
   { timeout: 240_000 },
   async ({ members, kills, leases }) => {
     const report = await campaign({ members, kills, seed, clients: 8, leases, progress: () => undefined });

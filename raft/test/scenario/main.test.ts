@@ -29,7 +29,7 @@ test("exits with 1 and prints the location and diff when the output differs", ()
   ]);
 });
 
-test("runs all given files and prints a count", () => {
+test("runs all given files and prints how many scenarios match", () => {
   const { status, output } = play(good, differing, good);
   expect(status).toBe(1);
   expect(output.match(/^ok {4}/gm)).toHaveLength(2);
@@ -62,7 +62,7 @@ test("exits with 1 when a file is missing or no file is given", () => {
   expect(play()).toMatchObject({ status: 1, output: expect.stringContaining("usage:") });
 });
 
-test("writes the actual output to the file with --rewrite", () => {
+test("writes the actual output to the scenario file when `--rewrite` is given", () => {
   const file = write("rewritten.txt", readFileSync(differing, "utf8"));
   expect(play("--rewrite", file).status).toBe(0);
   expect(readFileSync(file, "utf8")).toBe(readFileSync(good, "utf8"));

@@ -118,9 +118,12 @@ const cases: readonly Case[] = [
   },
 ];
 
-test.each(cases)("$label: $elections elections", ({ members, seeds, profile, script, elections }) => {
-  const merged = { ...createQuietProfile(members), ...profile };
-  const options: SimOptions = { profile: merged, ...(script === undefined ? {} : { script }) };
-  const counted = Array.from({ length: seeds }, (_, at) => simulate(at + 1, options).counts.elections);
-  expect(counted).toEqual(counted.map(() => elections));
-});
+test.each(cases)(
+  "holds the expected number of elections ($label: $elections)",
+  ({ members, seeds, profile, script, elections }) => {
+    const merged = { ...createQuietProfile(members), ...profile };
+    const options: SimOptions = { profile: merged, ...(script === undefined ? {} : { script }) };
+    const counted = Array.from({ length: seeds }, (_, at) => simulate(at + 1, options).counts.elections);
+    expect(counted).toEqual(counted.map(() => elections));
+  },
+);

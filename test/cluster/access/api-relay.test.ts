@@ -36,14 +36,14 @@ async function certifiedNames(changes: Partial<ApiRelayTarget>): Promise<string 
   return client.getPeerX509Certificate()?.subjectAltName;
 }
 
-test("an API relay's certificate includes a node's hostnames and addresses only if that node is authenticated", async () => {
+test("includes a node's hostnames and addresses in an API relay's certificate only if the node is authenticated", async () => {
   expect(await certifiedNames({})).toBe("DNS:public.example, IP Address:203.0.113.7");
   const anonymous = await certifiedNames({ credentials: { root: target.credentials.root } });
   expect(anonymous).toContain("127.0.0.1");
   expect(anonymous).not.toMatch(/public\.example|203\.0\.113\.7/);
 });
 
-test("refuses to open an API relay for an unknown node or with an unknown reason value", async () => {
+test("does not open an API relay when the node or the `reason` value is unknown", async () => {
   expect(await open({ nodeId: asId("unknown") })).toBeUndefined();
   expect(await open({ reason: "constructor" as ApiRelayTarget["reason"] })).toBeUndefined();
 });

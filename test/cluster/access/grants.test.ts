@@ -31,7 +31,7 @@ async function grant({ node }: TestNode, token: string): Promise<void> {
   await access.manager.submit({ kind: "putGrant", grant: row }, signal);
 }
 
-test("applies a new access grant and its revocation on every manager immediately", async () => {
+test("applies a new or revoked access grant on every manager immediately", async () => {
   const first = await cluster.start("m1");
   await first.request("POST", "/swarm/init", {});
   const { JoinTokens, TLSInfo } = (await first.request("GET", "/swarm")).body;
@@ -58,7 +58,7 @@ test("applies a new access grant and its revocation on every manager immediately
   expect(await heads("skein_2")).toEqual(ports.map(() => "HTTP/1.1 200"));
 });
 
-test("when a follower denies a request because of the caller's role, records the denial in the audit log, which clients cannot write to", async () => {
+test("records a follower's access denials in the audit log, and does not let clients write to that log", async () => {
   const [leader, follower] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   await grant(leader, "skein_1");
   const to = {

@@ -182,7 +182,7 @@ describe("a caller limited to one stack", () => {
   test.each([
     ["/services/create", { EndpointSpec: { Ports: [{ TargetPort: 80, PublishedPort: 8443, Protocol: "tcp" }] } }],
     ["/networks/create", { Driver: "overlay", IPAM: { Config: [{ Subnet: "10.77.0.0/16" }] } }],
-  ])("gets a conflict error from %s that does not name the other object", async (path, more) => {
+  ])("gets a conflict error that does not reveal the conflicting object's name (%s)", async (path, more) => {
     caller = walnutDeployer;
     const TaskTemplate = { ContainerSpec: { Image: "busybox" } };
     const Labels = { "com.docker.stack.namespace": "walnut" };
@@ -237,7 +237,7 @@ test("hides a conflicting IPv6 subnet from a caller limited to one stack", async
   expect(responseText).toContain("fd77::/32 and (of another stack)");
 });
 
-test("hides image tags that belong to other stacks when a caller limited to one stack reads an image's history", async () => {
+test("hides other stacks' image tags in an image's history from a caller limited to one stack", async () => {
   caller = walnutDeployer;
   const { said: responseText } = await sendRequest("GET", "/images/walnut/api:1/history");
   expect(JSON.parse(responseText)).toEqual([{ Id: "sha256:walnut", Tags: ["walnut/api:1"] }]);

@@ -87,7 +87,7 @@ describe.each(["leader", "follower", "worker"])("Dozzle on a %s", (name) => {
     "stats?stream=true",
     "logs?follow=1&since=1700000000.950000000&stderr=1&stdout=1&tail=100&timestamps=1",
     "logs?since=1700000000.000000000&stderr=1&stdout=1&tail=&timestamps=1&until=1700000060.000000000",
-  ])("receives %s from the engine", async (rest) => {
+  ])("receives the engine's response to a container request (%s)", async (rest) => {
     const { said } = await sendRequest("GET", `/v1.50/containers/${short}/${rest}`);
     expect(JSON.parse(said).url).toBe(`/v1.41/containers/${id}/${rest}`);
   });

@@ -53,7 +53,7 @@ afterEach(async () => {
   await remoteEngine.close();
 });
 
-test("routes a container request to the node that runs the container, given any of the container's names or IDs", async () => {
+test("routes a request to the node that runs the container, whichever name or ID identifies the container", async () => {
   const { ContainerID } = task.Status.ContainerStatus;
   for (const key of ["web.1", `web.1.${task.ID}`, ContainerID, ContainerID.slice(0, 12)]) {
     const { status, body } = await follower.request("GET", `/v1.41/containers/${key}/top?ps_args=aux`);
@@ -79,7 +79,7 @@ test("finds the container of a local task when the request uses a name that Dock
   expect((await follower.request("GET", "/containers/near.1/top")).body.url).toBe(`/containers/${id}/top`);
 });
 
-test("returns the local engine's response for a container that no node runs", async () => {
+test("returns the local engine's response when no node runs the container", async () => {
   for (const key of ["web", "web.2", "web.1.xyz", "abc123", task.ID]) {
     expect(await follower.request("GET", `/containers/${key}/json`)).toEqual({
       status: 404,
@@ -119,7 +119,7 @@ test("delivers all output of an exec that exits while its input is still open", 
   await until("all connections to be closed", async () => remoteEngine.connections === 0);
 });
 
-test("names the container's node in the error when that node is unreachable", async () => {
+test("reports which node runs the container when that node is unreachable", async () => {
   await remoteEngine.close();
   expect(await follower.request("GET", "/containers/web.1/json")).toMatchObject({
     status: 503,

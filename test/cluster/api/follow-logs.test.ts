@@ -88,7 +88,7 @@ async function startCluster(managerCount: number) {
 const waitForLines = (followers: readonly Follower[], text: string): Promise<unknown> =>
   Promise.all(followers.map(({ sees }) => sees(text)));
 
-describe.runIf(existsSync(docker))("service logs --follow", () => {
+describe.runIf(existsSync(docker))("`service logs --follow`", () => {
   test("warns while a node is unavailable, and then resumes without losing or repeating lines", async () => {
     const { first, worker, taskId, print } = await startCluster(1);
     print("old", "a");
@@ -107,7 +107,7 @@ describe.runIf(existsSync(docker))("service logs --follow", () => {
     for (const { lines } of late) expect(lines()).toEqual(["c", "c", "d", "end"]);
   });
 
-  test("resumes after a leader change, and with the skein CLI also after a restart of the manager that serves the CLI", async () => {
+  test("resumes after a leader change, and the `skein` CLI also resumes after its manager restarts", async () => {
     const { first, others, taskId, print } = await startCluster(3);
     const second = assertPresent(others[0], "m2");
     expect(first.node.isLeader).toBe(true);

@@ -222,7 +222,7 @@ async function objects(): Promise<unknown> {
   return bodies.flat().map(({ ID, Id, Spec }) => ({ id: ID ?? Id, Spec }));
 }
 
-test("documents exactly the hard limits that are tested", () => {
+test("documents every tested hard limit, and tests every documented hard limit", () => {
   const documented = readLimitsTable("Hard limits").map(({ input, limit }) => [input, limit]);
   expect(documented).toEqual(Object.entries(cases).map(([input, [limit]]) => [input, limit]));
 });
@@ -255,7 +255,7 @@ test("documents the actual capacities of the allocators", () => {
   expect(hosts.size).toBe(tasks?.limit);
 });
 
-test("updates, rolls back and removes a service that has as many ports as fit into a spec", async () => {
+test("updates, rolls back and removes a service with the most ports that fit in a spec", async () => {
   const spec = (Env: readonly string[]) => ({
     Name: "ports",
     TaskTemplate: { ContainerSpec: { Image: "busybox", Env }, Placement: { Constraints: ["node.id==none"] } },

@@ -84,7 +84,7 @@ describe("swarm lifecycle", () => {
   });
 });
 
-test("when a node joins through a follower, opens the node's first session directly to the leader", async () => {
+test("connects a node's first session directly to the leader when the node joins through a follower", async () => {
   const testNodes = await threeManagers();
   const leader = await waitForLeader(testNodes);
   const follower = testNodes.find((testNode) => testNode !== leader);
@@ -184,7 +184,7 @@ describe("nodes and tasks", () => {
     expect((await manager.request("POST", "/services/create", service("alone"))).status).toBe(201);
   });
 
-  test("rejects demoting the last manager, and lets it leave only with --force", async () => {
+  test("rejects demoting the last manager, and lets it leave only with `--force`", async () => {
     const { manager, worker } = await pair();
     const self = await nodeNamed(manager, manager);
     const demoted = await manager.request("POST", `/nodes/${self?.ID}/update?version=${self?.Version.Index}`, {

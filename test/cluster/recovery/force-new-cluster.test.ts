@@ -91,7 +91,7 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
   expect(starts()).toEqual(startsBefore);
 });
 
-test("writes audit log entries for --force-new-cluster, and for each join with the type of token used", async () => {
+test("records `--force-new-cluster` and each join, including its token type, in the audit log", async () => {
   const [first, second] = await swarm("m2", "w1");
   if (first === undefined || second === undefined) throw new Error();
   await second.stop();
@@ -144,7 +144,7 @@ test("lets a failed manager return as a manager when it has been promoted again"
   expect((await back.request("POST", "/services/create", service("through-it"))).status).toBe(201);
 });
 
-test("keeps the survivor as the only manager after it restarts", async () => {
+test("keeps the surviving manager as the only manager after it restarts", async () => {
   const [first, second] = await swarm("m2");
   if (first === undefined || second === undefined) throw new Error();
   await second.stop();
@@ -183,7 +183,7 @@ test("changes the address of a single manager", async () => {
   expect((await findNode(first, first))?.ManagerStatus?.Addr).toBe(`127.0.0.2:${port}`);
 });
 
-test("rejects --force-new-cluster on a worker, or while the swarm has a leader", async () => {
+test("rejects `--force-new-cluster` on a worker or while the swarm has a leader", async () => {
   const [first, second, third, worker] = await swarm("m2", "m3", "w1");
   for (const testNode of [first, second, third]) {
     const rejected = await testNode?.request("POST", "/swarm/init", force);

@@ -25,7 +25,7 @@ useTestCluster((fresh) => {
 });
 
 describe("a full disk", { timeout: 120_000 }, () => {
-  test("when a follower's disk is full, all managers report it until space is freed", async () => {
+  test("all managers report a follower's full disk until space is freed", async () => {
     const [m1, m2, m3] = await threeManagers();
     fill(m3);
     await writeUntil(m1, () => m3.node.state().isDiskFull === true);
@@ -59,7 +59,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect(problemIds(m1)).not.toContain("quorum");
   });
 
-  test("when the leader's disk is full, leadership is transferred and the old leader can be demoted", async () => {
+  test("a leader with a full disk transfers leadership and can then be demoted", async () => {
     const [m1, m2] = await threeManagers();
     fill(m1);
     await writeUntil(m2, () => m1.node.state().isDiskFull === true);
@@ -73,7 +73,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await until("no message", async () => (await inspect(m2, m1)).Status.Message === undefined);
   });
 
-  test("when the only manager's disk is full, the manager reports it even after a restart and loses no write", async () => {
+  test("a single manager reports its full disk even after a restart, and loses no writes", async () => {
     const m1 = await startFirstManager();
     fill(m1);
     const { acknowledged, refusal } = await writeUntilRejected(m1);
@@ -124,7 +124,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await untilHealthy(m1, m3);
   });
 
-  test("when a worker's disk is full, its tasks keep running, and new tasks stay pending and show the reason", async () => {
+  test("a worker with a full disk keeps its tasks running, while new tasks stay pending and show why", async () => {
     const m1 = await startFirstManager();
     const w1 = await joinNode(m1, "w1", "Worker");
     const Placement = { Constraints: [`node.id==${getNodeId(w1)}`] };
@@ -151,7 +151,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await until("the new task", async () => (await statusOf("new")).State === "running");
   });
 
-  test("fails swarm init and swarm join with an error that names the directory", async () => {
+  test("makes `swarm init` and `swarm join` fail with an error that names the directory", async () => {
     const m1 = await startFirstManager();
     const m2 = await startOnSmallDisk("m2");
     fill(m2);

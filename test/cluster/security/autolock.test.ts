@@ -248,7 +248,7 @@ test("does not revert to an older unlock key when older cluster records are repl
   expect(changed).toEqual([{ unlockKeys: ["newest", "new", "old"], version: 10 }]);
 });
 
-test("a manager that was down during an unlock key rotation accepts either the old or the new key", async () => {
+test("accepts either the old or the new unlock key on a manager that was down during the key rotation", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const [second, third] = await joinTwo(first);
@@ -273,7 +273,7 @@ test("a manager that was down during an unlock key rotation accepts either the o
   await waitUntilLocked(newest, [again]);
 });
 
-test("locks all running managers with a new unlock key before showing that key to the user", async () => {
+test("applies a new unlock key on all running managers before showing the key to the user", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const testNodes = [first, ...(await joinTwo(first))];
@@ -333,7 +333,7 @@ test("keeps autolock enabled when a locked manager forces a new cluster", async 
   expect((await again.request("GET", "/nodes")).status).toBe(200);
 });
 
-test("lets a locked manager leave with --force", async () => {
+test("lets a locked manager leave with `--force`", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   await first.request("POST", "/services/create", service("web"));

@@ -21,7 +21,7 @@ useTestCluster((fresh) => {
   cluster = fresh;
 });
 
-test.runIf(hasDocker)("docker swarm ca --rotate waits for the rotation and prints the new root CA", async () => {
+test.runIf(hasDocker)("`docker swarm ca --rotate` waits for the rotation and prints the new root CA", async () => {
   const testNodes = await startSwarm(cluster, 1, 1);
   const [via] = testNodes as [TestNode];
   const env = { DOCKER_HOST: `unix://${via.socket}`, DOCKER_API_VERSION: "1.48", HOME: cluster.directory };
@@ -30,7 +30,7 @@ test.runIf(hasDocker)("docker swarm ca --rotate waits for the rotation and print
   for (const testNode of testNodes) await until(`${testNode.name} to trust it`, () => usesRoot(testNode, root));
 });
 
-test("skein swarm ca rotates to a user-provided root CA, and rejects an invalid root CA", async () => {
+test("`skein swarm ca` rotates to a user-provided root CA, and rejects an invalid root CA", async () => {
   const testNodes = await startSwarm(cluster, 1, 1);
   const [via] = testNodes as [TestNode];
   const [root, other] = [createRoot(realClock.now(), realRandom), createRoot(realClock.now(), realRandom)];

@@ -65,7 +65,7 @@ test("continues a CA rotation under a new leader, and rotates the old leader's c
   await until("the node to be ready", async () => (await stateOf()) === "ready");
 });
 
-test("lets an unfinished CA rotation be superseded by a new rotation, or be reverted to the current root CA", async () => {
+test("lets a user replace an unfinished CA rotation with a new rotation, or revert to the current root CA", async () => {
   const testNodes = await startNodes(1, 1);
   const [via] = testNodes;
   const [one, other] = [newRoot(), newRoot()];

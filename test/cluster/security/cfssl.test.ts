@@ -59,7 +59,7 @@ const swarm = ({ socket }: TestNode, ...args: string[]) => skein(["swarm", ...ar
 const succeeded = { exitCode: 0, stderr: "" };
 
 test.each(["ecdsa", "rsa"] as const)(
-  "rotates to cfssl with an %s root CA, and back to the built-in CA",
+  "rotates to a cfssl root CA and back to the built-in CA (%s key)",
   async (algo) => {
     const { root, file, external } = await serveCfssl(algo);
     const testNodes = await startSwarm(cluster, 2, 1);
@@ -76,7 +76,7 @@ test.each(["ecdsa", "rsa"] as const)(
   },
 );
 
-test("creates a swarm with cfssl as its CA, and joins a manager", async () => {
+test("creates a swarm with cfssl as its CA, and lets another manager join", async () => {
   const { root, file, external } = await serveCfssl("ecdsa");
   const [first, second] = [await cluster.start("m1"), await cluster.start("m2")];
   const flags = ["--listen-addr", first.address, "--external-ca", `${external},cacert=${file}`];
@@ -87,7 +87,7 @@ test("creates a swarm with cfssl as its CA, and joins a manager", async () => {
 });
 
 test.each(["client auth", "server auth"])(
-  "rejects a cfssl profile without %s before issuing any node certificate",
+  'rejects a cfssl profile that lacks the "%s" usage before any node certificate is issued',
   async (usage) => {
     const { file, external } = await serveCfssl(
       "ecdsa",

@@ -49,7 +49,7 @@ async function hasValidCertificate(testNode: TestNode): Promise<boolean> {
 const getNodeState = async (via: TestNode, id: string | undefined): Promise<string> =>
   (await via.request("GET", `/nodes/${id}`)).body.Status?.State;
 
-test("when a worker's certificate expires while the worker is down, automatically issues a new certificate", async () => {
+test("automatically issues a new certificate to a worker whose certificate expired while it was down", async () => {
   const [manager, worker] = (await swarm(["w1"])) as [TestNode, TestNode];
   const { nodeId } = worker.node.state();
   await stopAndExpire(worker, 200);
@@ -61,7 +61,7 @@ test("when a worker's certificate expires while the worker is down, automaticall
   expect(back.node.state()).toMatchObject({ local: "active", nodeId });
 });
 
-test("recovers when all managers were down until after their certificates expired", async () => {
+test("recovers when all managers' certificates expired while the managers were down", async () => {
   const testNodes = await swarm(["m2", "m3", "w1"]);
   const names = testNodes.map(({ name }) => name);
   for (const testNode of testNodes) await stopAndExpire(testNode, 100);

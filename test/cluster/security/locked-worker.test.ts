@@ -56,7 +56,7 @@ async function lockThirdManager(): Promise<LockedCluster> {
   return { leader, locked, nodeId, unlockKey };
 }
 
-test("a locked manager's running tasks remain load balancer backends, and the manager gets new tasks only after it is unlocked", async () => {
+test("keeps a locked manager's tasks in the load balancer, but assigns no new tasks to the manager until it is unlocked", async () => {
   const { leader, locked, nodeId, unlockKey } = await lockThirdManager();
   expect((await getNodeStatus(leader, nodeId)).Message).toContain("docker swarm unlock");
   const [task] = listServiceTasks(leader, "db");
@@ -69,7 +69,7 @@ test("a locked manager's running tasks remain load balancer backends, and the ma
   expect(listServiceTasks(leader, "db").map(({ id }) => id)).toEqual([task?.id]);
 });
 
-test("a task that exits on a locked manager is removed from the load balancer backends", async () => {
+test("removes a task from the load balancer when it exits on a locked manager", async () => {
   const { leader, locked } = await lockThirdManager();
   locked.engine.exit(`db.1.${listServiceTasks(leader, "db")[0]?.id}`, 1);
   await until("the task to fail", async () => listServiceTasks(leader, "db")[0]?.status.state === "failed");

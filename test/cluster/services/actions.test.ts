@@ -45,7 +45,7 @@ async function act(manager: TestNode, path: string): Promise<void> {
   });
 }
 
-test("starts a stopped service again with its spec unchanged after the leader restarts", async () => {
+test("keeps a stopped service's spec across a leader restart, and starts the service again", async () => {
   const manager = await startSwarm();
   await manager.request("POST", "/services/create", web(3));
   await waitForRunningTasks(manager, 3);
@@ -62,7 +62,7 @@ test("starts a stopped service again with its spec unchanged after the leader re
   await waitForRunningTasks(again, 3);
 });
 
-test("rolls back to a revision by number", async () => {
+test("rolls back to the revision with the given number", async () => {
   const manager = await startSwarm();
   await manager.request("POST", "/services/create", web(1));
   await waitForRunningTasks(manager, 1);

@@ -79,7 +79,7 @@ test.each([
   ["skein stack deploy", () => run("stack deploy -d s")],
   ["docker 29", () => updateLikeDocker29(tag)],
 ])(
-  "%s uses the service's stored registry credentials to resolve a tag that now points to a new image",
+  "uses the service's stored registry credentials to resolve a tag that now points to a new image (`%s`)",
   async (_, update) => {
     await run("stack deploy -d --with-registry-auth s");
     registry.release = 2;
@@ -102,7 +102,7 @@ test("keeps the pinned image digest when an update specifies the same tag and th
 });
 
 test.each([`service update --image ${tag} s_app`, "stack deploy s", "stack deploy -d s"])(
-  "%s fails and names the running image when the tag cannot be resolved",
+  "fails and reports which image is running when the tag cannot be resolved (`%s`)",
   async (line) => {
     await run("stack deploy --with-registry-auth s");
     registry.outage = "connection refused";

@@ -108,7 +108,7 @@ test.each([
   expect(error).toMatchObject({ code: "INVALID", message: expect.stringMatching(/^invalid label /) });
 });
 
-test("one day of usage history from a node with the maximum number of tasks fits into one reply", async () => {
+test("one reply can hold a full day of usage history for a node with the maximum number of tasks", async () => {
   const history = new UsageHistory();
   const usage = buildUsage(() => 1);
   const name = (task: number): string => `${task}`.padStart(25, "0");

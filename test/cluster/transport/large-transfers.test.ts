@@ -109,7 +109,7 @@ async function peakJsonPerIteration(work: () => Promise<unknown>): Promise<numbe
   return peak;
 }
 
-test("the CLI creates, updates and inspects a service near the size limit through a follower", async () => {
+test("the CLI, connected to a follower, creates, updates and inspects a service that is near the size limit", async () => {
   const value = mixedText(100_000);
   const labels = Array.from({ length: 9 }, (_, at) => ["--label", `l${at}=${value}`]).flat();
   const flags = ["--detach", "--no-resolve-image"];
@@ -282,7 +282,7 @@ async function serveLog(payloads: readonly Uint8Array[]): Promise<void> {
   vi.spyOn(worker.engine, "logs").mockImplementation((...given) => engine.logs(...given));
 }
 
-test("the CLI prints a log line that exceeds a worker's largest gRPC message", async () => {
+test("the CLI prints a log line that is larger than a worker's maximum gRPC message size", async () => {
   const line = `${mixedText(9_000_000)}\n`;
   await serveLog([Buffer.from(line), Buffer.from("end\n")]);
   const { stdout, stderr } = await cli("service", "logs", "--raw", "web");
@@ -341,7 +341,7 @@ test("event lines do not interleave when a swarm event arrives in the middle of 
   expect(digest(events.at(-1).note)).toBe(digest(mixedText(1_000_000)));
 });
 
-test("a node with a near-limit description can join, and a description above the gRPC message limit causes an error that names the limit", async () => {
+test("accepts a joining node whose description is near the size limit, and reports that limit when a description is too large for gRPC", async () => {
   const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
   const joiner = await cluster.start("w2");
   const info = await joiner.engine.info();

@@ -26,7 +26,7 @@ useTestCluster((fresh) => {
 
 vi.setConfig({ testTimeout: 300_000 });
 
-test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large configs arrive", async () => {
+test("a worker on a 1 Mbit/s link keeps its session and starts other tasks while it receives large configs", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   // Transferring each config takes longer than three heartbeat periods. The small service's task is sent together with
   // the second config. A third config is therefore needed to make the large service start after the small service.
@@ -46,7 +46,7 @@ test("a worker at 1 Mbit/s keeps its session, and starts other tasks while large
   expect(link.outward.peakBytes).toBeLessThan(200_000);
 });
 
-test("the transfer of assignments above gRPC's message limit resumes after broken connections, and survives manager and worker restarts", async () => {
+test("transfers assignments larger than gRPC's message limit despite broken connections and manager and worker restarts", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 50, bytes: limits.configBytesMax - 1 });
   expect(encodedBytes(configs)).toBeGreaterThan(2 * limits.grpcMessageBytesMax);

@@ -19,12 +19,12 @@ describe("generated sequences", () => {
     expect(new Set(withoutNames).size).toBe(50);
   });
 
-  test("cover every common command when run with the seeds of npm test", () => {
+  test("cover every common command with the seeds that `npm test` uses", () => {
     const lines = generateCommandLines(quickSeeds);
     expect([...commonCommands, ...commonFlags].filter((text) => !lines.includes(text))).toEqual([]);
   });
 
-  test("also cover the rare commands when run with the seeds of test:long", () => {
+  test("also cover the rare commands with the seeds that `test:long` uses", () => {
     const lines = generateCommandLines(parseSeeds(longSeeds));
     const rare = [
       "--network-alias",

@@ -27,7 +27,7 @@ beforeAll(async () => {
 });
 afterAll(() => machine.stop());
 
-test("passes lintian", async () => {
+test("passes the `lintian` package checks", async () => {
   const directory = mkdtempSync(join(tmpdir(), "skein-lintian-"));
   try {
     // lintian leaves a file in the temporary directory.
@@ -50,7 +50,7 @@ test("makes CLI commands wait while the only manager restarts", async () => {
   expect(await machine.sh("systemctl restart skeind && skein info")).toContain("debian");
 });
 
-test("names an invalid setting in client errors and in systemctl status", async () => {
+test("reports which setting is invalid in client errors and in `systemctl status`", async () => {
   await machine.sh("echo SKEIND_LOG_LEVEL=loud >/etc/default/skeind && systemctl restart skeind");
   const { code, stderr } = await machine.try("skein node ls");
   const reason = 'SKEIND_LOG_LEVEL: "loud" must be one of';
@@ -125,7 +125,7 @@ test("does not delay a later engine start when the package is removed while the 
   await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
 });
 
-test("leaves nothing behind on purge, regardless of settings and mounts", async () => {
+test("leaves nothing behind when the package is purged, regardless of settings and mounts", async () => {
   await machine.sh("echo SKEIND_LOG_LEVEL=loud >/etc/default/skeind && systemctl restart skeind");
   await machine.sh("apt-get remove --yes skein");
   expect(await engineState()).toBe(fresh);

@@ -28,7 +28,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("on an existing node, runs skeind using only the Debian package's files, and keeps the node's containers running", async () => {
+test("keeps an existing node's containers running when skeind runs from the Debian package's files alone", async () => {
   await docker("m1", "service", "create", "--quiet", "--name", "steady", "--mode", "global", ...sleeper);
   const before = await waitForContainers("steady", 5);
   await run(["dpkg-deb", "--extract", `${root}/${await debianPackage()}`, directory]);

@@ -30,7 +30,7 @@ afterAll(async () => {
 });
 
 describe("the quick start", () => {
-  test("npm start creates a cluster with the demo stack, and a second npm start changes nothing", async () => {
+  test("`npm start` creates a cluster with the demo stack, and changes nothing when run again", async () => {
     await waitUntilHealthy();
     const before = (await runningContainers()).map(({ id }) => id).sort();
     expect(before).toHaveLength(9);
@@ -44,7 +44,7 @@ describe("the quick start", () => {
     expect(temporary.stdout).toContain(lab.host("m1").stateDirectory);
   });
 
-  test("runs every command in the README with the documented output", async () => {
+  test("runs every command in the README and gets the documented output", async () => {
     const [list, page, kill, tasks, start, ...more] = readShellCommands("README.md");
     expect(more).toEqual([]);
     const nodes = await runAsUser(list ?? "");
@@ -68,7 +68,7 @@ describe("the quick start", () => {
     await waitForContainers("counter_web", 3);
   });
 
-  test("restores the same cluster with npm start after all processes are killed", async () => {
+  test("`npm start` restores the same cluster after all processes are killed", async () => {
     const before = splitLines(await docker("m1", "node", "ls", "-q")).sort();
     await Promise.all(nodeNames.map((host) => lab.kill(host)));
     expect((await runAsUser("npm start --silent")).code).toBe(0);

@@ -73,7 +73,7 @@ test("shows nodes and services in the overview, and updates them live", async ()
   await page.getByText("No problems detected.").waitFor();
 });
 
-test("lists a failing service under problems, even if it is a global service whose tasks are not restarted", async () => {
+test("lists a failing service as a problem, even if it is a global service whose tasks are not restarted", async () => {
   const flags = ["--name", "broken", "--mode", "global", "--restart-condition", "none"];
   await docker("m1", "service", "create", "-d", ...flags, "busybox", "false");
   await user.waitForText("broken is not running");

@@ -63,7 +63,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-test("passes on a healthy swarm without containers, even when run twice concurrently, and leaves nothing behind", async () => {
+test("passes and leaves nothing behind on a healthy swarm with no containers, even when two runs overlap", async () => {
   for (const found of await Promise.all([report(), report("--egress", "client:80", "w1")])) {
     expect(found.Findings).toEqual([]);
     expect(untested(found)).toEqual(["encryption-port"]);

@@ -75,43 +75,46 @@ test("reports the CPU and memory usage of a task that runs at its CPU limit", as
   });
 });
 
-test("shows a worker's task in docker stats on a manager, but not in docker ps", async () => {
+test("shows a worker's task in a manager's `docker stats`, but not in its `docker ps`", async () => {
   const [container] = await waitForContainers("used", 1);
   const shown = splitLines(await docker(managerHost, "stats", "--no-stream", "--format", "{{.Container}}"));
   expect(shown.map((id) => id.slice(0, 12))).toContain(container?.id.slice(0, 12));
   expect(await docker(managerHost, "ps")).not.toContain("used.1");
 });
 
-test.each(["with", "without"])("lists, displays and downloads files %s binaries in the container", async (how) => {
-  if (how === "without") await docker(managerHost, "exec", "used.1", "rm", "/bin/find");
-  await open("files");
-  await click("data/");
-  await page.getByRole("link", { name: "long" }).waitFor();
-  expect(await page.locator(".files li a").allTextContents()).toEqual(["empty/", odd, "link", "long"]);
-  for (const [name, text] of [
-    [odd, "<i>hello</i>"],
-    ["link", "<i>hello</i>"],
-    ["empty/", "This directory is empty."],
-  ] as const) {
-    await click(name);
-    await page.getByText(text).waitFor();
-    await click("data");
-  }
-  await click("long");
-  await page.getByText("the first 256 KiB").waitFor();
-  const [saved] = await Promise.all([
-    page.waitForEvent("download"),
-    page.getByRole("button", { name: "Download" }).click(),
-  ]);
-  expect(saved.suggestedFilename()).toBe("long");
-  expect(
-    String(await buffer(await saved.createReadStream()))
-      .trim()
-      .split("\n"),
-  ).toHaveLength(200_000);
-  await open("files?path=/nothing");
-  await page.getByRole("alert").getByText("/nothing").waitFor();
-});
+test.each(["with", "without"])(
+  "lists, displays and downloads a container's files (%s binaries in the container)",
+  async (how) => {
+    if (how === "without") await docker(managerHost, "exec", "used.1", "rm", "/bin/find");
+    await open("files");
+    await click("data/");
+    await page.getByRole("link", { name: "long" }).waitFor();
+    expect(await page.locator(".files li a").allTextContents()).toEqual(["empty/", odd, "link", "long"]);
+    for (const [name, text] of [
+      [odd, "<i>hello</i>"],
+      ["link", "<i>hello</i>"],
+      ["empty/", "This directory is empty."],
+    ] as const) {
+      await click(name);
+      await page.getByText(text).waitFor();
+      await click("data");
+    }
+    await click("long");
+    await page.getByText("the first 256 KiB").waitFor();
+    const [saved] = await Promise.all([
+      page.waitForEvent("download"),
+      page.getByRole("button", { name: "Download" }).click(),
+    ]);
+    expect(saved.suggestedFilename()).toBe("long");
+    expect(
+      String(await buffer(await saved.createReadStream()))
+        .trim()
+        .split("\n"),
+    ).toHaveLength(200_000);
+    await open("files?path=/nothing");
+    await page.getByRole("alert").getByText("/nothing").waitFor();
+  },
+);
 
 test("keeps the usage history across a leader change", async () => {
   const firstPoint = async () => {

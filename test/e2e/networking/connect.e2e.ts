@@ -49,7 +49,7 @@ afterAll(async () => {
 
 const unknown = (name: string) => waitForOutput(web, `nslookup -type=a ${name} | grep -c 'Address: 10.6' || :`, "0");
 
-test("gives a running container on a worker an address and access to DNS and virtual IPs, and keeps its existing networks", async () => {
+test("connects a running container on a worker to a network with working DNS and virtual IPs, and keeps its existing networks", async () => {
   await on("w1", "network connect --alias nick --ip 10.61.0.77 front plain");
   expect(await shell(plain, "ip -4 address")).toMatch(/mtu 1300.*\n +inet 10.61.0.77\/24/);
   expect((await lab.exec("w1", ["ls", "/sys/class/net"])).stdout).toContain("sku77\n");
@@ -59,7 +59,7 @@ test("gives a running container on a worker an address and access to DNS and vir
   await shell(plain, outside);
 });
 
-test("resolves both Docker Engine names and swarm names, also over TCP", async () => {
+test("resolves both Docker Engine names and swarm names over UDP and TCP", async () => {
   await on("w1", "network create --subnet 10.63.0.0/24 own");
   await on("w1", "run -d --name other --network own --ip 10.63.0.9", ...serve("other"));
   await on("w1", "network connect own plain");
@@ -70,7 +70,7 @@ test("resolves both Docker Engine names and swarm names, also over TCP", async (
   );
 });
 
-test("rejects an invalid network connect request without leaking an IP address", async () => {
+test("rejects an invalid `network connect` request without leaking an IP address", async () => {
   await on("w1", "create --name hosted --network host busybox true");
   expect(await expectFailure("w1", "network connect front plain")).toContain("already exists in network front");
   expect(await expectFailure("w1", "network connect closed plain")).toContain("not manually attachable");
@@ -102,7 +102,7 @@ test("keeps network connections after skeind is killed and the container restart
   await waitUntilHealthy();
 });
 
-test("when a container is disconnected from a network, moves its default route to a remaining network and removes the disconnected network's DNS names", async () => {
+test("moves the default route to a remaining network and removes the old network's DNS names when a container is disconnected", async () => {
   for (const network of ["own", "bridge", "front"]) {
     await on("w1", `network disconnect ${network} plain`);
     await shell(plain, outside);

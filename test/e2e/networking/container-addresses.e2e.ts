@@ -26,7 +26,7 @@ test.each([
   ["two networks", ["second", "first"]],
   ["an internal network", ["inner"]],
   ["an internal network and another", ["inner", "second"]],
-])("uses the first network's address for eth0 and hostname -i: %s", async (name, networks, more = []) => {
+])("uses the first network's address for eth0 and `hostname -i` (%s)", async (name, networks, more = []) => {
   const service = name.replaceAll(" ", "-");
   const on = networks.flatMap((network) => ["--network", network]);
   await docker(
