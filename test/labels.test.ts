@@ -30,7 +30,7 @@ test("gives a default and a description for every label", () => {
   }
 });
 
-test("converts the page's x-skein example to the expected labels", () => {
+test("converts the `x-skein` example in the documentation to the expected labels", () => {
   const [, example = ""] = /```yaml\n([\s\S]*?)```/.exec(page) ?? [];
   const files = [{ name: "compose.yaml", text: example }];
   const { compose } = loadCompose({ files, directory: "/stack", variables: {}, readText: () => "" });

@@ -58,7 +58,7 @@ const hostPort: AssignmentItem = {
 };
 const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((item) => [getItemKey(item), item]));
 
-test("when a complete assignment set arrives, keeps only the old buckets that the leader confirmed as unchanged", () => {
+test("drops old buckets when a complete assignment set arrives, unless the leader confirmed that they are unchanged", () => {
   const held = setOf(sampleTask("a"), peer("1a"), peer("1b"), hostPort);
   // The previous leader has assigned more items since the session began. The new leader has not seen those items.
   const current = setOf(sampleTask("a"), peer("1a", 2), peer("2a"), peer("1b"), hostPort);

@@ -12,14 +12,17 @@ test.each([
   ["view", "/run/./skein/../docker.sock", "/run/skein/skein.view"],
   ["view", "/var/run", "/var/run"],
   ["engine", "/var/run/docker.sock", "/var/run/docker.sock"],
-])("with skein.docker-socket=%s, maps %s to %s", (label, source, mounted) => {
-  const Labels = label === undefined ? {} : { "skein.docker-socket": label };
-  const ContainerSpec = { Image: "traefik", Labels, Mounts: [bind(source)] };
-  const spec: TaskSpec = { ContainerSpec, ForceUpdate: 0, Runtime: "container" };
-  expect(withDockerSocket(spec, "/run/skein/skein.sock").ContainerSpec.Mounts).toEqual([bind(mounted)]);
-});
+])(
+  "chooses the mount source according to the `skein.docker-socket` label (label: %s, requested: %s, mounted: %s)",
+  (label, source, mounted) => {
+    const Labels = label === undefined ? {} : { "skein.docker-socket": label };
+    const ContainerSpec = { Image: "traefik", Labels, Mounts: [bind(source)] };
+    const spec: TaskSpec = { ContainerSpec, ForceUpdate: 0, Runtime: "container" };
+    expect(withDockerSocket(spec, "/run/skein/skein.sock").ContainerSpec.Mounts).toEqual([bind(mounted)]);
+  },
+);
 
-test("mounts the read-only API socket with a read-only bind mount, so that containers cannot change its owner or mode", () => {
+test("bind-mounts the read-only API socket as read-only, so that containers cannot change its owner or mode", () => {
   const Mounts = [{ ...bind("/var/run/docker.sock"), ReadOnly: false }];
   const ContainerSpec = { Image: "traefik", Labels: { "skein.docker-socket": "view" }, Mounts };
   const spec: TaskSpec = { ContainerSpec, ForceUpdate: 0, Runtime: "container" };

@@ -16,7 +16,7 @@ test("prints the first lines of a single failure, and truncates long lines", () 
 });
 
 test.each([1, 5, 22, 30, 44, 45, 5_000])(
-  "fits %i failures into the line limit, and counts the omitted failures",
+  "keeps the report within the line limit, and states how many failures were omitted (%i failures)",
   (count) => {
     const lines = formatFailures(failures(count), 44);
     expect(lines.length).toBeLessThanOrEqual(44);

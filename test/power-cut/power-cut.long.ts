@@ -26,7 +26,7 @@ beforeEach(({ onTestFailed }) => onTestFailed(() => console.log(manager.output))
 afterAll(() => manager?.remove(), timeout);
 
 describe("a manager whose power is cut", { timeout }, () => {
-  test("keeps its swarm when the power is cut right after swarm init", async () => {
+  test("keeps its swarm when the power is cut right after `swarm init`", async () => {
     // With these settings, a snapshot or a log compaction is nearly always in progress.
     const Raft = { SnapshotInterval: 5, LogEntriesForSlowFollowers: 1 };
     const nodeId = await manager.request<string>("POST", "/swarm/init", { Spec: { Raft } });
@@ -37,13 +37,16 @@ describe("a manager whose power is cut", { timeout }, () => {
   });
 
   // Each boot starts a new log file. A power cut after a few writes interrupts the compaction of the previous file.
-  test.each([100, randomInt(3, 12), randomInt(20, 60)])("keeps all of %i acknowledged writes", async (writes) => {
-    await writeUntilPowerCut(writes);
-    await manager.boot();
-    expect(await findLostWrites()).toEqual([]);
-    expect(manager.output).toMatch(/raft\/snapshots\/.*\.snap/);
-    expect(manager.output).not.toContain("log-0000000001.seg");
-  });
+  test.each([100, randomInt(3, 12), randomInt(20, 60)])(
+    "keeps every acknowledged write (%i writes)",
+    async (writes) => {
+      await writeUntilPowerCut(writes);
+      await manager.boot();
+      expect(await findLostWrites()).toEqual([]);
+      expect(manager.output).toMatch(/raft\/snapshots\/.*\.snap/);
+      expect(manager.output).not.toContain("log-0000000001.seg");
+    },
+  );
 
   test("loses acknowledged writes when fsync is disabled, which shows that these tests can fail", async () => {
     // Disable snapshots so that the log stays readable. The check then finds lost writes instead of a damaged file.

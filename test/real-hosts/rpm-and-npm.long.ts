@@ -57,9 +57,9 @@ describe("RPM scripts", () => {
     expect((await machine.try("skeind --install-systemd")).stderr).toContain("has already installed the units");
   });
 
-  test("restarts skeind but no container on upgrade", () => checkUpgrade(`${install} --replacepkgs`));
+  test("restarts skeind on upgrade without restarting any container", () => checkUpgrade(`${install} --replacepkgs`));
 
-  test("deletes the swarm's containers and networks on removal, and restores the node on reinstall", async () => {
+  test("deletes the swarm's containers and networks when the package is removed, and restores the node when it is reinstalled", async () => {
     const node = await machine.sh("skein info --format '{{.Swarm.NodeID}}'");
     await machine.sh("rpm --erase skein");
     await checkRemoval();
@@ -87,12 +87,12 @@ describe("npm", () => {
   });
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-  test("--install-systemd enables and starts skeind from any prefix", async () => {
+  test("`--install-systemd` enables and starts skeind from any installation prefix", async () => {
     expect(await machine.sh(`${bin}/skeind --install-systemd`)).toContain("Enabled and started skeind.service.");
     await createService(`${bin}/skein`);
   });
 
-  test("--install-systemd restarts skeind but no container when run again", () =>
+  test("running `--install-systemd` again restarts skeind without restarting any container", () =>
     checkUpgrade(`${bin}/skeind --install-systemd`, `${bin}/skein`));
 
   test("skeind-clear.service deletes the swarm's containers and networks", async () => {

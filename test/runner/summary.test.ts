@@ -13,7 +13,7 @@ const skips = [
   outcome("e2e", { kind: "not run", note: "needs Linux" }),
 ];
 
-test("outside CI, lists skipped tests and steps without failing the run", () => {
+test("lists skipped tests and steps without failing the run when it is not in CI", () => {
   const { text, exitCode } = summarize(skips, { isCi: false, seconds: 60 });
   expect(text).toContain("── skipped tests\na.test.ts > needs root\n");
   expect(text).toMatch(/\n2 passed, 0 failed, 1 skipped$/);
@@ -28,7 +28,7 @@ test("fails in CI when a test or a step is skipped", () => {
   expect(exitCode).toBe(1);
 });
 
-test("lists the slowest files of all steps first", () => {
+test("lists test files from all steps, slowest first", () => {
   const outcomes = [2, 30].map((seconds) => outcome("", { files: [{ file: `${seconds}.ts`, seconds, skipped: [] }] }));
   expect(summarize(outcomes, { isCi: true, seconds: 60 }).text).toContain("files\n  30.0 s  30.ts\n   2.0 s  2.ts\n");
 });

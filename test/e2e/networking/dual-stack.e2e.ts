@@ -154,7 +154,7 @@ test("masquerades outbound task traffic with the node's address, and forwards no
   }
 });
 
-test("assigns a standalone container the address from --ip6", async () => {
+test("assigns a standalone container the address given with `--ip6`", async () => {
   const flags = args("run --rm --network dual --ip6");
   // Allow some time, because other nodes may learn about the container only shortly after it starts.
   const fetch = ["busybox", "timeout", "20", "wget", "-qO-", "http://[fd60::3]/"];
@@ -164,7 +164,7 @@ test("assigns a standalone container the address from --ip6", async () => {
   );
 });
 
-test("connects tasks in two subnets of an --internal network over IPv4 and IPv6, and blocks all other traffic", async () => {
+test("connects tasks in two subnets of an `--internal` network over IPv4 and IPv6, and blocks all other traffic", async () => {
   await create("--name many --network small --mode global");
   const containers = await waitForContainers("many", 5);
   const lookUp = "nslookup tasks.many. | awk '/^Address: / { print $2 }'";
@@ -178,7 +178,7 @@ test("connects tasks in two subnets of an --internal network over IPv4 and IPv6,
   await run("service rm many");
 });
 
-test("when a task's first network has no IPv6, publishes a host-mode port on the addresses given in a label", async () => {
+test("publishes a host-mode port on the IPv6 address in `skein.publish-on` even if the task's first network has no IPv6", async () => {
   const port = `-p mode=host,published=8064,target=80 --label skein.publish-on=${lab.host("m2").address6}`;
   await create(`--name mixed --network plain --network dual --constraint node.hostname==m2 ${port}`);
   await expect.poll(() => on("client", get(at("m2", 8064))), { timeout: 60_000 }).toBe(`m2 ${client}`);
@@ -201,7 +201,7 @@ test("relays IPv6 clients to IPv4-only tasks if the service requests it", async 
   await run("service rm old");
 });
 
-test("works with an ip6tables DROP policy, and honors DOCKER-USER", async () => {
+test("works with an ip6tables DROP policy, and respects the rules in DOCKER-USER", async () => {
   const rules = "ip6tables -N DOCKER-USER; ip6tables -A DOCKER-USER -s fd99::250 -j REJECT; ip6tables -P FORWARD DROP";
   try {
     await on("m2", rules);

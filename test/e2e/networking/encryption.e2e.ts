@@ -110,7 +110,7 @@ test("shows plaintext in a packet capture only for the unencrypted network", asy
   expect(capture).not.toContain(secret);
 });
 
-test("uses a separate preshared key for each pair of nodes, and stores no key on disk", async () => {
+test("uses a separate preshared key for each pair of nodes, and stores none of these keys on disk", async () => {
   const devices = await Promise.all(nodeNames.map(readWireguardConfig));
   const preshared = new Set(devices.flatMap(({ peers }) => peers.map(({ presharedKey }) => presharedKey)));
   expect(preshared.size).toBe(10);
@@ -189,7 +189,7 @@ async function acceptsPlaintext(network: Network): Promise<boolean> {
   return (await received()) !== before;
 }
 
-test("restores traffic after a deleted network device, a network partition and a power cut", async () => {
+test("restores traffic after each fault: a deleted network device, a network partition and a power cut", async () => {
   await inTunnel("m3", "ip link delete skein-wg");
   await Promise.all([lab.cut("w1"), lab.kill("w2")]);
   await reaches("m3", "m1");
@@ -217,7 +217,7 @@ test("moves a task off a node that cannot encrypt traffic, and reports the reaso
   await allReachEachOther();
 });
 
-test("toggles routing mesh encryption with swarm update --encrypt without restarting containers", async () => {
+test("`swarm update --encrypt` turns routing mesh encryption on and off without restarting containers", async () => {
   expect(await pageOverMesh()).toContain(secret);
   await encryptMesh(true);
   await docker("m1", "swarm", "update", "--task-history-limit", "5"); // The stock docker CLI preserves the setting.

@@ -56,7 +56,7 @@ async function bothWaysWork(): Promise<void> {
   await responses("client", `${fetch} 192.168.74.2:8081`, "m1");
 }
 
-test("rejects swarm init --encrypt and creates no swarm when wg is missing", async () => {
+test("rejects `swarm init --encrypt` and creates no swarm when the `wg` command is missing", async () => {
   // Only this lab host's mounts are affected.
   await sh("m1", 'command -v wg >/run/hidden; mount --bind /dev/null "$(cat /run/hidden)"');
   await expect(sh("m1", `${skein} swarm init --encrypt`)).rejects.toThrow("install wireguard-tools");
@@ -89,7 +89,7 @@ test("keeps the learned WireGuard endpoint of a node behind NAT after a skeind r
   await bothWaysWork();
 });
 
-test("when a node leaves, removes WireGuard from that node and removes the node's key from its peers", async () => {
+test("removes WireGuard from a node that leaves, and removes the node's key from its peers", async () => {
   await sh("w1", "docker swarm leave");
   await eventually("the port to be free", async () => (await sh("w1", "ss -Hlun sport 4444")) === "");
   expect(await sh("w1", "ls /run/skein")).not.toContain("wireguard");

@@ -43,7 +43,7 @@ afterAll(async () => {
   await on("m1", "network rm apps");
 });
 
-test("updates DNS records on create, start, rename, stop and rm, also through the engine's own socket", async () => {
+test("updates DNS records on `create`, `start`, `rename`, `stop` and `rm`, even for commands sent directly to the engine's socket", async () => {
   await on(
     "w1",
     `run -d ${commonFlags} --name one --network apps --ip 10.63.0.101 --network-alias pool`,
@@ -67,7 +67,7 @@ test("updates DNS records on create, start, rename, stop and rm, also through th
   await resolves("pool", "");
 });
 
-test("updates DNS records for a container that was connected after its creation", async () => {
+test("updates DNS records for a container that was connected to the network after it was created", async () => {
   await on("w1", `run -d ${commonFlags} --name late`, ...server("late"));
   await on("w1", "network connect --ip 10.63.0.103 apps late");
   await resolves("late", "10.63.0.103");
@@ -79,7 +79,7 @@ test("updates DNS records for a container that was connected after its creation"
   await resolves("late", "");
 });
 
-test("when a container is recreated as docker compose does it, gives the new container the same static address and port", async () => {
+test("keeps a container's static address and port when it is recreated the way `docker compose` recreates containers", async () => {
   const options = `${commonFlags} --network apps --ip 10.63.0.104 --network-alias shop -p 8070:80`;
   await on("w1", `run -d --name old ${options}`, ...server("old"));
   await on("w1", `create --name new ${options}`, ...server("new"));
@@ -95,7 +95,7 @@ test("when a container is recreated as docker compose does it, gives the new con
   await resolves("shop", "10.63.0.104");
 });
 
-test("shows published ports in docker port, ps and inspect while the container runs", async () => {
+test("shows published ports in `docker port`, `docker ps` and `docker inspect` while the container runs", async () => {
   await on("w1", `run -d ${commonFlags} --name ports --network apps -p 8071:80 -P --expose 81`, ...server("ports"));
   expect(await on("w1", "port ports 80/tcp")).toBe("0.0.0.0:8071\n[::]:8071");
   expect(await on("w1", "port ports 81/tcp")).toMatch(/^0\.0\.0\.0:3\d{4}\n/);
@@ -116,7 +116,7 @@ test("shows published ports in docker port, ps and inspect while the container r
   await serves("http://w1:8071", "ports");
 });
 
-test("makes a port on 127.0.0.1 reachable only from its node", async () => {
+test("makes a port published on 127.0.0.1 reachable only from its own node", async () => {
   await on("w1", `run -d ${commonFlags} --name private --network apps -p 127.0.0.1:8072:80`, ...server("private"));
   await expect.poll(() => fetchFromHost("w1", "http://127.0.0.1:8072"), { timeout: 30_000 }).toBe("private");
   expect(await on("w1", "port private")).toBe("80/tcp -> 127.0.0.1:8072");

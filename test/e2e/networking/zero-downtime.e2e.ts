@@ -38,7 +38,7 @@ test.each([
   ["the only task with start-first", 1, ["--update-order", "start-first"]],
   ["two tasks one at a time", 2, []],
   ["two tasks with a health check, one at a time", 2, check],
-])("drops no requests on any node while an update replaces %s", async (_, replicas, args) => {
+])("drops no requests on any node during an update (replacing %s)", async (_, replicas, args) => {
   await create(replicas, "--update-monitor", "500ms", ...args);
   const loads = nodeNames.map((host) => startLoad([getHealthUrl(host)]));
   await Promise.all(loads.map((load) => load.waitForResponses(10)));

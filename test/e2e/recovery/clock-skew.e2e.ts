@@ -32,7 +32,7 @@ beforeAll(() => startSmallLab(lab, 1));
 afterAll(() => lab.down());
 
 test.each([-1_500, 1_500])(
-  "reports a worker clock that is off by %i days, and recovers once it is corrected",
+  "reports a worker's wrong clock, and recovers once the clock is corrected (off by %i days)",
   async (days) => {
     await restart("w1", days);
     await eventually("the cause", async () => (await getNodeState("w1")).includes("correct the wrong clock"));
@@ -42,7 +42,7 @@ test.each([-1_500, 1_500])(
   },
 );
 
-test("renews certificates automatically on nodes that were offline past their expiry", async () => {
+test("automatically renews certificates that expired while their nodes were offline", async () => {
   await lab.killAgent("w1");
   for (const host of ["m1", "w1"]) await restart(host, 200);
   await workerStarts("later");

@@ -83,7 +83,7 @@ describe("partitioned and frozen hosts", () => {
     await docker("m1", "service", "rm", "behind-the-cut");
   });
 
-  test("reschedules the tasks of a frozen worker, with no duplicates after it resumes", async () => {
+  test("reschedules the tasks of a frozen worker, and runs no duplicate tasks after the worker resumes", async () => {
     await docker("m1", "service", "update", "--quiet", "--force", "witness");
     await waitUntilConverged();
     expect(await witnesses("m1")).toContain("w1");

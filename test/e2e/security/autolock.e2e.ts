@@ -77,7 +77,7 @@ test("removes task data from a manager's disk when autolock is enabled, without 
   await docker(host, "secret", "rm", "codes");
 });
 
-test("fails no requests while managers are killed, restart locked and are unlocked", async () => {
+test("fails no requests while managers are killed, restarted in the locked state, and then unlocked", async () => {
   // Redis must run on a worker. On a killed manager it would be rescheduled, which takes longer than the request
   // timeout.
   const [first, second] = managerNames;

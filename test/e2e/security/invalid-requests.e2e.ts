@@ -21,7 +21,7 @@ test("rejects publishing the port that managers listen on", async () => {
   expect(rejected.stderr).toContain("port '2377' is reserved for cluster communication");
 });
 
-describe("an invalid join is rejected with the reason, and leaves no state", () => {
+describe("an invalid join is rejected with an explanation and leaves no state", () => {
   const leaderAddress = (): string => `${lab.host("m1").address}:2377`;
   let good = "";
   let before: string[] = [];
@@ -90,7 +90,7 @@ describe("an invalid join is rejected with the reason, and leaves no state", () 
   });
 });
 
-describe("an invalid spec is rejected with Docker's status and the field name, and changes nothing", () => {
+describe("an invalid spec changes nothing, and is rejected with Docker's status code and the name of the invalid field", () => {
   const good = { Name: "bad", TaskTemplate: { ContainerSpec: { Image: "busybox" } } };
   const template = (change: object): object => ({ ...good, TaskTemplate: { ...good.TaskTemplate, ...change } });
   const container = (change: object): object => template({ ContainerSpec: { Image: "busybox", ...change } });

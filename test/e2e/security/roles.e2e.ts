@@ -67,7 +67,7 @@ describe.each(roles)("$role", ({ role, rights, services, scaled, labelled }) => 
   const grant = (...more: readonly string[]) =>
     skein("m1", "access", "grant", role, "--role", role, ...rights, ...more);
 
-  test("enforces the role for docker with DOCKER_TLS_VERIFY and for docker-py", async () => {
+  test("enforces the role for the `docker` CLI with DOCKER_TLS_VERIFY and for docker-py", async () => {
     const files = `${directory}/${role}`;
     await grant("--output", files);
     const variables = [`DOCKER_HOST=${address}`, "DOCKER_TLS_VERIFY=1", `DOCKER_CERT_PATH=${files}`];
@@ -77,7 +77,7 @@ describe.each(roles)("$role", ({ role, rights, services, scaled, labelled }) => 
     expect(JSON.parse(python.stdout)).toEqual(may);
   });
 
-  test("enforces the role for an imported docker context", async () => {
+  test("enforces the role for a client that uses an imported Docker context", async () => {
     const archive = `${directory}/${role}.tar`;
     await grant("--context", archive);
     expect(await onClient(["docker", "context", "import", role, archive])).toMatchObject({ code: 0 });

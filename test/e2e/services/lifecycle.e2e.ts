@@ -21,7 +21,7 @@ beforeAll(async () => {
 afterAll(removeAllServices);
 
 describe("the stock docker CLI", () => {
-  test.each(managerNames)("lists five nodes and one leader with node ls on %s", async (host) => {
+  test.each(managerNames)("`node ls` lists five nodes and one leader (on %s)", async (host) => {
     const rows = splitLines(
       await docker(host, "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.ManagerStatus}}"),
     );
@@ -31,7 +31,7 @@ describe("the stock docker CLI", () => {
     expect(rows.every((row) => row.includes("Ready"))).toBe(true);
   });
 
-  test("reports a swarm node in info and version", async () => {
+  test("`info` and `version` report that the host is a swarm node", async () => {
     expect(await docker("m2", "info", "--format", "{{.Swarm.LocalNodeState}} {{.Swarm.ControlAvailable}}")).toBe(
       "active true",
     );
@@ -49,7 +49,7 @@ describe("the stock docker CLI", () => {
     expect(nodes).toEqual(['swarm_manager_nodes{state="ready"} 5']);
   });
 
-  test("spreads tasks on create, adds and removes tasks on scale, and cleans up on rm", async () => {
+  test("`service create` spreads tasks, `service scale` adds and removes tasks, and `service rm` cleans up", async () => {
     await docker("m1", "service", "create", "--quiet", "--name", "s", "--replicas", "6", ...sleeper);
     const six = await waitForContainers("s", 6);
     const nodes = splitLines(
@@ -174,7 +174,7 @@ describe("the stock docker CLI", () => {
     await docker("m1", "service", "rm", "nowhere");
   });
 
-  test("restarts a task that exits, and limits its history", async () => {
+  test("restarts a task that exits, and limits the length of the task history", async () => {
     await docker(
       "m1",
       "service",

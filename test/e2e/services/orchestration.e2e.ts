@@ -127,7 +127,7 @@ function explanation(service: string): Promise<string> {
 
 const onWorkers = ["--constraint", "node.role==worker"] as const;
 
-test("rolls back a failed update, and leaves the tasks that were not updated yet untouched", async () => {
+test("rolls back a failed update without touching the tasks that were not yet updated", async () => {
   const update = ["--update-failure-action", "rollback", "--update-monitor", "2s", "--update-delay", "1s"];
   await create("back", "--replicas", "3", "--restart-delay", "1s", ...update, ...sleeper);
   const before = await waitForContainers("back", 3);
@@ -165,7 +165,7 @@ test("keeps all old tasks running and reports the error when the new image does 
   await removed("absent");
 });
 
-test("stops the old task only after the new task is healthy with start-first", async () => {
+test("stops the old task only after the new task is healthy when the update order is `start-first`", async () => {
   const health = ["--health-cmd", "test -e /tmp/well", "--health-interval", "200ms", "--health-retries", "1000"];
   const script = "until [ -e /tmp/go ]; do sleep 0.1; done; touch /tmp/well; exec sleep 100000";
   const args = ["--update-order", "start-first", "--update-monitor", "500ms", "--stop-grace-period", "100ms"];
@@ -197,7 +197,7 @@ test("stops the old task only after the new task is healthy with start-first", a
   await removed("first");
 });
 
-test("runs a job to twenty completions with at most five concurrent tasks", async () => {
+test("runs a job until twenty tasks have completed, with at most five running at a time", async () => {
   const mode = ["--mode", "replicated-job", "--replicas", "20", "--max-concurrent", "5"];
   await create("job", ...mode, "busybox", "sleep", "0.3");
   await eventually("twenty completions", async () => {
@@ -226,7 +226,7 @@ test("stops and restarts a global task on a drained node without restarting othe
   await removed("global");
 });
 
-test("keeps the desired number of replicas running throughout a start-first drain", async () => {
+test("keeps the desired number of replicas running while a node is drained, when the service uses `start-first`", async () => {
   await create("moved", "--replicas", "4", "--update-order", "start-first", ...onWorkers, ...sleeper);
   await create("waves", "--replicas", "4", "--label", "skein.min-available=3", ...onWorkers, ...sleeper);
   const before = [...(await waitForContainers("moved", 4)), ...(await waitForContainers("waves", 4))];
@@ -268,7 +268,7 @@ test("keeps the desired number of replicas running throughout a start-first drai
   await removed("moved", "waves");
 });
 
-test("mounts secrets and configs with owner, mode and expanded templates, and never writes secrets to disk", async () => {
+test("mounts secrets and configs with the requested owner and mode, expands their templates, and never writes secrets to disk", async () => {
   const arg = `opensesame-${process.pid}-orchestration`;
   const plain = `plain-${process.pid}-orchestration {{.Task.ID}}`;
   const stored = async (kind: string, name: string, text: string, ...more: readonly string[]): Promise<void> => {
@@ -324,7 +324,7 @@ test("reports why tasks are blocked by the per-node replica limit or by host-mod
   await removed("most", "port");
 });
 
-test("updates a start-first service that uses a host port on every node", async () => {
+test("updates a `start-first` service that uses a host port on every node", async () => {
   const order = ["--update-order", "start-first", "--update-parallelism", "0", "--update-monitor", "1s"];
   await create("proxy", "--mode", "global", "--publish", "mode=host,target=80,published=18081", ...order, ...sleeper);
   const before = await waitForContainers("proxy", nodeNames.length);
@@ -336,7 +336,7 @@ test("updates a start-first service that uses a host port on every node", async 
   await removed("proxy");
 });
 
-test("publishes a port, restricts access to the cluster's nodes, and lifts the restriction without restarting tasks", async () => {
+test("publishes a port, restricts it to 127.0.0.1, and lifts the restriction, all without restarting tasks", async () => {
   const server = ["busybox", "httpd", "-f", "-p", "80", "-h", "/etc"];
   await create("site", "--stop-grace-period", "1s", ...server);
   const before = await waitForContainers("site", 1);
@@ -355,7 +355,7 @@ test("publishes a port, restricts access to the cluster's nodes, and lifts the r
   await removed("site");
 });
 
-test("expands templates for each task, and rejects an invalid template on create", async () => {
+test("expands templates for each task, and rejects an invalid template in `service create`", async () => {
   const args = [
     ...["--replicas", "2", "--hostname", "{{.Service.Name}}-{{.Task.Slot}}", "--label", "tier=front"],
     ...["--env", 'AT={{.Node.Hostname}}/{{index .Service.Labels "tier"}}'],

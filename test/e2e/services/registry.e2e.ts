@@ -75,7 +75,7 @@ async function versions(service: string, count = 5): Promise<readonly string[]> 
 const idleCommand = ["--stop-grace-period", "1s"] as const;
 const five = (value: string): readonly string[] => Array.from({ length: 5 }, () => value);
 
-test("on update, rolls out the new image to every node if the tag points to a new image, and changes nothing otherwise", async () => {
+test("rolls out an update to every node if the tag points to a new image, and otherwise changes nothing", async () => {
   const image = `${await registry(5000)}/team/app:1`;
   await push(image, 1);
   const args = ["--quiet", "--name", "app", "--mode", "global", ...idleCommand];
@@ -145,7 +145,7 @@ test("detects that a tag points to a new image even if the client sends no diges
   }
 });
 
-test("pulls with the service's registry credentials, and explains how to supply them", async () => {
+test("pulls with the service's registry credentials, and explains how to supply them when they are missing", async () => {
   const address = await registry(5001, "joe:secret");
   const config = join(directory, "docker");
   mkdirSync(config);
@@ -181,7 +181,7 @@ test.each([
   [5004, "secret1"],
   [5005, "secret12"],
 ])(
-  "when a tag in a private registry points to a new image, pulls that image with supplied and with stored credentials (port %d, password %s)",
+  "pulls a private tag's new image with either supplied or stored credentials (port %d, password %s)",
   async (port, password) => {
     const address = await registry(port, `joe:${password}`);
     const [image, name, config] = [`${address}/moved:1`, `moved-${port}`, join(directory, `docker-${port}`)];

@@ -29,7 +29,7 @@ afterAll(async () => {
 const clientAddress = (): string => lab.host("client").address;
 
 describe("the counter stack", () => {
-  test("creates the same services from a compose file with the docker CLI and with skein", async () => {
+  test("creates the same services from a compose file with the `docker` CLI and with `skein`", async () => {
     await docker("m1", "stack", "deploy", "-c", composeFile, "counter");
     const byDocker = await getSpecs("counter");
     await docker("m1", "stack", "rm", "counter");
@@ -66,7 +66,7 @@ describe("the counter stack", () => {
   });
 
   test.each(nodeNames)(
-    "balances 100 requests to port 8080 on %s across all replicas, and preserves the client address",
+    "balances 100 requests to port 8080 across all replicas, and preserves the client address (on %s)",
     async (host) => {
       await eventually("the page", () => fetchFromClient(`http://${lab.host(host).address}:8080/`));
       const script = `for i in $(busybox seq 100); do busybox timeout 5 busybox wget -qO- http://${lab.host(host).address}:8080/ || echo FAILED; done`;
@@ -82,7 +82,7 @@ describe("the counter stack", () => {
     },
   );
 
-  test("lets a container reach redis on another node by name", async () => {
+  test("lets a container use the service name `redis` to reach a task on another node", async () => {
     const [redis] = await runningContainers("counter_redis");
     const others = (await runningContainers("counter_web")).filter(({ host }) => host !== redis?.host);
     expect(others.length).toBeGreaterThan(0);
@@ -300,7 +300,7 @@ test("attaches a standalone container on a worker to an overlay network, with se
   await docker("m1", "network", "rm", "services-only");
 });
 
-test("starts a stack in depends_on order, and does not update a service if the migration job that it depends on fails", async () => {
+test("starts a stack in `depends_on` order, and does not update a service when the migration job that it depends on fails", async () => {
   const directory = mkdtempSync(join(tmpdir(), "skein-order-"));
   const deploy = (code: number) => {
     const text = `services:

@@ -113,34 +113,37 @@ test("swarm-cronjob runs replicated, global and failing jobs repeatedly", async 
   ]);
 });
 
-test.each(["whole", "view"])("Traefik routes to the tasks of a labelled service over the %s socket", async (access) => {
-  const networks = ["proxy"];
-  const traefik = {
-    image: "busybox",
-    command: [
-      "/traefik",
-      "--entrypoints.web.address=:80",
-      "--providers.swarm.exposedByDefault=false",
-      "--providers.swarm.refreshSeconds=1",
-      "--global.checkNewVersion=false",
-    ],
-    labels: access === "view" ? { "skein.docker-socket": "view" } : {},
-    volumes: [`${dockerSocket}:ro`, `${await findOrInstallTraefik()}:/traefik:ro`, ...readOnly(libraries)],
-    ports: [{ target: 80, published: 8000, mode: access === "view" ? "ingress" : "host" }],
-    networks,
-    deploy: onManager,
-  };
-  const labels = [
-    "traefik.enable=true",
-    "traefik.http.routers.web.rule=PathPrefix(`/`)",
-    "traefik.http.services.web.loadbalancer.server.port=80",
-  ];
-  const services = { traefik, web: { ...web, networks, deploy: { mode: "global", labels } } };
-  await deploy(access, { services, networks: { proxy: { driver: "overlay" } } });
-  const responders = new Set<string>();
-  await eventually("responses of both tasks", async () => responders.add(await untilFetched(8000, "/")).size === 2);
-  await expectNoRestart(`${access}_traefik`, 1);
-});
+test.each(["whole", "view"])(
+  "Traefik routes to the tasks of a labelled service (Docker socket access: %s)",
+  async (access) => {
+    const networks = ["proxy"];
+    const traefik = {
+      image: "busybox",
+      command: [
+        "/traefik",
+        "--entrypoints.web.address=:80",
+        "--providers.swarm.exposedByDefault=false",
+        "--providers.swarm.refreshSeconds=1",
+        "--global.checkNewVersion=false",
+      ],
+      labels: access === "view" ? { "skein.docker-socket": "view" } : {},
+      volumes: [`${dockerSocket}:ro`, `${await findOrInstallTraefik()}:/traefik:ro`, ...readOnly(libraries)],
+      ports: [{ target: 80, published: 8000, mode: access === "view" ? "ingress" : "host" }],
+      networks,
+      deploy: onManager,
+    };
+    const labels = [
+      "traefik.enable=true",
+      "traefik.http.routers.web.rule=PathPrefix(`/`)",
+      "traefik.http.services.web.loadbalancer.server.port=80",
+    ];
+    const services = { traefik, web: { ...web, networks, deploy: { mode: "global", labels } } };
+    await deploy(access, { services, networks: { proxy: { driver: "overlay" } } });
+    const responders = new Set<string>();
+    await eventually("responses of both tasks", async () => responders.add(await untilFetched(8000, "/")).size === 2);
+    await expectNoRestart(`${access}_traefik`, 1);
+  },
+);
 
 test("Prometheus discovers nodes, services and tasks, and scrapes tasks on an overlay and behind published ports", async () => {
   const meta = "__meta_dockerswarm";

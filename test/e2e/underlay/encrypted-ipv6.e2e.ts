@@ -8,7 +8,7 @@ import { expectMtus, expectPublished, freshLab, onHost, polling, serve } from ".
 beforeAll(() => freshLab({ managers: 1, workers: 1, ipv6Only: true }));
 afterAll(() => lab.down());
 
-test("serves published ports through the routing mesh for IPv6 tasks and relayed IPv4-only tasks, also to clients on a node", async () => {
+test("serves the ports of IPv6 tasks and relayed IPv4-only tasks through the routing mesh, even to clients that run on a node", async () => {
   await skein("m1", "swarm", "update", "--encrypt");
   await on("m1", "network create -d overlay --ipv6 both");
   await Promise.all([
@@ -23,7 +23,7 @@ test("serves published ports through the routing mesh for IPv6 tasks and relayed
   }
 });
 
-test("passes skein doctor, including its check of an outbound IPv6 target", async () => {
+test("passes `skein doctor`, including its check of an outbound IPv6 target", async () => {
   const { code, stdout } = await skeinTry("m1", "doctor", "--egress", `[${lab.host("m1").address}]:2377`);
   expect(stdout).toMatch(/encryption-port +ok.*mesh +ok.*warning: m1, w1: the node can reach .* only over IPv6/s);
   expect(code, stdout).toBe(0);

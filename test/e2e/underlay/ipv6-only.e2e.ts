@@ -48,7 +48,7 @@ test("serves published ports on every node, and preserves the client address for
   expect(await onHost("client", "curl -gs http://[fd99::13]:8081/cgi-bin/client")).toBe("[fd99::250]");
 });
 
-test("restores the firewall rule that filters VXLAN packets from outside the cluster after the rule is deleted", async () => {
+test("restores the deleted firewall rule that filters VXLAN packets from outside the cluster", async () => {
   await onHost("w1", "nft delete table ip6 skein");
   await expect.poll(() => onHost("w1", "nft list table ip6 skein"), polling).toContain("ip6 saddr != @nodes drop");
 });
@@ -61,7 +61,7 @@ test("detects a path with a small MTU", async () => {
   await Promise.all([expectPublished("m2", 8_080), expectPublished("m2", 8_081)]);
 });
 
-test("when a node leaves, removes its firewall rules, rejects a rejoin by IPv4 address, and accepts a rejoin by hostname", async () => {
+test("removes a departing node's firewall rules, and lets the node rejoin with a manager's hostname but not with an IPv4 address", async () => {
   await docker("w2", "swarm", "leave");
   await docker("m1", "node", "rm", "-f", "w2");
   expect(await onHost("w2", "nft list tables")).not.toContain("skein");

@@ -53,7 +53,7 @@ test("enables jumbo frames in running containers when the nodes support them", a
   await expectEverywhere(8_950);
 });
 
-test("when one node's interface MTU changes, updates the MTU on all nodes, including a node whose skeind was down", async () => {
+test("updates the MTU on all nodes when one node's interface MTU changes, even on a node whose skeind was down", async () => {
   await lab.killAgent("w1");
   await onHost("w2", "ip link set eth0 mtu 1460");
   await expectMtus("near", "m1", 1_410);

@@ -90,12 +90,12 @@ test("upgrades without restarting a container, changing an address or failing a 
   await serving(3);
 });
 
-test("runs new tasks alongside tasks that the older version started, and passes skein doctor", async () => {
+test("runs new tasks alongside tasks that the older version started, and passes `skein doctor`", async () => {
   await scale(5);
   expect(await skeinTry("m1", "doctor")).toMatchObject({ code: 0 });
 });
 
-test("downgrades node by node like the upgrade, and keeps serving the tasks that both versions started", async () => {
+test("downgrades one node at a time, and keeps serving the tasks started by either version", async () => {
   await moveTo(previous);
   await serving(5);
   await scale(6);

@@ -10,7 +10,7 @@ test.each<[Partial<ContainerSpec>, RegExp]>([
   [{ Isolation: "hyperv" }, /^Isolation "hyperv" requires a Windows node$/],
   [{ Privileges: { CredentialSpec: { File: "f" } } }, /^Privileges.CredentialSpec requires a Windows node$/],
   [{ Mounts: [{ Type: "cluster", Source: "v", Target: "/v" }] }, /^mounts of type cluster are not supported$/],
-])("rejects %j on every engine version", (spec, reason) => {
+])("rejects an unsupported setting on every engine version (%j)", (spec, reason) => {
   expect(getReason(spec, 41)).toMatch(reason);
   expect(getReason(spec, 47)).toMatch(reason);
 });
@@ -32,7 +32,7 @@ test.each<[string, number, Partial<ContainerSpec>]>([
     44,
     { Mounts: [{ Type: "bind", Source: "/v", Target: "/v", BindOptions: { ReadOnlyForceRecursive: true } }] },
   ],
-])("%s requires API 1.%i", (field, minor, spec) => {
+])("requires a minimum engine API version for a newer field (%s: 1.%i)", (field, minor, spec) => {
   expect(getReason(spec, minor)).toBeUndefined();
   const reason = getReason(spec, minor - 1);
   expect(reason).toContain(`${field} needs engine API 1.${minor} (Docker Engine `);
@@ -52,7 +52,7 @@ const warnings = [
 test.each([
   [{ SwapBytes: 5 }, /^Resources.SwapBytes cannot be enforced: Your kernel .* without swap.$/],
   [{ Limits: { NanoCPUs: 5e8 } }, /^Resources.Limits.NanoCPUs cannot be enforced: Your kernel .* discarded.$/],
-])("reports an error when the engine discards %j", (Resources, reason) => {
+])("reports an error when the engine discards a resource limit (%j)", (Resources, reason) => {
   const { spec } = sampleTask("t1");
   expect(findDiscardedLimit({ ...spec, Resources }, warnings)).toMatch(reason);
   expect(findDiscardedLimit({ ...spec, Resources }, [])).toBeUndefined();

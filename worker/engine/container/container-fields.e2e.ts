@@ -32,23 +32,26 @@ test.each(fieldCases)("$what", async (field) => {
   expect(inspected["HostConfig"]).toMatchObject(HostConfig);
 });
 
-test.each(kernelCases)("applies or rejects $what", async (field) => {
-  const outcome = await createAndInspect(field).then(
-    (inspected) => inspected["HostConfig"],
-    (error: unknown) => isEngineError(error, "refused") && String(error),
-  );
-  expect([
-    expect.objectContaining(field.body.HostConfig),
-    expect.stringMatching(/Resources\.(SwapBytes|MemorySwappiness) cannot be enforced/),
-  ]).toContainEqual(outcome);
-});
+test.each(kernelCases)(
+  "either applies a kernel-dependent setting or reports that it cannot be enforced ($what)",
+  async (field) => {
+    const outcome = await createAndInspect(field).then(
+      (inspected) => inspected["HostConfig"],
+      (error: unknown) => isEngineError(error, "refused") && String(error),
+    );
+    expect([
+      expect.objectContaining(field.body.HostConfig),
+      expect.stringMatching(/Resources\.(SwapBytes|MemorySwappiness) cannot be enforced/),
+    ]).toContainEqual(outcome);
+  },
+);
 
 test.each(unstartedCases)("$what", async (field) => {
   const id = await create(field);
   expect((await call("GET", `/containers/${id}/json`))["HostConfig"]).toMatchObject(field.body.HostConfig ?? {});
 });
 
-test("applies a field that older engines do not support, or fails with an error that names the field", async () => {
+test("either applies a newer field or, on an older engine, fails with an error that names the field", async () => {
   const Healthcheck = { Test: ["CMD", "true"], StartPeriod: 1_000_000_000, StartInterval: 5_000_000 };
   const outcome = await createAndInspect({ what: "", container: { Healthcheck }, body: {} }).then(
     (inspected) => inspected["Config"],

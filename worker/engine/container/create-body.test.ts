@@ -46,7 +46,7 @@ test("has a test case for every container spec field", () => {
 test.each([
   ["below the engine's minimum", 1_000_000, undefined],
   ["above the memory limit", 32_000_000, 16_000_000],
-])("does not pass a reservation %s to the engine", (_, reserved, limit) => {
+])("does not pass a memory reservation to the engine when it is %s", (_, reserved, limit) => {
   const Limits = limit === undefined ? {} : { MemoryBytes: limit };
   const plan = createPlan({}, { Resources: { Limits, Reservations: { MemoryBytes: reserved } } });
   expect(createBody(plan)["HostConfig"]).not.toHaveProperty("MemoryReservation");
@@ -56,7 +56,7 @@ test.each([
   ["above the engine's maximum are capped", 2 ** 62, { CpuQuota: 1e11, PidsLimit: 4_194_304 }],
   ["of 64 CPUs are accepted on a smaller host", 64e9, { CpuQuota: 6_400_000, PidsLimit: 4_194_304 }],
   ["of 0.01 CPUs are accepted", 1e7, { CpuQuota: 1_000, PidsLimit: 4_194_304 }],
-])("limits %s", (_, NanoCPUs, body) => {
+])("passes CPU and PID limits within the engine's range (limits %s)", (_, NanoCPUs, body) => {
   const plan = createPlan({}, { Resources: { Limits: { NanoCPUs, Pids: 2 ** 40 } } });
   expect(createBody(plan)["HostConfig"]).toMatchObject({ CpuPeriod: 100_000, ...body });
 });
@@ -66,7 +66,7 @@ test("omits the PID limit when it is unlimited", () => {
   expect(createBody(plan)["HostConfig"]).not.toHaveProperty("PidsLimit");
 });
 
-test("attaches the first network at creation, and lists Skein's DNS server before the user's", () => {
+test("attaches the first network when the container is created, and lists Skein's DNS server before the user's DNS servers", () => {
   const plan = {
     ...createPlan({ DNSConfig: { Nameservers: ["9.9.9.9"] } }),
     networking: {
@@ -110,7 +110,7 @@ test("passes mount options that only newer engines support", () => {
   expect(createBody(createPlan({ Mounts: mounts }))["HostConfig"]).toMatchObject({ Mounts: mounts });
 });
 
-test("omits swappiness -1, which means the host's default", () => {
+test("omits a swappiness of -1, which selects the host's default", () => {
   const body = createBody(createPlan({}, { Resources: { MemorySwappiness: -1 } }));
   expect(body["HostConfig"]).not.toHaveProperty("MemorySwappiness");
 });

@@ -21,6 +21,6 @@ test.each([
   ["one network", {}, attachments.slice(0, 1), false],
   ["a user-mounted /etc/hosts", { Mounts: [{ Type: "bind", Source: "/x", Target: "/etc/hosts" }] }, undefined, false],
   ["a host-gateway entry", { Hosts: ["host-gateway host"] }, undefined, false],
-])("leaves /etc/hosts to the engine with %s", (_, container, on, expected) => {
+])("decides whether Skein or the engine writes /etc/hosts (container with %s)", (_, container, on, expected) => {
   expect(needsHostsFile(createPlan(container, on))).toBe(expected);
 });

@@ -27,7 +27,7 @@ test.each([1, 3, 7, 8, 9, two.length])("decodes frames that arrive in chunks of 
   ]);
 });
 
-test("splits the log of a TTY container, which has no frame headers, into lines", () => {
+test("splits a TTY container's log into lines, although it has no frame headers", () => {
   const frames = new LogFrames(true);
   expect(frames.push(encode("T1 a b")).map(plain)).toEqual([]);
   expect(frames.push(encode("c\r\nT2 d\r\n")).map(plain)).toEqual([
@@ -48,7 +48,7 @@ test("splits an unterminated TTY line into parts with the same timestamp", () =>
   ]);
 });
 
-test("rejects an oversized frame without waiting for its end", () => {
+test("rejects an oversized frame without waiting for the rest of the frame", () => {
   const head = Uint8Array.from([1, 0, 0, 0, 255, 255, 255, 255]);
   expect(() => new LogFrames(false).push(head)).toThrow("a log line of 4294967295 bytes");
 });
