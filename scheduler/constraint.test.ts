@@ -40,7 +40,7 @@ test.each([
   ["node.labels.!=x", false],
   ["node.colour==red", false],
   ["node.colour!=red", false],
-])("evaluates %s as %s", (text, expected) => {
+])("evaluates the constraint `%s` as %s", (text, expected) => {
   expect(satisfiesConstraints(parseConstraints([text]), node)).toBe(expected);
 });
 
@@ -51,7 +51,7 @@ test.each([
   ["node.ip!=2001:db8:1::/48", true],
   ["node.ip==2001:db8::7::", false],
   ["node.ip==10.0.0.0/8", false],
-])("evaluates %s as %s on an IPv6 node", (text, expected) => {
+])("evaluates the constraint `%s` as %s on an IPv6 node", (text, expected) => {
   const other = sampleNode("n2", { status: { state: "ready", message: "", address: "2001:db8::7" } });
   expect(satisfiesConstraints(parseConstraints([text]), other)).toBe(expected);
 });

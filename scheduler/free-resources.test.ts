@@ -30,7 +30,7 @@ function hostWith(...tasks: readonly (typeof old)[]): Host {
   return host;
 }
 
-test("makes a predecessor's resources available to its successor, only on the same node", () => {
+test("makes a predecessor's resources available to its successor only if both tasks are on the same node", () => {
   const demand = getDemand(old.spec, old.ports);
   const told = (host: Host, node?: string) => {
     const released = node === undefined ? undefined : { node: asId<"node">(node), demand, names: [] };
@@ -108,7 +108,7 @@ test("assigns a named resource once per node, and passes it from a task to its s
   expect(against(requirementsWith("u4"))).toEqual(["the node does not have gpu=u4"]);
 });
 
-test("counts an address but no resources for a task that was stopped before it started", () => {
+test("reserves an address, but no resources, for a task that was stopped before it started", () => {
   const { load } = hostWith({ ...old, desiredState: "shutdown", neverStarted: true });
   expect([load.held, load.wanted, load.nanoCpus, load.ports.size]).toEqual([1, 0, 0, 0]);
 });

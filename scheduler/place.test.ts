@@ -75,7 +75,7 @@ test("spreads a service's tasks evenly, and breaks ties by node ID", () => {
   expect(counts(buildGroup(7, sampleSpec()), hosts(["c", "b", "a"]))).toEqual({ a: 3, b: 2, c: 2 });
 });
 
-test("ranks nodes by their number of tasks of this service first, and by their total number of tasks second", () => {
+test("ranks nodes first by how many of the service's tasks they run, and then by their total number of tasks", () => {
   const own = [sampleTask("own", { node: "a", state: "running" })];
   const foreign = ["x", "y", "z"].map((id) =>
     sampleTask(id, { node: "b", state: "running", serviceId: asId("other") }),
@@ -85,7 +85,7 @@ test("ranks nodes by their number of tasks of this service first, and by their t
   expect(counts(buildGroup(1, sampleSpec()), hosts(["a", "b"], [...own, ...foreign]))).toEqual({ a: 1, b: 0 });
 });
 
-test("ranks a node last after five recent failures of the service there", () => {
+test("ranks a node last when the service has recently failed on it five times", () => {
   const failures = (count: number, timestamp: number) =>
     Array.from({ length: count }, (_, index) =>
       sampleTask(`f${index}`, {
@@ -126,7 +126,7 @@ test("counts both named and discrete generic resources", () => {
   ]).toEqual([3, 1, 2, 0]);
 });
 
-test("lists the filter that rejected the most nodes first in the error message, and counts each node once", () => {
+test("orders the filters in the error message by how many nodes they rejected, and counts each node once", () => {
   const paused = sampleNode("p", { spec: { Labels: {}, Role: "worker", Availability: "pause" } });
   const arm = (id: string) => sampleNode(id, {}, { architecture: "aarch64" });
   const all = [paused, arm("x"), arm("y")].map((node) => hostOf(node));
@@ -142,13 +142,16 @@ test.each([
   ["arm64", "aarch64", true],
   ["", "x86_64", true],
   ["arm64", "x86_64", false],
-])("matches platform %s against a node with %s: %s", (Architecture, architecture, fits) => {
-  const spec = sampleSpec({ Placement: { Platforms: [{ Architecture, OS: "linux" }] } });
-  const host = hostOf(sampleNode("a", {}, { architecture }), []);
-  expect(place(buildGroup(1, spec), [host]).placed.length === 1).toBe(fits);
-});
+])(
+  "compares the required CPU architecture with the node's (required %s, node %s, matches: %s)",
+  (Architecture, architecture, fits) => {
+    const spec = sampleSpec({ Placement: { Platforms: [{ Architecture, OS: "linux" }] } });
+    const host = hostOf(sampleNode("a", {}, { architecture }), []);
+    expect(place(buildGroup(1, spec), [host]).placed.length === 1).toBe(fits);
+  },
+);
 
-test("rejects a node without the volume or log driver, unless its engine lists no plugins of that type", () => {
+test("rejects a node that lacks the required volume or log driver, unless its engine lists no plugins of that type", () => {
   const spec = sampleSpec({
     LogDriver: { Name: "fluentd" },
     ContainerSpec: {
@@ -175,7 +178,7 @@ test("spreads tasks over the labels in the placement preferences, one label at a
   expect(counts(buildGroup(8, sampleSpec({ Placement: { Preferences } })), all)).toEqual({ a: 1, b: 1, c: 2, d: 4 });
 });
 
-test("when all nodes with one label value are full, places the remaining tasks on nodes with other values", () => {
+test("places the remaining tasks on nodes with other label values when all nodes with one value are full", () => {
   const at = (id: string, zone: string) =>
     hostOf(sampleNode(id, { spec: { Labels: { zone }, Role: "worker", Availability: "active" } }), []);
   const Preferences = [{ Spread: { SpreadDescriptor: "node.labels.zone" } }];

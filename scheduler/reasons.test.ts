@@ -57,7 +57,7 @@ function requirementsFor(spec: TaskSpec, live = 1) {
   return buildRequirements({ spec, specVersion: 1, ports: spec === greedy ? [httpPort] : [] }, { liveOn: () => live });
 }
 
-test("lists every reason for rejecting a node, with the amounts", () => {
+test("lists every reason for rejecting a node, including the resource amounts", () => {
   const [full = new Host(drained)] = hosts();
   expect(getRejectionReasons(requirementsFor(greedy), full)).toEqual([
     "the node is down (heartbeat failure)",
@@ -98,7 +98,7 @@ describe.each(filters.map((filter, index) => [index, filter] as const))("filter 
   });
 });
 
-test("does not place a task that needs the read-only socket on an older node that would mount the full socket", () => {
+test("does not place a task that needs the read-only socket on an older node, which would mount the full-access socket", () => {
   const Mounts = [{ Type: "bind", Source: "/var/run/docker.sock", Target: "/s", ReadOnly: true }] as const;
   const against = (Labels: Readonly<Record<string, string>>, description = {}) =>
     getRejectionReasons(

@@ -171,7 +171,7 @@ describe("for any cluster", () => {
     );
   });
 
-  test("moves a task only if the new task fits while the old task still runs, and needs no second rebalance", () => {
+  test("moves a task only if its replacement fits while the old task is still running, and never needs a second rebalance", () => {
     fc.assert(
       fc.property(cases, (given) => {
         let tasks = getTasks(given);
@@ -192,7 +192,7 @@ describe("for any cluster", () => {
     );
   });
 
-  test("computes the same capacity as admitting tasks through the filters one at a time", () => {
+  test("computes the same node capacity as passing tasks through the filters one at a time", () => {
     fc.assert(
       fc.property(cases, (given) => {
         const tasks = getTasks(given);
@@ -241,7 +241,7 @@ describe("examples", () => {
     expect(summary({ spec: getSpec({ reserve: true }), spots })).toEqual([]);
   });
 
-  test("moves no tasks to or from a paused node, and none to a node where the service failed recently", () => {
+  test("moves no tasks to or from a paused node, or to a node where the service failed recently", () => {
     expect(summary({ spec: getSpec(), spots: [spot("m", { own: 4, availability: "pause" }), spot("n")] })).toEqual([]);
     const given = { spec: getSpec(), spots: [spot("m", { own: 4 }), spot("n")] };
     const tasks = getTasks(given);

@@ -70,7 +70,7 @@ describe("registry credentials", () => {
   }
 
   test.each(["registry.corp:5000", "https://registry.corp/v2/", "another.name", ""])(
-    "are sent only to the image's registry when the server address is %j",
+    "are sent only to the image's registry, regardless of their server address (%j)",
     (server) => {
       const { world } = new ScenarioRunner();
       world.mustRun({

@@ -46,11 +46,14 @@ describe("a task that has started but not opened its ports", () => {
     expect(balancedTasks()).toContain(task.id);
   });
 
-  test.each(["kill w1", "scale pg 0", "report pg.1a=failed:1"])("is removed from DNS after %s", (event) => {
-    report(create(), { state: "starting", isStarted: true });
-    run(event);
-    expect(resolve("tasks.pg")).toEqual([]);
-  });
+  test.each(["kill w1", "scale pg 0", "report pg.1a=failed:1"])(
+    "is removed from DNS after the scenario step `%s`",
+    (event) => {
+      report(create(), { state: "starting", isStarted: true });
+      run(event);
+      expect(resolve("tasks.pg")).toEqual([]);
+    },
+  );
 });
 
 describe("a task whose start has not been reported to the leader yet", () => {
@@ -65,7 +68,7 @@ describe("a task whose start has not been reported to the leader yet", () => {
   test.each([
     [["CMD", "true"], 0],
     [["NONE"], 1],
-  ])("with health check %j, resolves to %i addresses", (Test, count) => {
+  ])("has a DNS record only if it has no health check (health check %j, %i addresses)", (Test, count) => {
     run("rm client", "work");
     const TaskTemplate = {
       ContainerSpec: { Image: "pg", Healthcheck: { Test } },
@@ -79,7 +82,7 @@ describe("a task whose start has not been reported to the leader yet", () => {
 });
 
 describe("container names", () => {
-  test("resolves a task's hostname and short ID, with or without the network suffix and after a leader change", () => {
+  test("resolves a task's hostname and short ID with or without the network suffix, even after a leader change", () => {
     const task = create();
     report(task, { state: "running", hostname: "Peer1.example" });
     run("leader");
@@ -94,14 +97,14 @@ describe("container names", () => {
     expect(resolve("peer")).toEqual(tasks.map(getAddress).sort());
   });
 
-  test("resolves a name only to the virtual IP when it is both the service name and a task's hostname", () => {
+  test("resolves a name that is both a service name and a task's hostname to the virtual IP alone", () => {
     const task = create();
     const virtualIp = resolve("pg");
     report(task, { state: "running", hostname: "PG" });
     expect(resolve("pg")).toEqual(virtualIp);
   });
 
-  test("replaces the names of a running standalone container when new names are reported", () => {
+  test("replaces a running standalone container's DNS names when its node reports new names", () => {
     const task = attach();
     expect(["ledger", "0123456789ab", "brave_Turing"].map(resolve)).toEqual(Array(3).fill([getAddress(task)]));
     expect(reverse(task)).toBe("brave_Turing.app");
@@ -119,15 +122,18 @@ describe("a standalone container on a node that is down", () => {
     expect(resolve("box")).toEqual([getAddress(task)]);
   });
 
-  test.each(["before", "after"])("is released when the host rejoins %s its previous node is marked down", (order) => {
-    attach();
-    if (order === "after") run("kill w1");
-    script.world.now += 1;
-    script.world.mustRun({ ...joinCommand("w1", "worker"), nodeId: asId("rejoined") });
-    script.world.observe(nodeStatus(asId("rejoined"), "ready"));
-    if (order === "before") run("kill w1");
-    expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
-  });
+  test.each(["before", "after"])(
+    "is released when the host rejoins, whether or not its previous node is marked down yet (rejoins %s)",
+    (order) => {
+      attach();
+      if (order === "after") run("kill w1");
+      script.world.now += 1;
+      script.world.mustRun({ ...joinCommand("w1", "worker"), nodeId: asId("rejoined") });
+      script.world.observe(nodeStatus(asId("rejoined"), "ready"));
+      if (order === "before") run("kill w1");
+      expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
+    },
+  );
 
   test("keeps its address when another host with the same hostname joins", () => {
     attach();

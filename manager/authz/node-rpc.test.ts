@@ -74,7 +74,7 @@ test("the rule table lists exactly the served RPCs", () => {
 });
 
 describe("RPC authorization", () => {
-  test.each(table)("$kind calls $path", async ({ path, method, kind }) => {
+  test.each(table)("checks the caller's permission (caller $kind, RPC $path)", async ({ path, method, kind }) => {
     const status = await callAndGetStatus(method, callerKinds[kind]());
     const rule = expectedRules[path] ?? "";
     const isSessionRpc = /Dispatcher\/(Session|PublishLog|Tunnel)$/.test(path);
@@ -87,7 +87,7 @@ describe("RPC authorization", () => {
   });
 });
 
-test("rejects Raft messages from a demoted manager and reports that it was removed", async () => {
+test("rejects Raft messages from a demoted manager and reports that the sender was removed", async () => {
   const client = new grpc.Client(address, callerKinds.demoted(), { ...channelNames });
   const metadata = new grpc.Metadata();
   metadata.set("raft-from", "7");
@@ -100,7 +100,7 @@ test("rejects Raft messages from a demoted manager and reports that it was remov
   client.close();
 });
 
-test("accepts a manager certificate from a promotion that this manager has not applied yet", () => {
+test("accepts a newly promoted node's manager certificate before the receiving manager has applied the promotion", () => {
   const row = { id: "n1", spec: { Role: "worker" }, meta: { updatedAt: 1_800_000_000_500 } };
   const signed = (ms: number) => ({
     getAuthContext: () => ({
@@ -135,7 +135,7 @@ test("applies a smaller message size limit to callers without a certificate", as
 });
 
 describe("connections", () => {
-  test("are rejected below TLS 1.3", async () => {
+  test("are rejected when they use a TLS version older than 1.3", async () => {
     const args = ["s_client", "-connect", address, "-alpn", "h2"];
     const shake = (version: string): Promise<string> =>
       new Promise((resolve) => {

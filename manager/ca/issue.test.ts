@@ -58,7 +58,7 @@ describe("certificate identities", () => {
     { CN: "n1", OU: ["swarm-worker", "swarm-manager"], O: "c1" },
     { CN: "", OU: "swarm-worker", O: "c1" },
     { OU: "swarm-worker", O: "c1" },
-  ])("are undefined for the subject %j", (subject) => {
+  ])("are undefined when the certificate's subject is invalid: %j", (subject) => {
     expect(parseIdentity(subject)).toBeUndefined();
   });
 });

@@ -27,7 +27,7 @@ describe("join tokens", () => {
     expect(() => parseJoinToken(text)).toThrow("invalid join token");
   });
 
-  test("determine the role and are valid only for their own cluster", () => {
+  test("determine the joining node's role, and are valid only for their own cluster", () => {
     const tokens = { worker: createJoinToken(root, random(1)), manager: createJoinToken(root, random(2)) };
     expect(getTokenRole(tokens.worker, tokens)).toBe("worker");
     expect(getTokenRole(`${tokens.manager}\n`, tokens)).toBe("manager");

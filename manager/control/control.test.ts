@@ -84,7 +84,7 @@ test("attaches standalone containers only to attachable networks", () => {
   expect(attach("open")).toMatchObject({ warnings: [] });
 });
 
-test("gives a standalone container its requested address if it is free", () => {
+test("gives a standalone container its requested address if that address is free", () => {
   const harness = new TestLeader();
   harness.mustRun({ kind: "createNetwork", spec: networkSpec("open", ["attachable", "subnet=10.9.0.0/24"]) });
   const attach = (Address: string) =>
@@ -97,7 +97,7 @@ test("gives a standalone container its requested address if it is free", () => {
   expect(attach("nonsense")).toContain("nonsense");
 });
 
-test("names the container and node when a standalone container blocks a network's removal", () => {
+test("reports the container and its node when a standalone container blocks a network's removal", () => {
   const harness = new TestLeader();
   harness.mustRun({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
   const { id } = assertPresent(harness.state.networkByName("open"), "the network");
@@ -165,7 +165,7 @@ test("rejects publishing the cluster's own ports", () => {
   expect(create(4789, {})).toMatchObject({ warnings: [] });
 });
 
-test("rejects publishing a port that a host process listens on unless explicitly allowed", () => {
+test("rejects publishing a port that a host process already uses, unless the user explicitly allows it", () => {
   const harness = new TestLeader();
   const listens = (name: string, listening: readonly number[]): void => {
     const description = { ...assertPresent(joinCommand(name, "worker").description, "a description"), listening };
@@ -200,7 +200,7 @@ test("rejects publishing a port that a host process listens on unless explicitly
   expect(create("other", "port=80:80:host")).toContain("port '80' is already in use by service 'web'");
 });
 
-test("passes network driver options to the task's attachment from either Networks field", () => {
+test("passes network driver options to the task's attachment, whether Networks is set on the service or on the task template", () => {
   const harness = new TestLeader();
   harness.mustRun({ kind: "createNetwork", spec: networkSpec("one", []) });
   const Networks = [{ Target: "one", DriverOpts: { a: "b" } }];
@@ -247,7 +247,7 @@ test("honors a network's requested VNI, gateway, IP range and auxiliary addresse
   expect(attachments.sort()).toEqual(["10", "11", "12", "13", "14", "15"].map((byte) => `10.7.0.${byte}/24`));
 });
 
-test("swarm update changes the spec and tokens, but rejects a rename or a stale version", () => {
+test("`swarm update` changes the spec and tokens, but rejects a rename or a stale version", () => {
   const harness = new TestLeader();
   const update = (Name: string, version: number): Command => {
     const spec = harness.state.cluster()?.spec;
@@ -285,7 +285,7 @@ test.each([
   ["one.example/web:1", "two.example/web:1", "one"],
   ["localhost/web:1", "web:1", "one"],
 ])(
-  "pulls with the newest credentials for the image's registry after a rollback from %s to %s",
+  "pulls with the newest credentials for the image's registry after a rollback (images %s and %s)",
   (previous, image, expected) => {
     const harness = new TestLeader();
     const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
@@ -300,7 +300,7 @@ test.each([
   },
 );
 
-test("allows only label updates on a secret, and only with its current version", () => {
+test("allows a secret update only if it changes just the labels and specifies the current version", () => {
   const harness = new TestLeader();
   const spec = { Name: "key", Labels: {}, Data: "eA==", Templating: { Name: "golang" } };
   harness.mustRun({ kind: "createSecret", spec });
@@ -372,7 +372,7 @@ test("does not duplicate a node that repeats its join request", () => {
   ]);
 });
 
-test("marks a removed node's tasks as orphaned, with the reason", () => {
+test("marks a removed node's tasks as orphaned and records the reason", () => {
   const harness = new TestLeader();
   harness.mustRun(joinCommand("w1", "worker"));
   harness.observe(nodeStatus(asId("w1"), "ready"));

@@ -10,7 +10,7 @@ const create = (id: string, digest = "d", name = "net"): Command => ({
 });
 const getKeys = ({ state }: TestLeader): readonly string[] => [...state.all("keyedChange")].map(({ id }) => id);
 
-test("applies a repeated change only once, in the same planning cycle or a later cycle", () => {
+test("does not apply a repeated change again, whether it arrives in the same planning cycle or a later cycle", () => {
   const harness = new TestLeader();
   const before = [...harness.state.networks()].length;
   const { results } = harness.turn([create("k1"), create("k1")]);
@@ -19,7 +19,7 @@ test("applies a repeated change only once, in the same planning cycle or a later
   expect([...harness.state.networks()]).toHaveLength(before + 1);
 });
 
-test("rejects a different change with the same key", () => {
+test("rejects a different change with the same idempotency key", () => {
   const harness = new TestLeader();
   harness.turn([create("k1")]);
   expect(harness.turn([create("k1", "other", "two")]).results).toMatchObject([{ code: "CONFLICT" }]);

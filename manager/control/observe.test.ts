@@ -42,13 +42,13 @@ test.each([
   ["running", "orphaned"],
   ["running", "remove"],
   ["assigned", "pending"],
-] as const)("does not move a task from %s to %s", (before, fields) => {
+] as const)("ignores a report that would change a task's state from %s to %s", (before, fields) => {
   const draft = draftWith(before);
   expect(report(draft, fields)).toBe(before);
   expect(draft.empty).toBe(true);
 });
 
-test("records the error of a task that cannot be stopped only once", () => {
+test("records a task's stop error once, even if the node reports the error repeatedly", () => {
   const draft = draftWith("running");
   const say = (error: string) => {
     const candidate = { taskId: asId<"task">("t"), state: "running", timestamp: 1, message: "m", error } as const;

@@ -248,7 +248,7 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
   ["recovers", (cluster) => cluster.restore()],
   ["is drained", (cluster) => cluster.drain()],
   ["is active again", (cluster) => cluster.undrain()],
-])("when a node %s, reads only that node's tasks and the other tasks in the same slots", (_, operation) => {
+])("reads only a node's tasks and the other tasks in their slots when that node %s", (_, operation) => {
   const cost = large.cost(operation);
   expect(cost.changes).toBeLessThan(3 * tasksByNode);
   expect(cost.rows).toBeLessThan(50 * tasksByNode);
@@ -285,7 +285,7 @@ test("reads only the terminated task while a large service is being removed", ()
   expect(world.state.service(id)).toBe(undefined);
 });
 
-test("searches a full network once for all tasks that wait for an address", () => {
+test("searches an exhausted network for a free address once, not once per waiting task", () => {
   let view: CountingView | undefined;
   const world = new TestLeader({
     wrapView: (state) => {

@@ -56,7 +56,7 @@ test("creates, moves and removes thousands of tasks within the entry size limit"
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("puts fewer tasks into an entry when they publish many ports", () => {
+test("puts fewer tasks into a Raft entry when they publish many ports", () => {
   const world = cluster(20);
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=2000", ...ports]) });
@@ -78,7 +78,7 @@ test("places thousands of pending tasks within the entry size limit", () => {
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("allocates addresses within the entry size limit when many are freed at once", () => {
+test("stays within the entry size limit when it allocates many addresses that were freed at once", () => {
   const world = cluster(10);
   world.mustRun({ kind: "createNetwork", spec: networkSpec("net", ["subnet=10.9.0.0/22"]) });
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
@@ -95,7 +95,7 @@ test("allocates addresses within the entry size limit when many are freed at onc
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("starts many scheduled jobs with long histories at midnight within the entry size limit", () => {
+test("stays within the entry size limit when many scheduled jobs with long histories start at midnight", () => {
   const world = cluster(1);
   const names = Array.from({ length: 40 }, (_, at) => `job${at}`);
   for (const release of "0123456") {
@@ -133,7 +133,7 @@ test("does not write other services when one service changes", () => {
   expect(changes.map(({ change }) => change.table).sort()).toEqual(["service", "task", "task"]);
 });
 
-test("limits the number of tasks on a node to the size of its mesh subnet, and reports that as the reason", () => {
+test("limits the number of tasks on a node to the size of its mesh subnet, and reports that limit as the reason for pending tasks", () => {
   const world = cluster(1);
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=255", "constraint=node.role==worker"]) });
   finish(world);

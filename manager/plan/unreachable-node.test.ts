@@ -55,7 +55,7 @@ test.each([
   ["overlay", { meshReach: "probing", localAddress: "172.31.0.5" }, undefined, false],
   ["overlay", {}, behindRouter, true],
 ] as const)(
-  "decides whether a task with %s is placed on a node that reports %j from %s: %s",
+  "decides from a node's reachability whether it can run a task (task with %s, node reports %j from %s, placed: %s)",
   (uses, part, address, expected) => {
     const world = withWorker();
     report(world, part, address);

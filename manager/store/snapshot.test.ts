@@ -66,7 +66,7 @@ test("restores a snapshot that arrives byte by byte", () => {
   expect([...copy.all("task")]).toEqual([...small.all("task")]);
 });
 
-test("rejects a snapshot that ends inside an object, or before the specs of its tasks", () => {
+test("rejects a snapshot that is truncated inside an object or before the specs of its tasks", () => {
   expect(() => restored(bytes.subarray(0, -1), [bytes.length])).toThrow("ends in the middle of an object");
   const beforeSpecs = bytes.lastIndexOf(0x1a, bytes.indexOf('{"spec":{"ContainerSpec"') - 2);
   expect(() => restored(bytes.subarray(0, beforeSpecs), [bytes.length])).toThrow("the shared part");

@@ -35,7 +35,7 @@ function commit(state: State, write: (draft: Draft) => void): ReturnType<typeof 
   return apply(state, { index: state.index + 1, nowMs: 5_000, changes: draft.changes() });
 }
 
-test("apply stamps every row with the entry's index and time, and returns the previous row", () => {
+test("`apply` stamps every row with the entry's index and time, and returns the previous row", () => {
   const state = stateWith((draft) => draft.put("config", config("a")));
   expect(state.config(asId("a"))?.meta).toEqual({ version: 1, createdAt: 1, updatedAt: 5_000 });
   const before = state.config(asId("a"));
@@ -47,7 +47,7 @@ test("apply stamps every row with the entry's index and time, and returns the pr
   expect(state.index).toBe(3);
 });
 
-test("apply rejects an out-of-order entry and an uncommitted draft", () => {
+test("`apply` rejects an out-of-order entry and an uncommitted draft", () => {
   const state = stateWith((draft) => draft.put("config", config("a")));
   expect(() => apply(state, { index: 1, nowMs: 0, changes: [] })).toThrow(AssertionError);
   expect(() => apply({ ...state, index: 9 }, { index: 10, nowMs: 0, changes: [] })).toThrow(AssertionError);

@@ -18,7 +18,7 @@ describe("cron steps with a start value", () => {
     ["0 0 1 feb/5 *", ["2026-02-01T00:00", "2026-07-01T00:00", "2026-12-01T00:00"]],
     ["0 0 * * MON/2", ["2026-01-02T00:00", "2026-01-05T00:00", "2026-01-07T00:00"]],
     ["0 0 * * 7/2", ["2026-01-04T00:00", "2026-01-11T00:00", "2026-01-18T00:00"]],
-  ])("%s runs from the start value to the end of the field's range", (expression, expected) => {
+  ])("repeats from the start value to the end of the field's range: %s", (expression, expected) => {
     validateSchedule({ "skein.schedule": expression }, true);
     expect(nextRuns(expression, "UTC", "2026-01-01T00:00:00Z", 3)).toEqual(expected);
   });
@@ -39,7 +39,7 @@ describe("daylight saving", () => {
     ]);
   });
 
-  test("when daylight saving ends and the scheduled time occurs twice, runs only at the first occurrence", () => {
+  test("runs only at the first occurrence when the scheduled time occurs twice at the end of daylight saving", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-10-23T12:00:00Z", 3)).toEqual([
       "2026-10-24T00:30",
       "2026-10-25T00:30",
@@ -75,7 +75,7 @@ test.each([
   ["@yearly", "2027-01-01T00:00"],
   ["0 9 * * MON-FRI", "2026-01-01T09:00"],
   ["0 0 L * *", "2026-01-31T00:00"],
-])("computes the next run times of %s, starting from the first minute of 2026", (expression, next) => {
+])("computes a schedule's next run times from the start of 2026: %s", (expression, next) => {
   expect(nextRuns(expression, "UTC", "2026-01-01T00:00:00Z", 1)).toEqual([next]);
 });
 

@@ -49,7 +49,7 @@ describe("node description", () => {
     ["engineLabels", { a: 1 }, "engineLabels.a must be a string"],
     ["plugins", [5], "plugins[0] must be an object"],
     ["tls", "x", "tls must be an object"],
-  ])("rejects the field %s with value %j and reports the reason", (field, value, reason) => {
+  ])("rejects an invalid field and reports why (field %s, value %j)", (field, value, reason) => {
     expect(() => parseDescription(bytes({ ...validDescription, [field]: value }))).toThrow(reason);
   });
 
@@ -105,7 +105,7 @@ describe("task report", () => {
     [{ taskId: 5 }, "taskId must be a string"],
     [{ exitCode: "0" }, "exitCode must be a whole number"],
     [{ hostPorts: 5 }, "hostPorts must be a list of objects"],
-  ])("rejects %j and gives the reason", (field, reason) => {
+  ])("rejects an invalid report and explains why: %j", (field, reason) => {
     expect(() => parseReport(bytes({ ...report, ...field }))).toThrow(reason);
   });
 });

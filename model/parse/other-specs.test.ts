@@ -18,7 +18,7 @@ function captureError(run: () => unknown): { readonly http: number; readonly tex
 describe("networks", () => {
   const validate = (json: unknown) => captureError(() => validateNetworkSpec(parseNetworkSpec(json)));
 
-  test("parses the request sent by docker network create -d overlay", () => {
+  test("parses the request sent by `docker network create -d overlay`", () => {
     const sent = {
       Driver: "overlay",
       Scope: "",
@@ -141,7 +141,7 @@ describe("secrets and configs", () => {
     [{ Driver: { Name: "vault" } }, 501, "Driver"],
     [{ Templating: { Name: "jinja" } }, 400, 'Templating.Name: "jinja" is not "golang"'],
     [{ Templating: { Name: "golang", Options: { a: "b" } } }, 400, "Templating.Options"],
-  ])("rejects %j instead of silently ignoring it", (overrides, http, text) => {
+  ])("rejects an unsupported setting instead of silently ignoring it: %j", (overrides, http, text) => {
     const found = validate({ Name: "a", Data: "eA==", ...overrides });
     expect(found?.http).toBe(http);
     expect(found?.text).toContain(text);
@@ -154,7 +154,7 @@ describe("secrets and configs", () => {
 });
 
 describe("swarm spec", () => {
-  test("replaces the zero values from docker swarm init with defaults", () => {
+  test("replaces the zero values that `docker swarm init` sends with defaults", () => {
     const sent = {
       Labels: null,
       Orchestration: {},

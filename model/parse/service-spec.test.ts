@@ -301,7 +301,7 @@ test("still allows ForceUpdate to be incremented after a client sets it to a nan
 });
 
 describe("specs sent by real clients", () => {
-  test("parses the spec sent by docker service create", () => {
+  test("parses the spec sent by `docker service create`", () => {
     const sent = {
       Name: "web",
       Labels: {},

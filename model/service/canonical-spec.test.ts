@@ -108,7 +108,7 @@ describe("different specs", () => {
     ["replicas", spec({ Mode: { Replicated: { Replicas: 2 } } })],
     ["mode", spec({ Mode: { Global: {} } })],
     ["update settings", spec({ UpdateConfig: { Parallelism: 2 } })],
-  ])("detects a change to %s even though the change does not replace tasks", (_, after) => {
+  ])("detects a spec change that does not replace tasks: %s", (_, after) => {
     expect([isSameSpec(spec({}), after), hasSameTasks(spec({}), after)]).toEqual([false, true]);
   });
 });

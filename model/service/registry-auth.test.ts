@@ -11,7 +11,7 @@ test.each([
   ["localhost/app", "app", false],
   ["registry:5000/app", "app", false],
   ["Registry/app", "app", false],
-])("compares the registries of %s and %s (same: %s)", (left, right, isSame) => {
+])("detects whether two images use the same registry (%s, %s, same: %s)", (left, right, isSame) => {
   expect(isSameRegistry(spec(left), spec(right))).toBe(isSame);
 });
 
@@ -28,7 +28,7 @@ test("binds credentials stored by an older version to their registry, and does n
   expect(getAuthForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
 });
 
-test("when binding credentials to a registry, uses padded base64url and keeps the password intact", () => {
+test("uses padded base64url and keeps the password intact when it binds credentials to a registry", () => {
   const bound = bindAuthToRegistry(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
   expect(bound).toMatch(/^[\w-]+={0,2}$/);
   expect(bound.length % 4).toBe(0);
@@ -36,7 +36,7 @@ test("when binding credentials to a registry, uses padded base64url and keeps th
 });
 
 test.each(["", "no base64!", encoded("{ }"), encoded("null"), encoded('["a"]')])(
-  "leaves %j unchanged because it does not contain valid credentials",
+  "leaves a value unchanged when it does not contain valid credentials: %j",
   (auth) => {
     expect(bindAuthToRegistry(auth, spec("web"))).toBe(auth);
   },

@@ -52,7 +52,7 @@ test("restores the old revision number on rollback and keeps the replaced revisi
   expect(numbers(updated(back, "four"))).toEqual([1, 2, 3, 4]);
 });
 
-test("assigns a new number when rolling back to a spec that is no longer in the history", () => {
+test("assigns a new revision number when rolling back to a spec that is no longer in the history", () => {
   const { revisions: _, ...second } = updated(first, "two");
   const back = { ...second, ...reviseForRollback(second, { spec, specVersion: 1 }, { now: 3_000 }) };
   expect(numbers(back)).toEqual([2, 3]);

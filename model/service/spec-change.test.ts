@@ -23,6 +23,6 @@ test.each<[ServiceSpec, readonly string[]]>([
   ],
   [{ ...spec, Labels: { tier: "front" }, EndpointSpec: { Mode: "dnsrr" } }, ["labels", "ports"]],
   [{ ...spec, UpdateConfig: { Parallelism: 2 } }, ["update config"]],
-])("%#: describes the changed fields", (after, changes) => {
+])("describes the changed fields of a spec (case %#)", (after, changes) => {
   expect(describeChanges(spec, after)).toEqual(changes);
 });

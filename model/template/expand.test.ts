@@ -97,7 +97,7 @@ test.each([
 test.each([
   ["parentheses", `{{${"(".repeat(1_000)}}}`],
   ["branches", "{{if true}}".repeat(1_000)],
-])("rejects too deeply nested %s", (_, text) => {
+])("rejects a template whose %s are nested too deeply", (_, text) => {
   expect(() => expandText("Env A", text, {})).toThrow(
     "expanding Env A failed: template: blocks or parentheses are nested more than 500 levels deep",
   );

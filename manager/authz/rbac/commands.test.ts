@@ -114,7 +114,7 @@ describe("a caller limited to one stack", () => {
     ["db{{ .Task.Slot }}", "proxy"],
     ["{{.Service.Name}}_{{.Node.Hostname}}", "proxy"],
     ['blog_{{index .Service.Labels "zone"}}', "shop_net"],
-  ])("may use the hostname %s on network %s", (hostname, network) => {
+  ])("may use a permitted hostname (hostname %s, network %s)", (hostname, network) => {
     expect(create(shopDeployer, named(hostname, network))).not.toThrow();
   });
 
@@ -196,7 +196,7 @@ describe("a privileged service created by an admin", () => {
   const onHost = withContainer({ Mounts: [{ Type: "bind", Source: "/srv/{{.Service.Labels.dir}}", Target: "/x" }] });
   const fixed = withContainer({ Mounts: [{ Type: "bind", Source: "/srv", Target: "/x" }] });
 
-  test("can be scaled and relabeled by a deployer, but its containers cannot be changed", () => {
+  test("can be scaled and relabeled by a user with the deploy role, but that user cannot change its containers", () => {
     expect(update(fixed, { ...fixed, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
     expect(update(fixed, { ...fixed, Labels: { ...shopLabels, tier: "a" } })).not.toThrow();
     const { TaskTemplate } = fixed;
@@ -204,7 +204,7 @@ describe("a privileged service created by an admin", () => {
     expect(update(fixed, { ...fixed, TaskTemplate: { ...TaskTemplate, ContainerSpec } })).toThrow("/srv from the host");
   });
 
-  test("can keep its name and its affinity rules for services of other stacks", () => {
+  test("keeps its name and its affinity rules for other stacks' services when a user with the deploy role updates it", () => {
     const Labels = { ...shopLabels, "skein.affinity": "service==shop_admin_db" };
     const withAffinity = { ...fixed, Name: "frontend", Labels };
     expect(update(withAffinity, { ...withAffinity, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
@@ -246,7 +246,7 @@ describe("a privileged service created by an admin", () => {
   });
 });
 
-test("denies all changes to viewers, and node and swarm changes to non-admins", () => {
+test("denies viewers every change, and denies non-admins changes to nodes and the swarm", () => {
   const removal = { kind: "removeService", id: asId<"service">("other") } as const;
   expect(() => authorizeCommand({ ...deployer, role: "view" }, removal, cluster.view())).toThrow(
     "lacks the deploy role",
@@ -258,7 +258,7 @@ test("denies all changes to viewers, and node and swarm changes to non-admins", 
 });
 
 test.each(["macvlan", "ipvlan", "bridge"])(
-  "requires an admin to create a %s network and a privileged grant to use it",
+  "requires an admin to create a %s network, and requires a privileged grant to use that network",
   (Driver) => {
     const lan = sample.network("lanid", "lan", { kind: "local", spec: { Driver } });
     cluster.put("network", lan);

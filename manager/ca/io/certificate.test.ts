@@ -63,7 +63,7 @@ describe("the root certificate", () => {
 });
 
 describe("a node certificate", () => {
-  test("is verified by openssl for client and server use and for each of its names", () => {
+  test("passes openssl verification as a client certificate, as a server certificate, and for each of its names", () => {
     const [rootPath, leafPath] = [file("root.pem", root.certificate), file("leaf.pem", leaf)];
     for (const purpose of ["sslserver", "sslclient"]) {
       for (const name of ["skein", node.nodeId, "swarm-manager"]) {
@@ -93,7 +93,7 @@ describe("a node certificate", () => {
     expect(getValidity(leaf)).toEqual({ notBefore: now - 3_600_000, notAfter: now + 90 * 24 * 3_600_000 });
   });
 
-  test("matches the requesting key and does not verify under another root CA", () => {
+  test("matches the requester's key, and fails verification against another root CA", () => {
     const parsed = new X509Certificate(leaf);
     expect(parsed.publicKey.export({ type: "spki", format: "pem" })).toBe(
       createPublicKey(key).export({ type: "spki", format: "pem" }),
@@ -105,12 +105,12 @@ describe("a node certificate", () => {
 });
 
 describe("a certificate signing request", () => {
-  test("created by Skein is accepted by openssl", () => {
+  test("is accepted by openssl when Skein created it", () => {
     const request = createRequest(key);
     expect(openssl("req", "-in", file("ours.csr", request), "-verify", "-noout", "-text")).toContain("prime256v1");
   });
 
-  test("created by openssl is parsed, including extensions", () => {
+  test("is parsed, including its extensions, when openssl created it", () => {
     const keyPath = file("key.pem", key);
     const request = openssl("req", "-new", "-key", keyPath, "-subj", "/CN=x", "-addext", "subjectAltName=DNS:evil");
     expect(readRequestKey(request).equals(getPublicKey(key))).toBe(true);
@@ -137,7 +137,7 @@ describe("a certificate signing request", () => {
       "P-256",
     ],
     ["another's signature", () => createForgedRequest(), "its signature is invalid"],
-  ])("with %s is rejected", (_, request, reason) => {
+  ])("is rejected when it is invalid: %s", (_, request, reason) => {
     expect(() => readRequestKey(request())).toThrow(reason);
   });
 });

@@ -58,7 +58,7 @@ test.each([
   ["the root itself", () => present(current.certificate, current.key), "it is not a node certificate"],
   ["nothing", () => present("x"), "it is not a node certificate"],
   ["noise", () => present("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"), "cannot be read"],
-])("rejects %s", (_, attempt, reason) => {
+])("rejects an invalid certificate: %s", (_, attempt, reason) => {
   expect(attempt).toThrow(reason);
 });
 
@@ -83,7 +83,7 @@ test("accepts only the node's two most recent certificates", () => {
   expect(() => last.requireLatest(undefined)).not.toThrow();
 });
 
-test("accepts a newer, unrecorded certificate from an older leader, unless a previous root CA signed the certificate", () => {
+test("accepts an unrecorded, newer certificate issued by an older-version leader, unless a previous root CA signed it", () => {
   const later = now - 100 * dayMs;
   expect(() => present(createExpiredCertificate(current, later)).requireLatest(record(["other"]))).not.toThrow();
   expect(() => present(createExpiredCertificate(previous, later)).requireLatest(record(["other"]))).toThrow(

@@ -63,7 +63,7 @@ test("a server certificate is valid for its names and addresses but not as a nod
   expect(() => verify(leaf, "", first, "-purpose", "sslclient")).toThrow("unsuitable certificate purpose");
 });
 
-test("clients that trust a previous root CA accept current certificates through the chain", async () => {
+test("clients that trust a previous root CA accept current certificates through the certificate chain", async () => {
   const formerRoots = [
     { certificate: first.certificate, successor: successor(first, second) },
     { certificate: second.certificate, successor: successor(second, third) },
@@ -73,7 +73,7 @@ test("clients that trust a previous root CA accept current certificates through 
   expect(() => verify(leaf, "", first)).toThrow("unable to get local issuer");
 });
 
-test("signs with the next root CA during a rotation, and clients of the current root accept the result", async () => {
+test("signs with the next root CA during a rotation, and clients that trust the current root CA accept the certificate", async () => {
   const cluster = getCluster({ nextRoot: { ...second, crossSigned: successor(first, second) } });
   const leaf = await createSigner(cluster, options).sign({ ...node, request, validity });
   expect(new X509Certificate(leaf).verify(new X509Certificate(second.certificate).publicKey)).toBe(true);

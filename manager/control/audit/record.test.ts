@@ -89,7 +89,7 @@ test('records a command under the name of its effect, such as "service start" or
   ]);
 });
 
-test("records an encryption change by name, even though the setting is stored in labels", () => {
+test("records which encryption setting changed, even though the setting is stored in labels", () => {
   const harness = new TestLeader();
   for (const Labels of [{ "skein.encryption-port": "5000" }, { "skein.encrypt": "false", team: "a" }, { team: "b" }]) {
     const cluster = harness.state.cluster();
@@ -127,7 +127,7 @@ describe("events", () => {
       .map(({ Type, Action, Actor }) => `${Type} ${Action} ${Actor.Attributes["name"]} by ${Actor.Attributes["by"]}`);
   };
 
-  test("include the author's name, also for removals", () => {
+  test("include the author's name, even for removals", () => {
     const harness = new TestLeader();
     expect(eventsOf(harness, create)).toEqual(["service create shop_web by alice"]);
     expect(eventsOf(harness, update(harness, ["image=web:2"], { by: "bob" }))).toEqual([

@@ -67,7 +67,7 @@ test("limits the number of stored keys", () => {
   expect(keys()).toHaveLength(limits.unlockKeysMax);
 });
 
-test("does not allow autolock together with managers that do not support it", () => {
+test("does not allow autolock in a cluster with managers that do not support autolock", () => {
   const older = "runs a version of Skein without autolock";
   harness.mustRun(joinCommand("m2", "manager"));
   expect(() => harness.mustRun(update(true, "a"))).toThrow(`node m2 ${older}`);

@@ -97,13 +97,16 @@ test.each([
   ["true", "ipvlan", true],
   ["true", "bridge", false],
   ["false", "macvlan", false],
-])("with skein.encrypt=%s, warns that a new %s network is unencrypted: %s", (value, Driver, isWarned) => {
-  const harness = swarm().set({ "skein.encrypt": value });
-  const [result] = harness.turn([{ kind: "createNetwork", spec: { ...networkSpec("lan", []), Driver } }]).results;
-  expect(result).toMatchObject({ warnings: isWarned ? [expect.stringContaining("is unencrypted")] : [] });
-});
+])(
+  "warns when an encrypted swarm cannot encrypt a new network (skein.encrypt=%s, driver %s, warns: %s)",
+  (value, Driver, isWarned) => {
+    const harness = swarm().set({ "skein.encrypt": value });
+    const [result] = harness.turn([{ kind: "createNetwork", spec: { ...networkSpec("lan", []), Driver } }]).results;
+    expect(result).toMatchObject({ warnings: isWarned ? [expect.stringContaining("is unencrypted")] : [] });
+  },
+);
 
-test("changes the secret only when the key generation changes", () => {
+test("changes the encryption secret only when the key generation number changes", () => {
   const harness = swarm().set({ "skein.encrypt": "true" });
   const secret = harness.encryption?.secret;
   expect(harness.set({ "skein.encryption-port": "5000" }).encryption).toMatchObject({ secret, port: 5000 });
@@ -115,7 +118,7 @@ test.each([
   ["skein.encryption-port", "4789"],
   ["skein.encryption-port", "65536"],
   ["skein.encryption-generation", "-1"],
-])("rejects %s=%s", (name, value) => {
+])("rejects the invalid label %s=%s", (name, value) => {
   const harness = swarm();
   expect(() => harness.set({ [name]: value })).toThrow(`Labels.${name}: "${value}" is n`);
   expect(harness.state.cluster()?.spec.Labels).toEqual({});
@@ -127,7 +130,7 @@ test("rejects conflicts between the WireGuard port and a published port", () => 
 });
 
 test.each(["ingress", "host"] as const)(
-  "never assigns the WireGuard port as a dynamic port in mode %s",
+  "never assigns the WireGuard port as a dynamic published port in %s mode",
   (PublishMode) => {
     const harness = swarm()
       .set({ "skein.encrypt": "true", "skein.encryption-port": "30000" })
@@ -136,7 +139,7 @@ test.each(["ingress", "host"] as const)(
   },
 );
 
-test("does not allow encrypted networks together with older managers", () => {
+test("does not allow encrypted networks in a cluster with managers that run an older version", () => {
   const rejection = /node [mw]2 cannot: .* upgrade the node/;
   expect(() => swarm().node("m2").network("secret")).toThrow(rejection);
   const harness = swarm().node("w2");
@@ -148,7 +151,7 @@ test("does not allow encrypted networks together with older managers", () => {
 });
 
 test.each([incapableNode, undefined])(
-  "does not allow an encrypted routing mesh together with a node that reports %o",
+  "does not allow an encrypted routing mesh in a cluster with a node that lacks encryption support (node reports %o)",
   (reported) => {
     expect(() => swarm().node("w1", reported).set({ "skein.encrypt": "true" })).toThrow("node w1 lacks it");
     expect(() => swarm().set({ "skein.encrypt": "true" }).node("w1", reported)).toThrow("node w1 lacks it");
@@ -180,7 +183,7 @@ function follow(harness: Swarm) {
   return { told: assigned, urgent, self };
 }
 
-test("distributes a new WireGuard key immediately, including the public address of a node behind NAT", () => {
+test("immediately distributes a node's new WireGuard key, along with its public address if the node is behind NAT", () => {
   const harness = swarm().node("w1", { ...capableNode, publicKey: getKey(1) }, "192.168.7.7");
   const { told: assigned, urgent } = follow(harness);
   expect(assigned("m1", "peer/w1")).toHaveProperty("wireguard", { publicKey: getKey(1), generation: 0 });
@@ -200,7 +203,7 @@ test("does not assign the ports of an encrypted routing mesh to a node that was 
   expect(assigned("w1", "port/tcp/8080")).toBeUndefined();
 });
 
-test("validates the key that a node reports", () => {
+test("validates the WireGuard public key that a node reports", () => {
   const parsed = (encryption?: unknown) => parseDescription(Buffer.from(JSON.stringify({ encryption }))).encryption;
   expect([parsed(), parsed(capableNode)]).toEqual([undefined, capableNode]);
   expect(() => parsed({ publicKey: `${getKey(1)}\n[Peer]` })).toThrow("32 bytes in base64");

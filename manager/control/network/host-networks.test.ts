@@ -5,7 +5,7 @@ import type { Command } from "../../../model/cluster/command.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec } from "../../plan/scenario/spec.ts";
 
-test("chooses default networks and a routing mesh range that avoid the first node's host network", () => {
+test("chooses subnets for the default networks and the routing mesh that do not overlap the first node's host network", () => {
   const foundOn = (...networks: string[]) => {
     const { state } = new TestLeader({ networks });
     const [ingress] = [...state.networks()].filter(({ kind }) => kind === "ingress");

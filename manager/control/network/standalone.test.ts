@@ -45,7 +45,7 @@ test("rejects the second of two containers that start concurrently with the same
   expect([first.ports(), second.ports()]).toEqual([[], [8080]]);
 });
 
-test("publishes the first free port of a range, and keeps that port when the report is repeated", () => {
+test("publishes the first free port of a range, and keeps that port when the node reports the container again", () => {
   const { create } = cluster();
   const [fixed, ranged] = [create({ bindings: [http] }), create({ bindings: [{ ...http, LastPublishedPort: 8090 }] })];
   fixed.report({ isStopped: false });
@@ -81,7 +81,7 @@ test("keeps addresses for all running containers but only for a limited number o
   expect(running.task()).toBeDefined();
 });
 
-test("after a node is upgraded, publishes the ports of a container created by an older version only while the container runs", () => {
+test("publishes the ports of a container from before a node upgrade only while that container is running", () => {
   const { create, network } = cluster();
   const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
   expect(container.ports()).toEqual([8080]);

@@ -53,7 +53,7 @@ test("allocates non-overlapping IPv6 unique local subnets", () => {
   expect(() => create(harness, [{ Subnet: first ?? "" }])).toThrow("overlaps");
 });
 
-test("accepts a spec with only an IPv6 subnet and lists it after the IPv4 subnet", () => {
+test("accepts a spec with only an IPv6 subnet, and lists that subnet after the allocated IPv4 subnet", () => {
   expect(convertNetwork(create(upgraded(), [{ Subnet: "FD00:0::/64", IPRange: "fd00::1:0/112" }]))).toMatchObject({
     EnableIPv6: true,
     IPAM: {
@@ -84,7 +84,7 @@ test.each<[string, Configs, Partial<NetworkSpec>?]>([
   ["is not inside", [{ Subnet: "fd00::/64", IPRange: "fd01::/80" }]],
   ["at least 1280", [], { EnableIPv6: true, Options: { "com.docker.network.driver.mtu": "1279" } }],
   ["not supported on the ingress network", [], { EnableIPv6: true, Ingress: true, Attachable: false }],
-])("rejects %s", (text, configs, more = {}) => {
+])("rejects invalid subnet settings with the error: %s", (text, configs, more = {}) => {
   expect(() => create(upgraded(), configs, more)).toThrow(text);
 });
 
@@ -117,7 +117,7 @@ test.each([
   ["network=net skein.publish-ipv6=relay", "relay"],
   ["network=inner", undefined],
   ["network=net,bridge", undefined],
-])("decides whether a service with %s has its ports published over IPv6: %s", (args, variant) => {
+])("decides whether a service's ports are published over IPv6 (service %s, result %s)", (args, variant) => {
   const harness = upgraded();
   create(harness, [], { EnableIPv6: true });
   create(harness, [], { Name: "inner", EnableIPv6: true, Internal: true });
@@ -129,14 +129,14 @@ test.each([
 test.each([
   ["fd00::/64", ["m1"]],
   ["10.2.0.0/24", ["m1", "w2"]],
-])("with a second subnet %s, schedules tasks only on nodes that support it", (Subnet, nodes) => {
+])("schedules tasks only on nodes that support the network's second subnet (%s)", (Subnet, nodes) => {
   const harness = withNode(withNode(upgraded(), "w1"), "w2", { hasIpv6: false });
   create(harness, [{ Subnet: "10.1.0.0/24" }, { Subnet }]);
   submit(harness, { kind: "createService", spec: serviceSpec("web", ["network=net", "replicas=6"]) });
   expect(new Set([...harness.state.tasks()].map(({ nodeId }) => nodeId))).toEqual(new Set(nodes));
 });
 
-test("does not allow dual-stack networks together with managers that run an older version", () => {
+test("does not allow dual-stack networks in a cluster with managers that run an older version", () => {
   expect(() => create(withNode(upgraded(), "m2"), [], { EnableIPv6: true })).toThrow("upgrade node m2");
   const harness = withNode(upgraded(), "w1");
   create(harness, [], { EnableIPv6: true });
@@ -150,16 +150,19 @@ test.each([
   ["fd99::1", 1_349, [expect.stringContaining("need 1350")]],
   ["fd99::1", 1_350, []],
   ["10.99.0.1", 1_280, []],
-])("reports why a node at %s with path MTU %d cannot run dual-stack networks", (dataPathAddress, pathMtu, lacks) => {
-  const harness = upgraded();
-  const Networks = [{ Target: create(harness, [], { EnableIPv6: true }).id }];
-  const needs = getNetworkRequirements({ ...serviceSpec("web", []).TaskTemplate, Networks }, harness.state);
-  const node = assertPresent(harness.state.get("node", "m1"), "the node");
-  const description = { ...assertPresent(node.description, "a description"), pathMtu };
-  expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
-});
+])(
+  "checks whether a node's path MTU is large enough for dual-stack networks (address %s, MTU %d)",
+  (dataPathAddress, pathMtu, lacks) => {
+    const harness = upgraded();
+    const Networks = [{ Target: create(harness, [], { EnableIPv6: true }).id }];
+    const needs = getNetworkRequirements({ ...serviceSpec("web", []).TaskTemplate, Networks }, harness.state);
+    const node = assertPresent(harness.state.get("node", "m1"), "the node");
+    const description = { ...assertPresent(node.description, "a description"), pathMtu };
+    expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
+  },
+);
 
-test("when a removed network still has tasks, reuses its subnets on request but never automatically", () => {
+test("reuses the subnets of a removed network that still has tasks only when they are explicitly requested", () => {
   const harness = upgraded();
   const Config = [{ Subnet: "10.0.1.0/24" }, { Subnet: "10.84.2.0/24" }, { Subnet: "fd00:84::/64" }];
   const removed = create(harness, Config);

@@ -61,7 +61,7 @@ describe("creating an object that a concurrent deploy has already created", () =
   test.each([
     ["in the same planning cycle", true],
     ["in an earlier planning cycle", false],
-  ])("replaces the spec of a service that differs and was created %s", (_, isSameTurn) => {
+  ])("replaces the existing service's spec when the specs differ (service created %s)", (_, isSameTurn) => {
     const harness = new TestLeader();
     const other = creations(["image=web:2", "replicas=3"]);
     const turns = isSameTurn ? [[...creations(), ...other]] : [creations(), other];

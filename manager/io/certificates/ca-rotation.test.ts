@@ -107,7 +107,7 @@ test("removes the previous root CA once all nodes have certificates from the new
   expect(rotation.step(m1)).toBeUndefined();
 });
 
-test("does not wait for a down node, and marks that node as rotated at the end", () => {
+test("does not wait for a down node, and marks that node as rotated when the rotation finishes", () => {
   const rotation = new TestRotation();
   rotation.to("second");
   rotation.certify(m1);
@@ -131,7 +131,7 @@ test("waits for a manager whose Docker Engine is down, because the manager still
   expect(rotation.step()).toEqual({ kind: "finish" });
 });
 
-test("rejects a CA rotation and names the connected nodes that run an older version", () => {
+test("rejects a CA rotation while connected nodes run an older version, and lists those nodes", () => {
   const rotation = new TestRotation();
   rotation.report(w1, { followsRoot: false });
   expect(rotation.to("second")).toMatchObject({
@@ -145,7 +145,7 @@ test("rejects a CA rotation and names the connected nodes that run an older vers
   expect(rotation.to("second")).toBeUndefined();
 });
 
-test("does not finish a rotation that a newer rotation replaced, and rejects a root CA cross-signed by a previous root CA", () => {
+test("does not finish a superseded rotation, and rejects a new root CA that a previous root CA cross-signed", () => {
   const rotation = new TestRotation();
   const first = rotation.cluster.rootCa.certificate;
   rotation.to("second");

@@ -43,7 +43,7 @@ const groupsOf = (stream: AssignmentStream, wanted: DesiredAssignments) =>
 const keysIn = (groups: ReturnType<typeof groupsOf>) =>
   groups.map(({ put, drop }) => ({ put: put?.map(({ key }) => key), drop }));
 
-test("encodes shared items and their deltas once for all workers", () => {
+test("encodes shared assignments and their deltas once for all workers", () => {
   const part = new SharedPart();
   for (const id of ["a", "b", "c"]) part.put(peer(id));
   const [one, other] = [new AssignmentStream(), new AssignmentStream()];
@@ -64,7 +64,7 @@ test("encodes shared items and their deltas once for all workers", () => {
   expect(one.next(sharing(part))).toEqual([]);
 });
 
-test("prefers a node-specific item over a shared item with the same key", () => {
+test("prefers a node-specific assignment to a shared assignment with the same key", () => {
   const part = new SharedPart();
   part.put(peer("a"));
   const own = peer("a", "10.0.0.9");
@@ -108,7 +108,7 @@ test("sends a reconnecting worker only the assignment buckets that differ, even 
   expect(keysIn(groupsOf(stream, sharing(after)))).toEqual([{ put: ["peer/1c"], drop: [] }]);
 });
 
-test("ignores the worker's initial digests on a later full resync", () => {
+test("ignores the digests that a worker sent on connecting when a later full resync is needed", () => {
   const part = new SharedPart();
   part.put(peer("a"));
   const stream = new AssignmentStream(digestSharedBuckets(new Map([["peer/a", peer("a")]])));
@@ -118,7 +118,7 @@ test("ignores the worker's initial digests on a later full resync", () => {
   expect([all?.complete, all?.kept, all?.shared.length]).toEqual([true, [], 2]);
 });
 
-test("sends a full set to a worker that is too far behind", () => {
+test("sends the full set of assignments to a worker that is too far behind", () => {
   const part = new SharedPart();
   const stream = new AssignmentStream();
   stream.next(sharing(part));
@@ -137,7 +137,7 @@ test("splits a large assignment set into several messages and sets `last` only o
   ]);
 });
 
-test("counts shared items towards the message limit", () => {
+test("counts shared assignments towards the per-message limit", () => {
   const part = new SharedPart();
   for (let at = 0; at <= limits.assignmentsPerMessageMax; at += 1) part.put(peer(String(at)));
   const parts = new AssignmentStream().next(sharing(part, peer("own")));
@@ -147,7 +147,7 @@ test("counts shared items towards the message limit", () => {
   ]);
 });
 
-test("splits large items into messages by size", () => {
+test("splits large assignments across several messages based on their size", () => {
   const secret = (id: string): AssignmentItem => ({ kind: "secret", id, name: id, data: "x".repeat(3_000_000) });
   expect(shown(new AssignmentStream(), setOf(secret("a"), secret("b"))).map(({ put }) => put)).toEqual([
     ["secret/a"],

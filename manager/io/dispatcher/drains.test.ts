@@ -83,7 +83,7 @@ function createCluster(webOptions = "") {
   return { ...nodes, run, send, changeLeader, countDraining };
 }
 
-test("keeps a stopping task draining until its client's node has removed it from the load balancer", async () => {
+test("keeps draining a stopping task until the node that runs its client has removed the task from the load balancer", async () => {
   const { run, send, countDraining, w2, w3 } = createCluster();
   run("scale web 2");
   await vi.advanceTimersByTimeAsync(1_000); // The drain request reaches the node before its new assignments do.
@@ -105,7 +105,7 @@ test("waits for every node when the service publishes a port on the routing mesh
   expect(countDraining()).toBe(0);
 });
 
-test("ends the drain with a timeout when a client's node is unreachable", async () => {
+test("times out the drain when a node that runs a client is unreachable", async () => {
   const { run, send, countDraining, w2 } = createCluster();
   w2.isConnected = false;
   run("scale web 2");
@@ -133,7 +133,7 @@ test("does not wait for a node that is down", async () => {
   expect(countDraining()).toBe(0);
 });
 
-test("resumes a drain after a leader change, and ends the drain when the client's node reconnects", async () => {
+test("resumes a drain after a leader change, and ends the drain when the node that runs the client reconnects", async () => {
   const { run, send, changeLeader, countDraining, w2 } = createCluster();
   w2.isConnected = false;
   run("scale web 1");

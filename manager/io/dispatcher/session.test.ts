@@ -32,7 +32,7 @@ const quiet: SessionPort = {
   managers: () => [],
 };
 
-test("marks a node as down with its reported reason when it cannot run tasks", () => {
+test("marks a node as down when it cannot run tasks, and records the reason that the node reported", () => {
   const seen: Observation[] = [];
   const line = new FakeStream();
   const port = {

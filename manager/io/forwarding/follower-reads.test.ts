@@ -68,7 +68,7 @@ test("forwards reads to the leader immediately for as long as the follower is la
   expect(await again).toBeDefined();
 });
 
-test("lets the leader report the previous spec of a service whose last update changed nothing", async () => {
+test("leaves it to the leader to report a service's previous spec when the last update was a no-op", async () => {
   const { reads, questions, asked: requested } = follower();
   const read = reads.rows(signal);
   await requested(1);

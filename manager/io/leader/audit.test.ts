@@ -53,7 +53,7 @@ const createSecret = (name: string, by: string): Command => ({
 });
 const remove = (id: string, by: string): Command => ({ kind: "removeSecret", id: asId(id), by });
 
-test("records a rejected change with its reason, and still returns the error", () => {
+test("records a rejected change and the reason for the rejection, and still returns the error", () => {
   const cycles = new TestLeader();
   const spec = serviceSpec("web", ["constraint=nonsense"]);
   expect(cycles.run({ kind: "createService", spec, by: "alice", askedFrom: "10.0.0.7" })).toEqual(["UNKNOWN"]);
@@ -107,7 +107,7 @@ test("does not evict other users' entries when one user floods the log with reje
   expect(of("mallory").at(-1)).toBe(`secret rm 3-${size - 1}`);
 });
 
-test("keeps the latest 1,000 audit entries, plus all entries of the current cycle so that events can name their authors", () => {
+test("keeps the latest 1,000 audit entries, and all entries of the current planning cycle so that events can include their authors", () => {
   const cycles = new TestLeader();
   const size = limits.auditedChangesMax;
   const create = (name: string, count: number) =>

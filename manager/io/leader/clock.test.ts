@@ -43,7 +43,7 @@ test("starts from the previous leader's time", () => {
   expect(behind).toEqual([60_000]);
 });
 
-test("resets to the wall clock when it is ahead by more than a day", () => {
+test("resets to the wall clock when the leader's clock is more than a day ahead", () => {
   const time = new LeaderClock(clock, wall + 25 * hour, (ms) => behind.push(ms));
   expect(time.now()).toBe(wall);
   expect(behind).toEqual([25 * hour]);

@@ -158,7 +158,7 @@ test("deletes a long task history over several planning cycles", () => {
   expect(leader.state.index - index).toBe(3);
 });
 
-test("when an older version accepted a spec that exceeds the entry size limit, quarantines only that service", () => {
+test("quarantines only the affected service when an older version accepted a spec that exceeds the entry size limit", () => {
   const leader = new Leader(1);
   leader.create(serviceSpec("old", ["replicas=0"]));
   const service = assertPresent(leader.state.serviceByName("old"), "the service");
@@ -188,7 +188,7 @@ test("rejects a command that makes planning fail, and still commits the rest of 
   expect(turn).toMatchObject({ outcomes: [{ kind: "refused" }], entry: { changes: [{ id: network.id }] } });
 });
 
-test("runs the planner at most twice per cycle when each queued command fills an entry", () => {
+test("runs the planner at most twice per cycle when each queued command fills a Raft entry", () => {
   const { state, mint } = new TestLeader();
   const Data = "A".repeat(1_300_000);
   const inputs = Array.from(
@@ -209,7 +209,7 @@ test("runs the planner at most twice per cycle when each queued command fills an
   expect({ plans, taken: turn.outcomes.length }).toEqual({ plans: 2, taken: 1 });
 });
 
-test("rejects a service, and names the port range, when its tasks need more host ports than the node has", () => {
+test("rejects a service whose tasks need more host ports than the node has, and reports the port range", () => {
   const leader = new Leader(0);
   const Ports = Array.from(
     { length: 1_000 },

@@ -43,7 +43,7 @@ describe("without a quorum", () => {
     expect([...(await namesAt(first))].sort()).toEqual(["later", "web"]);
   });
 
-  test("still reports the manager role and explains the loss of quorum, also after a restart", async () => {
+  test("still reports the manager role and explains the loss of quorum, even after a restart", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
@@ -64,7 +64,7 @@ describe("without a quorum", () => {
   });
 });
 
-describe("the skein command", () => {
+describe("the `skein` CLI", () => {
   const create = ["service", "create", "--no-resolve-image", "--name", "web", "--update-monitor", "1s", "busybox"];
   const runOn = ({ socket }: TestNode, args: readonly string[]) =>
     skein(args, { host: `unix://${socket}`, now: () => performance.now() });

@@ -4,7 +4,7 @@ import { Leases } from "./leases.ts";
 
 const [a, b] = [asId<"node">("a"), asId<"node">("b")];
 
-test("expires a lease once at its deadline, and extends the deadline on renewal", () => {
+test("expires a lease exactly once when its deadline passes, and extends the deadline on renewal", () => {
   const leases = new Leases();
   expect(leases.next).toBe(Number.POSITIVE_INFINITY);
   leases.renew(a, 100);
@@ -52,7 +52,7 @@ function timeoutAfter(delaysMs: readonly number[]): number {
   return waitMs;
 }
 
-test("expires a node with punctual heartbeats after three missed periods", () => {
+test("expires a node's lease after three missed heartbeats if its earlier heartbeats were on time", () => {
   expect(timeoutAfter([])).toBe(3_000);
   expect(timeoutAfter([0, 30, 400, 0, 300])).toBe(3_000);
 });

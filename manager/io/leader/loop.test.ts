@@ -155,7 +155,7 @@ test("suggests `docker swarm unlock` when a manager misses heartbeats and autolo
   expect(logged).toEqual([`heartbeat failure${hint}`, "heartbeat failure"]);
 });
 
-test("skips unreadable rows after an election, and logs that once", async () => {
+test("skips unreadable rows after an election, and logs the problem once", async () => {
   await loop.submit(getJoin("w1"), signal);
   loop.stop();
   await run;
@@ -294,7 +294,7 @@ describe("a new leader", () => {
       expect(await states(5_800)).toEqual({ m1: "ready", w1: "unknown", w2: "unknown" });
     });
 
-    test("does not expire a reconnected node while other nodes are still reconnecting", async () => {
+    test("does not time out a reconnected node while other nodes are still reconnecting", async () => {
       await succeed({});
       await states(200);
       await seen("w1");
@@ -316,7 +316,7 @@ describe("a new leader", () => {
 });
 
 describe("heartbeats", () => {
-  test("use the period from the spec, and a longer period with more than 1,000 nodes", async () => {
+  test("use the period from the swarm spec, and a longer period when there are more than 1,000 nodes", async () => {
     expect(loop.heartbeatMs).toBe(times.heartbeatMs);
     const names = Array.from({ length: 1_499 }, (_, at) => `w${at}`);
     await Promise.all(names.map((name) => loop.submit(getJoin(name), signal)));

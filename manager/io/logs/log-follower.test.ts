@@ -83,7 +83,7 @@ function setUp(more: Partial<LogsRequest> = {}) {
   };
 }
 
-test("resumes between lines with the same timestamp, and delivers a delayed line from the other output stream", async () => {
+test("resumes correctly between two lines with the same timestamp, and delivers a delayed line from the other output stream", async () => {
   const { write, reconnect, requests, received } = setUp();
   write(90, "a");
   write(95.5, "bc");
@@ -102,7 +102,7 @@ test("ignores `tail` for a task that is created after the client started followi
   expect(requests.map(({ tail }) => tail)).toEqual(["0", "all"]);
 });
 
-test("keeps `tail` on a retry if it still covers every line written since the client started following", async () => {
+test("keeps the `tail` option on a retry if it still covers every line written since the client started following", async () => {
   const { write, reconnect, requests, received } = setUp();
   reconnect();
   write(99, "before");
@@ -121,7 +121,7 @@ test("requests the log again when the stream ends while the task runs, as on an 
   expect(await received()).toEqual(["a", "b"]);
 });
 
-test("ends a task's stream only after the last lines of the terminated task", async () => {
+test("closes a terminated task's log stream only after its last lines are delivered", async () => {
   const { write, source, sources, commit, received } = setUp({ target: { kind: "task", id: asId("t1") } });
   source().onEnd({ kind: "complete" });
   commit(taskIn("failed"));
@@ -143,7 +143,7 @@ test("warns once about an unreadable log, and stops retrying after the task has 
   expect(await received()).toEqual(["failed to read the log of task t1: no reader", "finished"]);
 });
 
-test("does not warn about a node that reconnects at once", async () => {
+test("does not warn about a node that reconnects immediately", async () => {
   const { node, reconnect, received } = setUp();
   node.session = undefined;
   vi.advanceTimersByTime(followTickMs);

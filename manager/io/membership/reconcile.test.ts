@@ -70,7 +70,7 @@ describe("nextMembershipAction", () => {
     expect(nextAction({ raftId: 9, nodes, members: joined })).toEqual({ kind: "takeOver", manager: own, lost: ["n2"] });
   });
 
-  test("removes a Raft member without a node object after the member's join times out", () => {
+  test("removes a Raft member that has no node object once the member's join has timed out", () => {
     const expired = { nodes: settled, members: members(1, 2, 9) };
     const unknown = new UnknownMembers();
     const next = (now: number, ...joining: number[]) =>

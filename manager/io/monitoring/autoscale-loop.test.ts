@@ -42,7 +42,7 @@ function world(): {
   };
 }
 
-test("scales a service by its tasks' CPU usage between two measurements", async () => {
+test("scales a service based on its tasks' CPU usage between two measurements", async () => {
   const { measure, replicas, logged } = world();
   await measure(2);
   expect(replicas()).toBe(1); // One measurement is not enough to compute the CPU usage.

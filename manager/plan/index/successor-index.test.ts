@@ -44,7 +44,7 @@ function counted(...rows: readonly Task[]) {
   return { clusterIndex, w1: of("w1"), w2: of("w2") };
 }
 
-test("while a successor has no node, counts the old task towards limits but not towards node ranking", () => {
+test("counts the old task towards limits, but not towards node ranking, while its successor is unscheduled", () => {
   const { clusterIndex, w1 } = counted(old, next);
   expect(w1).toEqual({ cpus: 2, wanted: 0, live: 1, staying: 0 });
   expect(clusterIndex.predecessorOf(next)).toBe(old);
@@ -54,7 +54,7 @@ test.each([
   ["smaller", 1, 2],
   ["larger", 3, 3],
 ])(
-  "counts a task and its successor on the same node as one task with the larger reservation: %s",
+  "counts a task and its successor on the same node as one task, using the larger of their reservations (%s)",
   (_, cpus, together) => {
     const colocated = successor("next", { state: "assigned", node: "w1", spec: reserving(cpus) });
     const once = { cpus: together, wanted: 1, live: 1, staying: 1 };
@@ -69,7 +69,7 @@ test("counts a task and its successor separately when they are on different node
   expect(w2).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
 });
 
-test("stops pairing a task with its successor once one of them has terminated, started or been deleted", () => {
+test("stops pairing a task with its successor once either task has terminated, started or been deleted", () => {
   const colocated = successor("next", { state: "ready", node: "w1", spec: reserving(3) });
   const ended: Task = { ...old, status: { ...old.status, state: "shutdown" } };
   expect(counted(old, colocated, ended).w1).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });

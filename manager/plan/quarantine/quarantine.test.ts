@@ -41,7 +41,7 @@ test("retries a modified row immediately, but not in the cycle in which it faile
   expect([quarantine.retry(changes, 0), sees()]).toEqual([true, true]);
 });
 
-test("exposes only a quarantined service's held resources to the planner, and ignores writes to that service", () => {
+test("hides a quarantined service from the planner except for the resources that it holds, and ignores writes to that service", () => {
   const { state, service, aside: quarantine, culprit: faultyRow } = setUp();
   quarantine.add([faultyRow("odd")], state, 0);
   const draft = createDraft(state);

@@ -45,7 +45,7 @@ test.each([
   expect(replicasAfter(options, [load])).toEqual([replicas]);
 });
 
-test("scales down only after five minutes, to the highest replica count needed during those minutes", () => {
+test("scales down only after five minutes, and only to the highest replica count needed during that time", () => {
   const options = "replicas=8 skein.autoscale=2..10";
   expect(replicasAfter(options, times(7, each(0.1)))).toEqual([8, 8, 8, 8, 8, 2, 2]);
   const rush = [...times(3, each(0.1)), each(0.4), ...times(5, each(0.1))];
@@ -60,7 +60,7 @@ test("handles a month of measurements every ten seconds without scaling down", (
   expect(measurements.every((rescale) => rescale === undefined)).toBe(true);
 });
 
-test("does not scale because of tasks that are not running yet or do not respond", () => {
+test("does not scale in response to tasks that are still starting or are unresponsive", () => {
   const starting = () => ({ running: 2, sampled: 2, cores: [0.9] });
   expect(replicasAfter("replicas=2 skein.autoscale=1..10", [starting])).toEqual([2]);
   const idle = () => ({ running: 2, sampled: 2, cores: [0.1] });

@@ -14,11 +14,14 @@ function restartedWith(fields: Partial<Task>): ScenarioRunner {
   return script;
 }
 
-test.each([1_023, 1_024, 1_025, 1e9])("restarts without delay after %i failures when the delay is 0", (attempt) => {
-  const script = restartedWith({ restart: { attempt, error: "exit 1" } });
-  for (const line of ["leader", "work", "report web.1b=failed:1"]) script.run(line);
-  expect(script.print.task("web.1c")).toMatchObject({ desiredState: "running", startAfter: script.world.now });
-});
+test.each([1_023, 1_024, 1_025, 1e9])(
+  "restarts a task immediately when the restart delay is 0, even after %i failures",
+  (attempt) => {
+    const script = restartedWith({ restart: { attempt, error: "exit 1" } });
+    for (const line of ["leader", "work", "report web.1b=failed:1"]) script.run(line);
+    expect(script.print.task("web.1c")).toMatchObject({ desiredState: "running", startAfter: script.world.now });
+  },
+);
 
 test("starts a task even if an older version stored NaN as the task's start time", () => {
   const script = restartedWith({ desiredState: "ready", startAfter: Number.NaN });

@@ -21,7 +21,7 @@ const step = fc.oneof(
 );
 
 test.each(["skip", "queue", "replace"])(
-  "with overlap=%s, handles every due time exactly once across leader changes",
+  "handles every scheduled run time exactly once across leader changes (overlap=%s)",
   (overlap) => {
     fc.assert(
       fc.property(fc.array(step, { minLength: 5, maxLength: 40 }), (steps) => {

@@ -27,7 +27,7 @@ test.each(files)("%s", (file) => {
 });
 
 test.each(files)(
-  "%s: gives the same result when only changed slots are reconciled and each cycle is first planned and undone",
+  "gives the same result when only changed slots are reconciled and each cycle has a discarded trial run: %s",
   (file) => {
     const want = readFileSync(new URL(file, directory), "utf8");
     expect(replay(want, { wholeMax: 0 })).toBe(want);
@@ -35,7 +35,7 @@ test.each(files)(
   },
 );
 
-test.each(files)("%s: computes the same assignments incrementally as from scratch", (file) => {
+test.each(files)("computes the same assignments incrementally as from scratch: %s", (file) => {
   const script = new ScenarioRunner({});
   const { world } = script;
   const assigner = new Assigner(() => world.state);
@@ -60,7 +60,7 @@ const failures = files.filter((name) =>
   /no suitable node|no address left/.test(readFileSync(new URL(name, directory), "utf8")),
 );
 
-test.each(failures)("%s: does not depend on the wording of the scheduler's messages", (file) => {
+test.each(failures)("does not depend on the wording of the scheduler's messages: %s", (file) => {
   for (const filter of filters) {
     const { explain } = filter;
     vi.spyOn(filter, "explain").mockImplementation((nodes) => [...explain(nodes)].reverse().join(""));
@@ -71,7 +71,7 @@ test.each(failures)("%s: does not depend on the wording of the scheduler's messa
 });
 
 test.each(failures)(
-  "%s: works with pending tasks stored by older versions, where only the error message gives the reason",
+  "handles pending tasks from older versions, which store the reason only in the error message: %s",
   (file) => {
     const seen = new WeakMap<object, object>();
     const cover: RowMask = {
