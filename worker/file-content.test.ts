@@ -43,7 +43,7 @@ test.each([
   ['[{{env "ABSENT"}}]', "[]"],
   ['{{ secret "key" | printf "%q" }}', '"opensesame"'],
   ['\u00e9 {{env "CITY"}}', "\u00e9 Gen\u00e8ve"],
-])("expands %s to %s", (text, result) => {
+])("expands a template (%s becomes %s)", (text, result) => {
   expect(expanded(payload("config", "c9", text))).toBe(result);
 });
 
@@ -54,12 +54,12 @@ test("preserves binary data in a template", () => {
   expect([...result]).toEqual([0, 255, 128, 49, 192]);
 });
 
-test("leaves the content unchanged without templating", () => {
+test("leaves the content unchanged when templating is off", () => {
   const { template: _, ...plain } = payload("config", "c9", "{{.Task.ID}}");
   expect(expanded(plain)).toBe("{{.Task.ID}}");
 });
 
-test("treats a config that includes a secret as a secret", () => {
+test("treats a config as a secret when its template includes a secret", () => {
   const isSecret = (item: SecretOrConfigItem): boolean => renderContent(item, task, node, assignments).isSecret;
   expect(isSecret(payload("config", "c9", "plain"))).toBe(false);
   expect(isSecret(payload("config", "c9", '{{secret "key"}}'))).toBe(true);
@@ -71,7 +71,7 @@ test.each([
   ['{{config "key"}}', "template: config target key not found"],
   ['{{secret "late"}}', "secret late not found"],
   ["{{.Nothing}} hush", "expanding config c9 failed: template: can't evaluate field Nothing"],
-])("rejects %s without revealing the rest of the file's content in the error", (text, reason) => {
+])("rejects an invalid template without revealing the rest of the file in the error (%s)", (text, reason) => {
   const run = (): string => expanded(payload("config", "c9", text));
   expect(run).toThrow(reason);
   expect(run).not.toThrow("hush");

@@ -20,7 +20,7 @@ function searching(known: readonly string[], fraction = 0): LeaderSearch {
 }
 
 describe("dial order", () => {
-  test("connects to the managers at staggered times, starting with a random manager, while none responds", () => {
+  test("dials one manager after another at intervals while no manager responds, starting with a random manager", () => {
     for (const [fraction, order] of [
       [0, ["a", "b", "c"]],
       [0.5, ["b", "c", "a"]],
@@ -107,7 +107,7 @@ describe("dial order", () => {
     expect([2_100, 2_300, 2_500].map((now) => getDialedAddresses(leaderSearch, now))).toEqual([["b"], [], []]);
   });
 
-  test("when a follower redirects to the leader, tries that leader next, even if its address was not known before", () => {
+  test("tries the leader next when a follower redirects to it, even if the leader's address was unknown", () => {
     const leaderSearch = searching(["a", "b"]);
     getDialedAddresses(leaderSearch, 0);
     leaderSearch.hint("x");
@@ -273,7 +273,7 @@ describe("when the leader's host disappears", () => {
     },
   );
 
-  test("finds the only live manager among six dead managers within one round of dials", () => {
+  test("finds the only live manager within one round of connection attempts when six other managers are dead", () => {
     const names = ["d1", "d2", "d3", "d4", "d5", "d6"];
     const hosts: Record<string, Host> = { live: () => ({ afterMs: 20, says: "welcome" }) };
     expect(search(new LeaderSearch([...names, "live"], createFixedRandom(0)), hosts, 0)).toBe(6 * 200 + 20);

@@ -15,7 +15,7 @@ const summarize = (message: ReturnType<Outbox["next"]>): string | undefined =>
 
 const all = (): boolean => true;
 
-test("sends only a task's latest report, and only once", () => {
+test("sends only the latest report for each task, and sends it only once", () => {
   const outbox = new Outbox();
   outbox.add(report("a", "accepted"));
   outbox.add(report("b", "accepted"));

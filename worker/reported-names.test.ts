@@ -8,7 +8,7 @@ import { sampleContainer, sampleTask } from "./test/sample.ts";
 const task = sampleTask("t1", { attachments: [{ networkId: asId("n1"), address: "10.0.1.3/24", aliases: [] }] });
 const standalone: TaskItem = { ...task, spec: { ...task.spec, Runtime: "attachment" } };
 
-test("reports that the container has started, with its hostname, before its ports are open", () => {
+test("reports a container as started and includes its hostname, even before its ports are open", () => {
   const container = { hostname: "peer1", exposedPorts: [80] };
   expect(collectReports(task, container, { state: "starting" })).toMatchObject([
     { state: "starting", isStarted: true, hostname: "peer1" },
@@ -19,7 +19,7 @@ test("does not report the container as started until its health check has passed
   expect(collectReports(task, { health: "starting", exposedPorts: [80] }, { state: "starting" })).toEqual([]);
 });
 
-test("reports a running task's hostname once if the previous report came from an older Skein version and lacked the hostname", () => {
+test("reports a running task's hostname once when an older Skein version's report omitted it", () => {
   expect(collectReports(task, { hostname: "peer1" })).toMatchObject([{ state: "running", hostname: "peer1" }]);
 });
 
@@ -29,7 +29,7 @@ test("sends no hostname report when the hostname is unknown or is the short cont
   expect(collectReports(sampleTask("t1"), { hostname: "peer1" })).toEqual([]);
 });
 
-test("reports the new name of a renamed standalone container only once", () => {
+test("sends only one report when a standalone container is renamed", () => {
   const reports = collectReports(standalone, { name: "new", hostname: "ledger" }, { containerName: "old" });
   expect(reports).toMatchObject([{ state: "running", containerName: "new", hostname: "ledger" }]);
 });

@@ -318,7 +318,7 @@ describe("stopping", () => {
     ]);
   });
 
-  test("delays the stop signal, up to a timeout, while other nodes' load balancers still use the task", () => {
+  test("delays the stop signal until other nodes' load balancers stop using the task or a timeout expires", () => {
     const draining = { ...stopping, item: sampleTask("t1", { desiredState: "shutdown", isDraining: true }) };
     expect(timeline(draining, () => true)[0]).toBe(`+${drainWaitMs + times.drainMs} signal SIGTERM`);
     const released = { ...stopping, stop: { because: "wanted", since: now - 700 } } as const;
@@ -335,7 +335,7 @@ describe("stopping", () => {
     ]);
   });
 
-  test("reports once when the container is still running a minute after SIGKILL", () => {
+  test("sends a single report when the container is still running a minute after SIGKILL", () => {
     const lines = timeline(stopping, () => false);
     const killedAt = times.drainMs + times.stopGraceMs;
     const runningReports = lines.filter((line) => line.includes("running: "));
@@ -369,7 +369,7 @@ describe("stopping", () => {
     expect(timeline(starting, () => true)).toEqual(["+0 signal SIGTERM", "+0 shutdown: shutdown"]);
   });
 
-  test("delays the stop, up to a timeout, until the data plane has applied the change", () => {
+  test("delays the stop until the data plane has applied the change or a timeout expires", () => {
     const lines = timeline({ ...stopping, path: { ready: false, since: now } }, () => true);
     expect(lines[0]).toBe("+3500 signal SIGTERM");
   });
@@ -382,7 +382,7 @@ describe("stopping", () => {
     ]);
   });
 
-  test("stops a terminated task's container when a user restarts it", () => {
+  test("stops a terminated task's container again when a user restarts the container", () => {
     expect(timeline(context({ state: "failed", container: running }), () => true)).toEqual(["+0 signal SIGTERM"]);
   });
 
@@ -417,7 +417,7 @@ test("includes the container's details and host ports in reports", () => {
   expect(nextStep(context({ state: "running", container: exited(3) }), now)).toMatchObject({ report: { exitCode: 3 } });
 });
 
-test("reports a task as rejected for an error before its start, and as failed for a later error", () => {
+test("reports a task as rejected when an error occurs before it starts, and as failed when an error occurs later", () => {
   const failureState = (state: TaskState): string => failureReport(context({ state }), "no").state;
   expect([failureState("accepted"), failureState("preparing"), failureState("ready")]).toEqual([
     "rejected",

@@ -4,7 +4,7 @@ import { type AssignmentItem, getItemKey } from "../model/task/assignment.ts";
 import { findPublishedTasksWithoutOverlay } from "./task-endpoints.ts";
 import { taskWith } from "./test/sample.ts";
 
-test("selects only tasks without a network whose service publishes a port", () => {
+test("selects only tasks that have no network and belong to a service with a published port", () => {
   const [alone, silent, connected] = ["alone", "silent", "connected"].map((id) => ({
     ...taskWith(id, {}),
     attachments: [],

@@ -19,7 +19,7 @@ test.each([
   ["the same options in a different order", { o: "nfsvers=4,addr=192.0.2.7", device: ":/data", type: "nfs" }],
   ["explicit defaults and aliases", { ...nfs, o: "addr=192.0.2.7, vers=4,defaults", device: ":/data/" }],
   ["a driver without options", {}],
-])("matches: %s", (_, requested) => {
+])("accepts an existing volume whose options match (%s)", (_, requested) => {
   expect(matchesRequest(volume(nfs), volume(requested))).toBe(true);
 });
 
@@ -28,7 +28,7 @@ test.each([
   ["another directory", nfs, { ...nfs, device: ":/other" }],
   ["a read-only mount", nfs, { ...nfs, o: `${nfs.o},ro` }],
   ["a remote file system instead of a local directory", {}, nfs],
-])("does not match: %s", (_, has, requested) => {
+])("rejects an existing volume whose options differ (%s)", (_, has, requested) => {
   expect(matchesRequest(volume(has), volume(requested))).toBe(false);
 });
 
@@ -39,7 +39,7 @@ test("normalizes the units of a tmpfs size", () => {
   expect(matchesRequest(sized("1m"), sized("2m"))).toBe(false);
 });
 
-test("compares a plugin volume's driver name, and its options only if the engine reports them", () => {
+test("always compares a plugin volume's driver name, but compares its options only if the engine reports them", () => {
   const requested = volume({ size: "10" }, "vieux/sshfs");
   expect(matchesRequest(volume({}, "vieux/sshfs:latest"), requested)).toBe(true);
   expect(matchesRequest(volume({ size: "20" }, "vieux/sshfs:latest"), requested)).toBe(false);

@@ -108,7 +108,7 @@ test("reports a task as running only when it is healthy", async () => {
   expect(leader.lastOf("sick")?.error).toBe("task: non-zero exit (143): dockerexec: unhealthy container");
 });
 
-test("kills a container that ignores the stop signal after its grace period", async () => {
+test("kills a container after its grace period when it ignores the stop signal", async () => {
   const stubborn = {
     Command: ["/bin/sh", "-c", "trap '' TERM; while :; do sleep 0.1; done"],
     StopGracePeriod: 300_000_000,
@@ -144,7 +144,7 @@ test("mounts readable secrets, and streams logs", async () => {
   leader.send({ logCancel: { id: "l1" } });
 });
 
-test("applies labels, file owners and file modes, and never writes secrets or configs that contain secrets to disk", async () => {
+test("applies labels, file owners and file modes, and keeps secrets off the disk, even secrets inside configs", async () => {
   const inspectScript =
     "stat -c '%u:%g %a %n' $FILES; stat -f -c %T /run/secrets/key /etc/app; cat /etc/app; echo; exec sleep 1000";
   const secret = { Name: "key", UID: "1000", GID: "100", Mode: 0o400 };

@@ -52,7 +52,7 @@ test("runs assigned tasks and reports them to the leader", async () => {
   expect(order).not.toContain(-1);
 });
 
-test("replaces a mounted Docker socket with Skein's, unless the task opts out", async () => {
+test("replaces a mounted Docker socket with Skein's socket, unless the task opts out", async () => {
   const bind = (Source: string) => ({ Type: "bind", Source, Target: Source }) as const;
   const Mounts = ["/var/run/docker.sock", "/run/docker.sock", "/var/run"].map(bind);
   const Labels = { "skein.docker-socket": "engine" };
@@ -174,13 +174,13 @@ describe("when a task publishes a port", () => {
     expect(harness.leader.lastOf("t1")?.state).toBe("starting");
   });
 
-  test("reports the task as running after a timeout if it never listens on the port", async () => {
+  test("reports a task that never listens on the port as running after a timeout", async () => {
     await harness.untilState("t1", "starting");
     harness.clock.passedMs = listenTimeoutMs;
     await harness.untilState("t1", "running");
   });
 
-  test("fails the task without reporting it as running if it exits before listening on the port", async () => {
+  test("fails a task that exits before listening on the port, and never reports it as running", async () => {
     await harness.untilState("t1", "starting");
     await rm(sockets, { recursive: true }); // The process disappears from /proc before the engine reports the exit.
     engine.exit("web.1.t1", 3);
@@ -217,14 +217,14 @@ test("reports a healthy task as running, and an unhealthy task as failed", async
   expect(harness.leader.lastOf("t1")?.error).toBe("task: non-zero exit (143): dockerexec: unhealthy container");
 });
 
-test("rejects a task with the reason when its image cannot be pulled", async () => {
+test("rejects a task and reports why when its image cannot be pulled", async () => {
   harness.leader.assign(taskWith("t1", { Image: "absent:1" }));
   await harness.start();
   await harness.untilState("t1", "rejected");
   expect(harness.leader.lastOf("t1")?.error).toBe("No such image: absent:1 (pull: pull access denied for absent:1)");
 });
 
-test("pulls a missing image once", async () => {
+test("pulls a missing image only once", async () => {
   engine.registry.add("remote:1");
   harness.leader.assign(taskWith("t1", { Image: "remote:1" }), { ...taskWith("t2", { Image: "remote:1" }), slot: 2 });
   await harness.start();
@@ -233,7 +233,7 @@ test("pulls a missing image once", async () => {
   expect(engine.calls.filter((call) => call.startsWith("pull"))).toEqual(["pull remote:1"]);
 });
 
-test("remembers the images pulled for tasks across a restart", async () => {
+test("remembers across a restart which images were pulled for tasks", async () => {
   engine.registry.add("remote:1");
   harness.leader.assign(sampleTask("t1"), { ...taskWith("t2", { Image: "remote:1" }), slot: 2 });
   const images = async (): Promise<readonly string[]> => {
@@ -248,7 +248,7 @@ test("remembers the images pulled for tasks across a restart", async () => {
   }
 });
 
-test("on an engine error, marks a task as rejected if the error occurs before the container start, and as failed if it occurs during the start", async () => {
+test("marks a task as rejected for an engine error before the container starts, and as failed for an error during the start", async () => {
   engine.failNext("create", new EngineError("refused", 'invalid mount config for type "bind"'));
   harness.leader.assign(sampleTask("t1"));
   await harness.start();
@@ -303,7 +303,7 @@ test("connects a partly created container to its second network before starting 
   expect(calls).toEqual(["create web.1.t1", "connect web.1.t1 gateway", "start web.1.t1"]);
 });
 
-test("writes secrets to memory and configs to disk, for the lifetime of the task", async () => {
+test("stores secrets in memory and configs on disk for as long as the task exists", async () => {
   const file = { Name: "key", UID: "0", GID: "0", Mode: 0o440 };
   const task = taskWith("t1", {
     Secrets: [{ File: file, SecretID: "s1", SecretName: "key" }],
@@ -411,7 +411,7 @@ test("cleans up unused networks and secrets even if a terminated task's network 
   await until("the network is gone", async () => (await engine.networks(label.managed)).length === 0);
 });
 
-test("cancels a pull when its task is no longer desired", async () => {
+test("cancels a pull when its task should no longer run", async () => {
   engine.pullsHang = true;
   engine.registry.add("remote:1");
   harness.leader.assign(taskWith("t1", { Image: "remote:1" }));

@@ -110,7 +110,7 @@ test("shows plaintext in a packet capture only for the unencrypted network", asy
   expect(capture).not.toContain(secret);
 });
 
-test("uses a separate preshared key for each pair of nodes, and stores none of these keys on disk", async () => {
+test("uses a separate preshared key for each pair of nodes, and stores no WireGuard key on disk", async () => {
   const devices = await Promise.all(nodeNames.map(readWireguardConfig));
   const preshared = new Set(devices.flatMap(({ peers }) => peers.map(({ presharedKey }) => presharedKey)));
   expect(preshared.size).toBe(10);

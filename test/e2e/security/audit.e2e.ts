@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => removeAllServices());
 
-test("records the Unix user who made a `docker` CLI change in every manager's audit log", async () => {
+test("attributes a `docker` CLI change to the Unix user, whichever manager receives the command", async () => {
   const since = String(Date.now() / 1_000);
   await docker("m1", "service", "create", "--detach", "--name", "web", ...sleeper);
   await docker("m2", "service", "update", "--detach", "--label-add", "a=b", "web");

@@ -175,7 +175,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       });
     });
 
-    test("emits events only for containers with the label", async () => {
+    test("emits events only for containers that have the requested label", async () => {
       const abort = new AbortController();
       const seen = collect(await fixture.engine.events(ownerLabel, abort.signal), 3);
       const containerPlan = plan();
@@ -208,7 +208,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect(await engine.list(ownerLabel)).toMatchObject([{ state: "running", health: "healthy" }]);
     });
 
-    test("follows logs, and filters them by stream and tail", async () => {
+    test("follows logs, and supports selecting a stream and the last lines", async () => {
       const containerPlan = plan();
       const id = await createAndStart(containerPlan);
       const abort = new AbortController();
@@ -242,7 +242,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect(await engine.networks(ownerLabel)).toEqual([]);
     });
 
-    test("recreates a network whose settings changed, and connects a container to a second network before it starts", async () => {
+    test("recreates a network whose settings changed, and connects a container to a second network before starting the container", async () => {
       const { engine, network } = fixture;
       const second = { ...network, name: `${network.name}-2`, subnet: "172.31.252.0/24", gateway: "172.31.252.1" };
       await engine.ensureNetwork(network, ownerLabel);

@@ -21,7 +21,7 @@ beforeEach(async () => {
 
 afterEach(() => harness.close());
 
-test("treats a listed container that cannot be inspected as exited, unless it is running", async () => {
+test("treats a container that cannot be inspected as exited, unless the engine lists it as running", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -58,7 +58,7 @@ test("keeps the task running and the node ready when inspecting a container time
   expect(harness.leader.statesOf("t1")).toEqual(["running"]);
 });
 
-test("while some container starts hang, still stops other tasks and recovers from a worker restart", async () => {
+test("stops other tasks and recovers from a worker restart even while some containers hang on start", async () => {
   harness.leader.assign(sampleTask("t0"));
   const first = await harness.start();
   await harness.untilState("t0", "running");
@@ -91,7 +91,7 @@ test("does not fail any task while the engine is unavailable, and detects contai
   expect(harness.leader.statesOf("t1").at(-1)).toBe("running");
 });
 
-test("logs a failing engine operation once, and retries it until it succeeds", async () => {
+test("retries a failing engine operation until it succeeds, and logs the failure only once", async () => {
   const remove = vi.spyOn(engine, "remove").mockRejectedValue(new EngineError("refused", "device or resource busy"));
   harness.leader.assign(sampleTask("t1"));
   await harness.start([harness.leader.address], { ...realRandom, fraction: () => 0 });
@@ -146,7 +146,7 @@ test("logs a repeated cleanup failure only once", async () => {
   expect(harness.warnings.filter((text) => text.startsWith("cleanup"))).toEqual(["cleanup failed: database is locked"]);
 });
 
-test("reports a task as running while the container starts of other tasks hang", async () => {
+test("reports a task as running while other tasks' containers hang on start", async () => {
   engine.startsHang = true;
   const start = vi.spyOn(engine, "start");
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));

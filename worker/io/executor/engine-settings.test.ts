@@ -115,17 +115,23 @@ test.each([
   [{ CgroupVersion: "2" }, ["swappiness"]],
   [{ MemoryLimit: false }, ["memory", "swappiness"]],
   [{ PidsLimit: false }, ["pids"]],
-])("reports that an engine with %j does not support the limits %j", async (fields, limits) => {
-  setInfo(fields);
-  expect(toNodeDescription(await engine.info(), "alpha").unsupportedLimits).toEqual(limits);
-});
+])(
+  "reports which resource limits the engine does not support (engine info: %j, unsupported: %j)",
+  async (fields, limits) => {
+    setInfo(fields);
+    expect(toNodeDescription(await engine.info(), "alpha").unsupportedLimits).toEqual(limits);
+  },
+);
 
-test.runIf(isRoot)("creates the container and logs a warning when cgroup v2 discards its swappiness", async () => {
-  setInfo({ CgroupVersion: "2" });
-  responses["/containers/create"] = { Id: "c1", Warnings: ["Memory swappiness discarded."] };
-  await create({ MemorySwappiness: 0 });
-  expect(warnings).toEqual(["the kernel cannot enforce Resources.MemorySwappiness"]);
-});
+test.runIf(isRoot)(
+  "creates the container and logs a warning when the engine discards the swappiness setting on cgroup v2",
+  async () => {
+    setInfo({ CgroupVersion: "2" });
+    responses["/containers/create"] = { Id: "c1", Warnings: ["Memory swappiness discarded."] };
+    await create({ MemorySwappiness: 0 });
+    expect(warnings).toEqual(["the kernel cannot enforce Resources.MemorySwappiness"]);
+  },
+);
 
 test.runIf(isRoot).each([
   [
@@ -133,11 +139,14 @@ test.runIf(isRoot).each([
     ["500033:600044", "500000:600000"],
   ],
   [["name=seccomp,profile=default"], ["33:44", "0:0"]],
-])("with the security options %j, sets the owner of secrets and configs to %j", async (SecurityOptions, owners) => {
-  setInfo({ SecurityOptions, DockerRootDir: `${directory}/500000.600000` });
-  await create();
-  expect(mounted.map((path) => `${statSync(path).uid}:${statSync(path).gid}`)).toEqual(owners);
-});
+])(
+  "shifts the owner of secrets and configs only when user namespaces are enabled (security options: %j, owners: %j)",
+  async (SecurityOptions, owners) => {
+    setInfo({ SecurityOptions, DockerRootDir: `${directory}/500000.600000` });
+    await create();
+    expect(mounted.map((path) => `${statSync(path).uid}:${statSync(path).gid}`)).toEqual(owners);
+  },
+);
 
 test.runIf(isRoot)("gives secrets and configs the container's SELinux label", async () => {
   const MountLabel = "system_u:object_r:container_file_t:s0:c1,c2";

@@ -79,7 +79,7 @@ describe("when the image is not on the node", () => {
   test.each([
     [1, 60],
     [100, 600],
-  ])("sends a bounded number of status updates for %d waiting tasks", async (count, updates) => {
+  ])("limits the number of status updates while tasks wait for a pull (%d tasks)", async (count, updates) => {
     const tasks = await Promise.all(Array.from({ length: count }, () => startTask()));
     for (let second = 1; second <= 600; second += 1) {
       engine.pulls[0]?.download(second * 1e6);
@@ -88,7 +88,7 @@ describe("when the image is not on the node", () => {
     expect(tasks.flatMap(({ statuses }) => statuses)).toHaveLength(updates);
   });
 
-  test("restarts the pull with a warning when the engine keeps reporting the same progress", async () => {
+  test("restarts the pull and shows a warning when the engine's progress stops changing", async () => {
     const task = await startTask();
     for (let step = 0; step < 6; step += 1) {
       engine.pulls[0]?.download(1e6);
@@ -98,7 +98,7 @@ describe("when the image is not on the node", () => {
     expect(task.statuses.at(-1)?.warning).toBe(`restarted the pull of ${image}: no progress for 5m`);
   });
 
-  test("does not pull any image from a registry while backing off after that registry returned HTTP 429", async () => {
+  test("pulls no images from a registry during the backoff after that registry returns HTTP 429", async () => {
     const task = await startTask();
     engine.pulls[0]?.fail(rateLimit);
     await pass();
@@ -160,7 +160,7 @@ describe("when the image tag is cached on the node", () => {
     expect([task.outcome, task.statuses.at(-1)]).toEqual(["ready", {}]);
   });
 
-  test("uses the cached image with a warning when the registry does not respond, and pulls again at the next start", async () => {
+  test("uses the cached image and shows a warning when the registry does not respond, and retries the pull at the next start", async () => {
     const first = await startTask();
     await pass(minute);
     const warning = `pull failed, using cached image ${image}@sha256:${image}: no response from the registry in 1m`;

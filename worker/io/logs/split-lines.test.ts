@@ -20,7 +20,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
   },
 );
 
-test("splits a long line, and loses no byte when the line is not UTF-8", async () => {
+test("splits a long line without losing bytes, even when the line is not valid UTF-8", async () => {
   const bytes = Buffer.alloc(2 * limits.logLineBytesMax + 1, 0xf0);
   const lines = await split(line(bytes));
   expect(Math.max(...lines.map(({ text }) => text.length))).toBeLessThanOrEqual(limits.logLineBytesMax);

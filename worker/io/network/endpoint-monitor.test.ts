@@ -159,7 +159,7 @@ test.each([
   expect(await check(1)).toMatch(/^network endpoint lost: the container was disconnected from network/);
 });
 
-test("does not fail a task on the default bridge when its service publishes a port later", async () => {
+test("does not fail a task on the default bridge when its service later starts publishing a port", async () => {
   const networking = { attachments: [bridge] };
   const { engine, check, change } = await startMonitor(networking, sampleTask("t1"));
   networking.attachments = [gateway];
@@ -173,7 +173,7 @@ test.each<[Partial<SandboxState>, string]>([
   [{ interfaces: [{ ...eth0, addresses: [] }] }, "no interface has the address 10.0.1.5 of network blue"],
   [{ interfaces: [{ ...eth0, isUp: false }] }, "interface eth0 of network blue is down"],
   [{ hasDefaultRoute: false }, "the default route was deleted"],
-])("fails the task when two consecutive checks find %j", async (state, reason) => {
+])("fails the task when two consecutive checks find the same network fault (%j)", async (state, reason) => {
   const { record, check, change } = await startMonitor({ attachments: [blue] });
   change(state);
   expect(await check(1)).toBeUndefined();
@@ -190,7 +190,7 @@ test.each([
   ["veth", "network endpoint lost: interface eth0 of network blue has no carrier"],
   ["macvlan", undefined],
 ])(
-  "detects a lost carrier at the next full check, and treats it as a fault only on a veth interface: %s",
+  "fails the task at the next full check when an interface loses its carrier, but only if it is a veth interface (%s)",
   async (kind, error) => {
     const { kernel, check } = await startMonitor({ attachments: [blue] });
     kernel.state = { ...kernel.state, interfaces: [{ ...eth0, kind, hasCarrier: false }] };
@@ -199,7 +199,7 @@ test.each([
   },
 );
 
-test("allows a container with NET_ADMIN to change its address and routes, but fails the task if the container removes its interface", async () => {
+test("lets a container with NET_ADMIN change its address and routes, but not remove its interface", async () => {
   const { engine, check, change } = await startMonitor({ attachments: [blue] });
   engine.network = { ...engine.network, isSelfManaged: true };
   const tunnel = { ...eth0, name: "wg0", kind: "wireguard", addresses: ["192.0.2.1"] };

@@ -16,7 +16,7 @@ test("replaces the engine's network when the swarm network is recreated with the
   expect(engine.calls).toContain(`remove network ${first.name}`);
 });
 
-test("removes the other networks when one removal fails", async () => {
+test("keeps removing the remaining networks when one removal fails", async () => {
   const engine = new MemoryEngine();
   const networks = new NetworkManager(engine);
   for (const name of ["damaged", "old"]) await networks.ensure({ ...sampleNetwork, name });

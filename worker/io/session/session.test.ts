@@ -43,7 +43,7 @@ test("leaves containers untouched and resends all reports after a worker restart
   expect(engine.calls.filter((call) => !call.startsWith("apply"))).toEqual([]);
 });
 
-test("does not report a task from its saved state as running before checking the engine", async () => {
+test("checks the engine before reporting a task from the saved state as running", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -128,7 +128,7 @@ test("reports every task to a new leader without touching any container", async 
   expect(engine.calls).toEqual([]);
 });
 
-test("reconnects after a broken session within the time window set by the leader", async () => {
+test("reconnects within the time window set by the leader when a session breaks", async () => {
   const next = await harness.startLeader();
   harness.leader.spreadMs = 600;
   const worker = await harness.start([harness.leader.address], { ...realRandom, fraction: () => 0.5 });
@@ -158,24 +158,27 @@ test("schedules periodic work to coincide with heartbeats, so that it causes no 
   expect(vi.mocked(finishDueWaits).mock.calls.length).toBeGreaterThanOrEqual(3);
 });
 
-test.each([1, 2])("reports a task as running while the container starts of %i other tasks hang", async (others) => {
-  const { promise: held, resolve: release } = Promise.withResolvers<void>();
-  const start = engine.start.bind(engine);
-  const starts = vi.spyOn(engine, "start").mockImplementation(async (id) => {
-    if (engine.containers.get("web.1.t1")?.id !== id) await held;
-    else await until("all start", () => starts.mock.calls.length > others);
-    await start(id);
-  });
-  harness.leader.assign(
-    sampleTask("t1"),
-    ...[sampleTask("t2", { slot: 2 }), sampleTask("t3", { slot: 3 })].slice(0, others),
-  );
-  await harness.start();
-  await harness.untilState("t1", "running");
-  expect(harness.leader.statesOf("t2")).not.toContain("running");
-  release();
-  await harness.untilState("t2", "running");
-});
+test.each([1, 2])(
+  "reports a task as running while other tasks' containers hang on start (%i hanging)",
+  async (others) => {
+    const { promise: held, resolve: release } = Promise.withResolvers<void>();
+    const start = engine.start.bind(engine);
+    const starts = vi.spyOn(engine, "start").mockImplementation(async (id) => {
+      if (engine.containers.get("web.1.t1")?.id !== id) await held;
+      else await until("all start", () => starts.mock.calls.length > others);
+      await start(id);
+    });
+    harness.leader.assign(
+      sampleTask("t1"),
+      ...[sampleTask("t2", { slot: 2 }), sampleTask("t3", { slot: 3 })].slice(0, others),
+    );
+    await harness.start();
+    await harness.untilState("t1", "running");
+    expect(harness.leader.statesOf("t2")).not.toContain("running");
+    release();
+    await harness.untilState("t2", "running");
+  },
+);
 
 describe("when a manager's host disappears", () => {
   const proxies: BlackholeProxy[] = [];
@@ -216,7 +219,7 @@ describe("when a manager's host disappears", () => {
     expect(engine.calls).toEqual([]);
   });
 
-  test("switches immediately to a leader that the local Raft node announces, without waiting for missed heartbeats", async () => {
+  test("switches as soon as the local Raft node announces a new leader, without waiting for missed heartbeats", async () => {
     const proxy = await openProxy(harness.leader.address);
     harness.leader.heartbeatMs = 3_600_000;
     const worker = await harness.start([proxy.address]);
@@ -231,7 +234,7 @@ describe("when a manager's host disappears", () => {
     expect(next.sessions).toBe(1);
   });
 
-  test("adds a leader that the local Raft node announces to its list of managers", async () => {
+  test("adds the leader to its manager list when the local Raft node announces that leader", async () => {
     const worker = await harness.start();
     await until("a session", () => worker.leader() === harness.leader.address);
     const next = await harness.startLeader();
@@ -240,7 +243,7 @@ describe("when a manager's host disappears", () => {
   });
 });
 
-test("closes the session with a reason during a long engine outage, and reconnects afterwards", async () => {
+test("closes the session and reports why during a long engine outage, and reconnects afterwards", async () => {
   harness.leader.assign(sampleTask("t1"));
   const worker = await harness.start();
   await harness.untilState("t1", "running");
@@ -257,7 +260,7 @@ test("closes the session with a reason during a long engine outage, and reconnec
   expect(harness.leader.sessions).toBe(2);
 });
 
-test("closes the session with a reason when the network is down, and reconnects afterwards", async () => {
+test("closes the session and reports why when the network is down, and reconnects afterwards", async () => {
   harness.leader.assign(sampleTask("t1"));
   const worker = await harness.start();
   await harness.untilState("t1", "running");
@@ -280,7 +283,7 @@ test.each([
   expect(harness.leader.leaveReasons).toEqual([farewell]);
 });
 
-test("when the engine stopped before the worker, does not announce a restart to the leader, because the host may be shutting down", async () => {
+test("does not announce a restart to the leader when the engine stopped first, because the host may be shutting down", async () => {
   const worker = await harness.start();
   await until("a session", () => worker.leader() !== undefined);
   engine.setUnavailable(true);
@@ -306,7 +309,7 @@ test("reports a missing engine at startup, and opens a session once the engine i
   expect(harness.leader.sessions).toBe(2);
 });
 
-test("keeps the session with a slow leader open while trying to connect to other managers", async () => {
+test("keeps its session with a slow leader open while it tries to connect to other managers", async () => {
   const follower = await harness.startLeader();
   follower.redirect = { to: harness.leader.address };
   harness.leader.heartbeatMs = 1_000;
@@ -340,7 +343,7 @@ test("reuses one connection for repeated session attempts while there is no lead
   await proxy.close();
 });
 
-test("after receiving the complete assignments, removes the containers of unknown tasks but keeps containers that Skein does not manage", async () => {
+test("removes unknown tasks' containers once all assignments have arrived, but keeps containers that Skein does not manage", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -446,7 +449,7 @@ test("streams logs on request, and stops when the request is canceled", async ()
   expect(harness.leader.chunks.at(-1)).toEqual({ id: "l2", lines: [] });
 });
 
-test("without saved state, does not change the data plane until the leader sends assignments", async () => {
+test("leaves the data plane unchanged until the leader sends assignments when there is no saved state", async () => {
   const worker = await harness.start([]);
   await worker.stop();
   expect(engine.calls).toEqual([]);

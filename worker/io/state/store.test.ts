@@ -104,7 +104,7 @@ test("never writes a secret", async () => {
   expect(readFileSync(file, "utf8")).not.toContain("opensesame");
 });
 
-test("writes the full state to worker.json for older versions on a clean stop, but only the manager addresses while running", async () => {
+test("writes only the manager addresses to worker.json while running, and the full state on a clean stop so that older versions can read it", async () => {
   const { disk, save } = await openDisk();
   const items = [sampleTask("t1"), config("c1", 5)];
   await save(createState(items));

@@ -18,7 +18,7 @@ test.each([
   ["half of few inodes", disk(gibibyte, gibibyte, { inodes: 0.5, freeInodes: 500 }), false],
   ["no free inodes", disk(gibibyte, gibibyte, { inodes: 1, freeInodes: 0 }), true],
   ["a file system that reports no size", disk(0, 0), false],
-])("determines whether %s counts as out of space", (_, space, expected) => {
+])("decides whether a disk is out of space (%s)", (_, space, expected) => {
   expect(isExhausted(space, false)).toBe(expected);
 });
 

@@ -143,7 +143,7 @@ test("measures a new task's usage from the time its container started", async ()
   expect(await lastMinute(recorder, "t1")).toMatchObject({ cpu: 0.5 });
 });
 
-test("records no spike for a long-running task that is sampled for the first time", async () => {
+test("records no usage spike when a long-running task is sampled for the first time", async () => {
   const recorder = await recordSamples([hostFiles(600), { ...hostFiles(660), ...groups[2](630) }]);
   expect(await lastMinute(recorder, "t1")).toBeUndefined();
 });
@@ -160,7 +160,7 @@ test("keeps the history across a restart, and replaces a corrupt file", async ()
   expect(await lastMinute(newRecorder(), "t1")).toMatchObject({ cpu: 0.5 });
 });
 
-test("reports a disk as full at 90% of its space or inodes, with hysteresis", async () => {
+test("reports a disk as full when 90% of its space or inodes are used, with hysteresis", async () => {
   const recorder = newRecorder();
   const observed: unknown[] = [];
   for (const change of [{ used: 89 }, { used: 90 }, { used: 89 }, { used: 87 }, { inodes: 0.95 }]) {

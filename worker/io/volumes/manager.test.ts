@@ -63,7 +63,7 @@ test("continues recreating the volume after a worker restart", async () => {
   expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
 });
 
-test("recreates an unused volume with the requested options, and reuses it for a mount without options", async () => {
+test("recreates an unused volume so that it has the requested options, and reuses it for a mount that specifies no options", async () => {
   harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await harness.untilState("t1", "running");
   harness.leader.assign();
@@ -123,7 +123,7 @@ test("does not remove a volume while its directory is still a mount point", asyn
   expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
 });
 
-test("rejects a task without creating its volume when the task was scheduled for a different Docker data directory", async () => {
+test("rejects a task that was scheduled for a different Docker data directory, and does not create its volume", async () => {
   harness.leader.assign(mounting("t1", undefined, { volumeStoreId: "the store of the original host" }));
   await harness.untilState("t1", "rejected");
   expect(await engine.volume("data")).toBeUndefined();
@@ -131,7 +131,7 @@ test("rejects a task without creating its volume when the task was scheduled for
   await harness.untilState("t2", "running");
 });
 
-test("rejects a task while its volume is still used by a container that was started before the host rejoined the swarm", async () => {
+test("rejects a task whose volume is still used by a container from before the host rejoined the swarm", async () => {
   const volumeStoreId = await engine.volumeStore.id();
   harness.leader.assign(mounting("t1", undefined, { volumeStoreId }));
   await harness.untilState("t1", "running");

@@ -6,6 +6,6 @@ test.each([
   ["/proc/self", false],
   ["/absent/folder", false],
   ["", false],
-])("detects whether '%s' is a mount point: %s", async (directory, expected) => {
+])("detects whether a path is a mount point ('%s': %s)", async (directory, expected) => {
   expect(await isMounted(directory)).toBe(expected);
 });
