@@ -163,5 +163,5 @@ test("does not let stopped containers use up the addresses of a subnet", async (
   );
   await waitForContainers("needy", 1);
   await on("w1", "start first");
-  expect(await expectFailure("w1", "start second")).toContain("no free address on network tiny");
+  expect(await expectFailure("w1", "start second")).toContain("no address left on network tiny");
 });
