@@ -161,8 +161,8 @@ export function parseFlags(argv: readonly string[], environment: Environment): P
 
 /** Returns the SKEIND_* environment variables that match no setting. They are usually typos. */
 export function findUnknownVariables(environment: Environment): readonly string[] {
-  const known = new Set(["SKEIND_CORE", ...allFlags.map(({ name }) => toEnvironmentName(name))]);
-  return Object.keys(environment).filter((name) => name.startsWith("SKEIND_") && !known.has(name));
+  const knownVariables = new Set(["SKEIND_CORE", ...allFlags.map(({ name }) => toEnvironmentName(name))]);
+  return Object.keys(environment).filter((name) => name.startsWith("SKEIND_") && !knownVariables.has(name));
 }
 
 /** A setting's value and where it comes from: `source` is for example "--log-level" or "SKEIND_LOG_LEVEL". */
@@ -208,9 +208,9 @@ function parsePath({ source, value }: ResolvedFlag): string {
 }
 
 function parseLogLevel({ source, value }: ResolvedFlag): LogLevel {
-  const known = logLevels.find((level) => level === value);
-  if (known === undefined) throw badRequest(`${source}: "${value}" must be one of ${logLevels.join(", ")}`);
-  return known;
+  const knownVariables = logLevels.find((level) => level === value);
+  if (knownVariables === undefined) throw badRequest(`${source}: "${value}" must be one of ${logLevels.join(", ")}`);
+  return knownVariables;
 }
 
 function parseListenAddress({ source, value, example }: ResolvedFlag): string {

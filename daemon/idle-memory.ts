@@ -11,19 +11,19 @@ export interface MemoryControl {
   trim(): void;
 }
 
-const checkMs = 15_000;
+const checkIntervalMs = 15_000;
 /**
  * The number of checks for which memory saver mode stays on. V8's memory reducer decides every eight seconds whether to
  * run, and then runs two collections.
  */
-const saverChecks = 2;
+const memorySaverCheckCount = 2;
 /**
  * The number of consecutive idle checks before memory is released. Cluster changes come in bursts, and the first change
  * after releasing memory takes 25% more CPU time.
  */
-const idleChecksMin = 4;
-const idleLoadMax = 0.05;
-const growthMax = 1.05;
+const minIdleChecks = 4;
+const maxIdleLoad = 0.05;
+const maxGrowthRatio = 1.05;
 
 /**
  * Returns a periodic check that releases memory once the process is idle. V8's memory reducer normally runs in an idle
@@ -36,13 +36,13 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
   let checksLeft = 0;
   let idleChecks = 0;
   return () => {
-    const isIdle = memory.load() < idleLoadMax;
+    const isIdle = memory.load() < maxIdleLoad;
     idleChecks = isIdle ? idleChecks + 1 : 0;
     if (checksLeft === 0) {
       // Memory left over from startup is released immediately.
-      if (idleChecks < (reducedBytes === 0 ? 1 : idleChecksMin)) return;
-      if (memory.residentBytes() <= reducedBytes * growthMax) return;
-      checksLeft = saverChecks;
+      if (idleChecks < (reducedBytes === 0 ? 1 : minIdleChecks)) return;
+      if (memory.residentBytes() <= reducedBytes * maxGrowthRatio) return;
+      checksLeft = memorySaverCheckCount;
       memory.setSaverMode(true);
       return;
     }
@@ -59,7 +59,7 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
  * Memory saver mode is combined with a heap growth setting. On its own, the mode makes the heap limit so tight that
  * even an idle process runs another full collection within two minutes.
  */
-const saverFlags = {
+const memorySaverV8Flags = {
   on: "--memory-saver-mode --heap-growing-percent=20",
   off: "--no-memory-saver-mode --heap-growing-percent=0",
 } as const;
@@ -68,8 +68,8 @@ export function reduceMemoryWhenIdle(): void {
   const check = createIdleMemoryCheck({
     load: createLoadMeter(),
     residentBytes: () => process.memoryUsage.rss(),
-    setSaverMode: (isOn) => setFlagsFromString(isOn ? saverFlags.on : saverFlags.off),
+    setSaverMode: (isOn) => setFlagsFromString(isOn ? memorySaverV8Flags.on : memorySaverV8Flags.off),
     trim: trimHeap,
   });
-  setInterval(check, checkMs).unref();
+  setInterval(check, checkIntervalMs).unref();
 }

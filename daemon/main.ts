@@ -44,29 +44,32 @@ async function main(): Promise<void> {
     await clearHost(settings, log);
     return;
   }
-  const starting = import("./start.ts").then(({ startDaemon }) =>
+  const daemonPromise = import("./start.ts").then(({ startDaemon }) =>
     startDaemon({ settings, activatedSocket, log, onFatal: onFatalError }),
   );
   for (const signal of ["SIGTERM", "SIGINT"] as const)
-    process.once(signal, () => stop(starting, log, signal, onFatalError));
-  await starting;
+    process.once(signal, () => stop(daemonPromise, log, signal, onFatalError));
+  await daemonPromise;
   (await import("./idle-memory.ts")).reduceMemoryWhenIdle();
   // Flushes the compile cache now instead of at exit, because a killed process runs no exit handlers.
   flushCompileCache();
 }
 
-const stopMs = 15_000;
+const shutdownTimeoutMs = 15_000;
 
 function stop(
-  starting: Promise<Daemon>,
+  daemonPromise: Promise<Daemon>,
   log: Logger,
   signal: NodeJS.Signals,
   onFatalError: (error: unknown) => void,
 ): void {
   log.info("stopping", { signal });
   // A component that hangs must not delay the host's shutdown.
-  setTimeout(() => exitWithError(log, new Error("timed out waiting for components to stop")), stopMs).unref();
-  starting.then((daemon) => daemon.stop()).then(() => process.exit(0), onFatalError);
+  setTimeout(
+    () => exitWithError(log, new Error("timed out waiting for components to stop")),
+    shutdownTimeoutMs,
+  ).unref();
+  daemonPromise.then((daemon) => daemon.stop()).then(() => process.exit(0), onFatalError);
 }
 
 /**

@@ -55,21 +55,22 @@ export function getContainerNetworking(task: TaskItem, assignments: Assignments)
   const self = assignments.get("self");
   if (self?.kind !== "self")
     throw new SkeinError("UNAVAILABLE", { reason: "this node has not been assigned a mesh subnet yet" });
-  const attached = task.attachments.map(
+  const attachedNetworks = task.attachments.map(
     (attachment): AttachedNetwork => ({
       attachment,
       network: getNetworkItem(attachment.networkId, assignments),
     }),
   );
-  const locals = attached.filter(({ network }) => network.vni === 0);
-  const overlayEntries = attached.filter(({ network }) => network.vni !== 0);
-  if (locals.length === 0) return getOverlayNetworking(task, overlayEntries, self);
-  const attachments = locals.map((entry) => toLocalAttachment(entry, task, overlayEntries));
+  const localEntries = attachedNetworks.filter(({ network }) => network.vni === 0);
+  const overlayEntries = attachedNetworks.filter(({ network }) => network.vni !== 0);
+  if (localEntries.length === 0) return getOverlayNetworking(task, overlayEntries, self);
+  const attachments = localEntries.map((entry) => toLocalAttachment(entry, task, overlayEntries));
   // The `host` and `none` networks cannot be combined with other networks.
-  if (locals.some(({ network }) => network.name === "host" || network.name === "none")) return { attachments, dns: [] };
+  if (localEntries.some(({ network }) => network.name === "host" || network.name === "none"))
+    return { attachments, dns: [] };
   const options = {
     [endpointOption.prefix]: interfacePrefix.other,
-    ...((overlayEntries.length === 0 || locals.some(({ network }) => !network.internal)) && {
+    ...((overlayEntries.length === 0 || localEntries.some(({ network }) => !network.internal)) && {
       [defaultRouteOption]: "false",
     }),
   };
@@ -87,19 +88,19 @@ export function getContainerNetworking(task: TaskItem, assignments: Assignments)
 
 function getOverlayNetworking(
   task: TaskItem,
-  attached: readonly AttachedNetwork[],
+  attachedNetworks: readonly AttachedNetwork[],
   self: SelfItem,
 ): ContainerNetworking {
   const mesh = bareAddress(task.gatewayAddress);
   const gateway = { network: getTaskGatewayNetwork(task, self), address: mesh };
   // A standalone container may have been created with Skein's DNS server, so it always needs a route to that server.
-  if (attached.length === 0 && task.ports.length === 0 && task.spec.Runtime !== "attachment")
+  if (attachedNetworks.length === 0 && task.ports.length === 0 && task.spec.Runtime !== "attachment")
     return { attachments: [defaultBridge], dns: [], gateway };
-  const nonInternal = attached.filter(({ network }) => !network.internal);
+  const nonInternalEntries = attachedNetworks.filter(({ network }) => !network.internal);
   // Prefer a dual-stack network for the default route, because the engine takes the IPv4 and the IPv6 gateway from the
   // same network.
-  const egress = nonInternal.find(({ network }) => network.ipv6 !== undefined) ?? nonInternal[0];
-  const overlays = attached.map((entry, index): EngineAttachment => {
+  const egress = nonInternalEntries.find(({ network }) => network.ipv6 !== undefined) ?? nonInternalEntries[0];
+  const overlays = attachedNetworks.map((entry, index): EngineAttachment => {
     const prefix = index === 0 ? interfacePrefix.first : interfacePrefix.other;
     const skeinOptions = { [endpointOption.prefix]: prefix, ...(entry === egress && { [endpointOption.mesh]: mesh }) };
     const ipv6Address = createIpv6Mapper(entry.network)(entry.attachment.address);
@@ -111,7 +112,7 @@ function getOverlayNetworking(
     };
   });
   const driverOptions = {
-    [endpointOption.prefix]: attached.length === 0 ? interfacePrefix.first : interfacePrefix.other,
+    [endpointOption.prefix]: attachedNetworks.length === 0 ? interfacePrefix.first : interfacePrefix.other,
   };
   return {
     attachments: egress === undefined ? [...overlays, { ...gateway, driverOptions }] : overlays,

@@ -28,22 +28,22 @@ export class AssignmentReader {
    * newer, because the session with the previous leader may still have been running. Undefined once the first complete
    * set has arrived.
    */
-  #reported: Assignments | undefined;
+  #reportedAssignments: Assignments | undefined;
   #isComplete = false;
-  #kept = new Set<string>();
+  #keptBuckets = new Set<string>();
   #steps: AssignmentStep[] = [];
 
   constructor(reported: Assignments = new Map()) {
-    this.#reported = reported;
+    this.#reportedAssignments = reported;
   }
 
   /** Processes one message. Returns the resulting assignments, or undefined if more messages are expected. */
   read(current: Assignments, part: AssignmentPart): Assignments | undefined {
-    for (const name of part.kept) this.#kept.add(name);
+    for (const name of part.kept) this.#keptBuckets.add(name);
     this.#steps.push(...part.steps);
     this.#isComplete = part.complete;
     if (!part.last) return undefined;
-    const next = this.#withSteps(part.complete ? this.#takeKept(current) : current);
+    const next = this.#applySteps(part.complete ? this.#takeKeptItems(current) : current);
     this.#steps = [];
     return next;
   }
@@ -53,15 +53,15 @@ export class AssignmentReader {
    * leader, so that the transfer can resume. The items take effect only if that leader confirms their digests.
    */
   withPartialSet(current: Assignments): Assignments {
-    const before = this.#reported ?? current;
+    const before = this.#reportedAssignments ?? current;
     if (this.#steps.length === 0) return before;
     // A complete set replaces whole buckets, so drop the older items in those buckets. Otherwise the bucket digests
     // would not match the leader's.
     const replaced = new Set(this.#isComplete ? this.#steps.flatMap(({ put }) => put.map(getBucket)) : []);
-    return this.#withSteps([...before].filter(([, item]) => !replaced.has(getBucket(item))));
+    return this.#applySteps([...before].filter(([, item]) => !replaced.has(getBucket(item))));
   }
 
-  #withSteps(before: Iterable<readonly [string, AssignmentItem]>): Assignments {
+  #applySteps(before: Iterable<readonly [string, AssignmentItem]>): Assignments {
     const next = new Map(before);
     for (const { put, drop } of this.#steps) {
       for (const key of drop) next.delete(key);
@@ -70,9 +70,9 @@ export class AssignmentReader {
     return next;
   }
 
-  #takeKept(current: Assignments): readonly (readonly [string, AssignmentItem])[] {
-    const [reported, kept] = [this.#reported ?? current, this.#kept];
-    [this.#reported, this.#kept] = [undefined, new Set()];
+  #takeKeptItems(current: Assignments): readonly (readonly [string, AssignmentItem])[] {
+    const [reported, kept] = [this.#reportedAssignments ?? current, this.#keptBuckets];
+    [this.#reportedAssignments, this.#keptBuckets] = [undefined, new Set()];
     return [...reported].filter(([, item]) => kept.has(getBucket(item) ?? ""));
   }
 }

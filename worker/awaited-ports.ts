@@ -18,8 +18,8 @@ export function getAwaitedPorts(task: TaskItem, { exposedPorts = [] }: Container
   const isOnEngine = task.attachments.length > 0 && task.attachments.every(({ address }) => address === "");
   const bypassesDataPlane = isOnEngine && !task.ports.some(({ PublishMode }) => PublishMode === "ingress");
   if (isJob || bypassesDataPlane) return undefined;
-  const published = task.ports.filter(({ Protocol }) => Protocol === "tcp").map(({ TargetPort }) => TargetPort);
-  if (published.length > 0) return { ports: published, all: true };
+  const publishedPorts = task.ports.filter(({ Protocol }) => Protocol === "tcp").map(({ TargetPort }) => TargetPort);
+  if (publishedPorts.length > 0) return { ports: publishedPorts, all: true };
   const isReachable = task.attachments.length > 0 && exposedPorts.length > 0;
   return isReachable ? { ports: exposedPorts, all: false } : undefined;
 }

@@ -37,7 +37,7 @@ interface DialState {
 export class LeaderSearch {
   readonly #random: Pick<Random, "fraction">;
   readonly #states = new Map<string, DialState>();
-  #known: readonly string[];
+  #knownAddresses: readonly string[];
   #hint: string | undefined;
   #confirmedLeader: string | undefined;
   /** When the current or last search began. */
@@ -49,14 +49,14 @@ export class LeaderSearch {
 
   constructor(known: readonly string[], random: Pick<Random, "fraction">) {
     this.#random = random;
-    this.#known = known;
+    this.#knownAddresses = known;
     // Workers that start together should not all dial the same manager first.
     const first = Math.floor(random.fraction() * known.length);
     for (const address of [...known.slice(first), ...known.slice(0, first)]) this.#getState(address);
   }
 
   get known(): readonly string[] {
-    return this.#known;
+    return this.#knownAddresses;
   }
 
   /**
@@ -99,7 +99,7 @@ export class LeaderSearch {
   /** Adopts the leader's list of managers. An empty list is ignored. */
   setManagers(known: readonly string[]): void {
     if (known.length === 0) return;
-    this.#known = known;
+    this.#knownAddresses = known;
     const kept = new Set(known);
     for (const [address, { busy }] of this.#states) if (!busy && !kept.has(address)) this.#states.delete(address);
     for (const address of known) this.#getState(address);
@@ -145,9 +145,9 @@ export class LeaderSearch {
     const state = this.#getState(address);
     // Retry frequently at first, because a new leader marks nodes as down if they reconnect late. Later, retry less
     // often to reduce the load on the managers.
-    const most = now - this.#startedAt < urgentMs ? retryMs.urgent : retryMs.most;
+    const maxRetryMs = now - this.#startedAt < urgentMs ? retryMs.urgent : retryMs.most;
     const delayMs = withJitter(
-      backoffDelay({ first: retryMs.first, max: most }, state.failures),
+      backoffDelay({ first: retryMs.first, max: maxRetryMs }, state.failures),
       this.#random.fraction(),
     );
     Object.assign(state, { busy: false, endedAt: now, readyAt: now + delayMs, failures: state.failures + 1 });
@@ -173,8 +173,8 @@ export class LeaderSearch {
 
   /** Returns the managers to choose from, in the order in which they were added. */
   #candidates(): readonly (readonly [string, DialState])[] {
-    const eligible = new Set([...this.#known, ...(this.#hint === undefined ? [] : [this.#hint])]);
-    return [...this.#states].filter(([address, { busy }]) => busy || eligible.has(address));
+    const eligibleAddresses = new Set([...this.#knownAddresses, ...(this.#hint === undefined ? [] : [this.#hint])]);
+    return [...this.#states].filter(([address, { busy }]) => busy || eligibleAddresses.has(address));
   }
 
   #getState(address: string): DialState {

@@ -13,12 +13,12 @@ interface Entry {
  */
 export class Outbox {
   readonly #entries = new Map<TaskId, Entry>();
-  readonly #unsent = new Set<TaskId>();
+  readonly #unsentTaskIds = new Set<TaskId>();
   #sequence = 0;
 
   add(report: TaskReport): void {
     this.#entries.set(report.taskId, { report });
-    this.#unsent.add(report.taskId);
+    this.#unsentTaskIds.add(report.taskId);
   }
 
   /** Returns the next message, with at most `max` unsent reports that are due. Returns undefined if there are none. */
@@ -28,11 +28,11 @@ export class Outbox {
   ): { readonly sequence: number; readonly reports: readonly TaskReport[] } | undefined {
     const sequence = this.#sequence + 1;
     const reports: TaskReport[] = [];
-    for (const id of this.#unsent) {
+    for (const id of this.#unsentTaskIds) {
       if (reports.length === max) break;
       const report = this.#entries.get(id)?.report;
       if (report !== undefined && !isDue(report)) continue;
-      this.#unsent.delete(id);
+      this.#unsentTaskIds.delete(id);
       if (report === undefined) continue;
       this.#entries.set(id, { report, sequence });
       reports.push(report);
@@ -52,7 +52,7 @@ export class Outbox {
   /** Begins a new session with the current report of every task. Everything older is dropped. */
   restart(current: readonly TaskReport[]): void {
     this.#entries.clear();
-    this.#unsent.clear();
+    this.#unsentTaskIds.clear();
     for (const report of current) this.add(report);
   }
 

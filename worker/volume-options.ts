@@ -45,12 +45,13 @@ export function isDeviceReference({ driver, options }: Volume): boolean {
 export function formatVolume({ driver, options }: Volume): string {
   const pairs = Object.entries(options).sort(([left], [right]) => (left < right ? -1 : 1));
   const parts = pairs.map(
-    ([key, value]) => `${key}=${isSecret(key) ? hidden : value.replace(secretOption, `$1${hidden}`)}`,
+    ([key, value]) =>
+      `${key}=${isSecret(key) ? redactedPlaceholder : value.replace(secretOption, `$1${redactedPlaceholder}`)}`,
   );
   return [...(driver === "" ? [] : [`driver ${driver}`]), ...(parts.length === 0 ? ["no options"] : parts)].join(", ");
 }
 
-const hidden = "…";
+const redactedPlaceholder = "…";
 const secretOption = /((?:^|,)[^,=]*(?:pass|secret|token|key)[^,=]*=)[^,]*/gi;
 
 function isSecret(key: string): boolean {

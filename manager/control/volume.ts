@@ -6,10 +6,10 @@ import { newMeta } from "../../model/cluster/meta.ts";
 import {
   holdsData,
   isAnonymousName,
+  maxVolumesPerNode,
   type ReportedVolume,
   type Volume,
   volumeId,
-  volumesPerNodeMax,
 } from "../../model/cluster/volume.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -46,7 +46,7 @@ export function reportVolumes(
     const isUnknown = isOfOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
     if (!isUnknown || !holdsData(copy)) draft.drop("volume", copy.id);
   }
-  let capacity = 2 * volumesPerNodeMax - draft.find("volume", "node", node.id).length;
+  let capacity = 2 * maxVolumesPerNode - draft.find("volume", "node", node.id).length;
   for (const volume of volumes) {
     const before = draft.volume(volumeId(node.id, volume.name));
     if (before === undefined && --capacity < 0) continue;

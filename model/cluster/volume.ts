@@ -52,7 +52,7 @@ export interface VolumeInventory {
    */
   readonly storeId: string;
   readonly volumes: readonly ReportedVolume[];
-  /** True if the list is incomplete because the engine has more than `volumesPerNodeMax` named volumes. */
+  /** True if the list is incomplete because the engine has more than `maxVolumesPerNode` named volumes. */
   readonly isPartial?: boolean;
 }
 
@@ -63,7 +63,7 @@ export interface VolumeReport extends Omit<VolumeInventory, "volumes"> {
 }
 
 /** Limits the number of reported volumes so that a node's first report fits in one Raft entry. */
-export const volumesPerNodeMax = 5_000;
+export const maxVolumesPerNode = 5_000;
 
 /**
  * The engine label that contains the `storeId`. Each node that reports volumes adds this label to its node description.

@@ -96,7 +96,7 @@ function createCron({ expression, timezone }: Schedule): Cron {
 }
 
 /** The highest minute, hour, day of the month, month and day of the week. */
-const fieldMax: readonly number[] = [59, 23, 31, 12, 6];
+const maxCronFieldValues: readonly number[] = [59, 23, 31, 12, 6];
 
 /**
  * Rewrites a step with a start value, such as `0/5`, as `0-59/5`. Most cron implementations accept both forms, but the
@@ -106,7 +106,7 @@ function withExplicitRanges(expression: string): string {
   const fields = expression.split(/\s+/).map((field, index) =>
     field.replace(/(?<=^|,)(\d+|[a-z]{3})(?=\/)/gi, (start) => {
       // Sunday can also be written as 7.
-      const end = Math.max(fieldMax[index] ?? 0, Number(start) || 0);
+      const end = Math.max(maxCronFieldValues[index] ?? 0, Number(start) || 0);
       return `${start}-${end}`;
     }),
   );

@@ -25,7 +25,7 @@ export interface ExtraSubnets {
 export type Addressing = Pool & ExtraSubnets;
 
 /** The minimum MTU for IPv6. The kernel disables IPv6 on an interface with a smaller MTU. */
-export const ipv6MtuMin = 1_280;
+export const minIpv6Mtu = 1_280;
 
 /** Returns an empty list if the network's addresses are assigned by each Docker Engine. */
 export function getIpv4Pools({ subnet, gateway, morePools = [] }: Addressing): readonly Pool[] {

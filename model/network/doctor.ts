@@ -20,7 +20,7 @@ export type DoctorCheck = (typeof doctorChecks)[number];
  * The maximum number of nodes that probe each other. Larger swarms are split into groups, because the number of node
  * pairs grows quadratically.
  */
-export const doctorGroupMax = 32;
+export const maxDoctorGroupSize = 32;
 
 /** The steps of a doctor run. All nodes in a group finish a step before any node starts the next step. */
 export type DoctorStep = { readonly step: "prepare" } | ProbeStep | { readonly step: "finish" };

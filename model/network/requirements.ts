@@ -4,7 +4,7 @@ import type { View } from "../cluster/view.ts";
 import type { Node } from "../node/node.ts";
 import { connectsThroughNat, findFallbackManager, getUnreachableReason } from "../node/reachability.ts";
 import type { PortConfig, TaskSpec } from "../service/spec.ts";
-import { hasMultipleSubnets, ipv6MtuMin } from "./addressing.ts";
+import { hasMultipleSubnets, minIpv6Mtu } from "./addressing.ts";
 import { getEncryptionProblem, isEncrypted, isMeshEncrypted, needsEncryption } from "./encryption.ts";
 import { lacksLocalNetworks, needsLocalNetworks } from "./local.ts";
 import type { Network } from "./network.ts";
@@ -20,7 +20,7 @@ interface Requirement {
  * packets over IPv6, so the path must fit IPv6's minimum MTU plus 70 bytes of headers. This does not apply inside
  * WireGuard, where VXLAN runs over IPv4.
  */
-const ipv6PathMin = ipv6MtuMin + 70;
+const minIpv6PathMtu = minIpv6Mtu + 70;
 
 /** Network requirements that not every node meets. */
 const requirements = {
@@ -47,9 +47,9 @@ const requirements = {
         return network?.ipv6 !== undefined && !(isEncrypted(network) && isMeshEncrypted(view.cluster()));
       }),
     check({ dataPathAddress, description }) {
-      const mtu = description?.pathMtu ?? ipv6PathMin;
-      if (getFamily(dataPathAddress) === 4 || mtu >= ipv6PathMin) return undefined;
-      return `its path MTU is ${mtu}, but dual-stack networks over IPv6 need ${ipv6PathMin}; raise the MTU, or encrypt the swarm and the network`;
+      const mtu = description?.pathMtu ?? minIpv6PathMtu;
+      if (getFamily(dataPathAddress) === 4 || mtu >= minIpv6PathMtu) return undefined;
+      return `its path MTU is ${mtu}, but dual-stack networks over IPv6 need ${minIpv6PathMtu}; raise the MTU, or encrypt the swarm and the network`;
     },
   },
   encryption: {

@@ -12,8 +12,8 @@ import type { Node } from "./node.ts";
  */
 export function findCurrentEntries(nodes: Iterable<Node>, hostname: string): readonly Node[] {
   const nodesWithHostname = [...nodes].filter((node) => getHostname(node) === hostname);
-  const live = nodesWithHostname.filter(({ status }) => status.state !== "down");
-  const candidates = live.length > 0 ? live : nodesWithHostname;
+  const liveNodes = nodesWithHostname.filter(({ status }) => status.state !== "down");
+  const candidates = liveNodes.length > 0 ? liveNodes : nodesWithHostname;
   // When a host has rejoined, the "down" state does not reliably identify its old node entry. If the host left without
   // reaching a manager, the old entry is not down yet. If the host failed after rejoining, both entries are down.
   return candidates.filter((node) => !candidates.some((other) => isRejoinOf(other, node)));

@@ -11,13 +11,13 @@ export function findSchemaViolation(node: Node): string | undefined {
   return validateNode(node, "");
 }
 
-const ofType =
+const createTypeValidator =
   (type: "string" | "number", expected: string): Validator =>
   (value, name) =>
     typeof value === type ? undefined : `${name} is not ${expected}`;
 
-const text = ofType("string", "a string");
-const number = ofType("number", "a number");
+const text = createTypeValidator("string", "a string");
+const number = createTypeValidator("number", "a number");
 
 const optional =
   (validate: Validator): Validator =>

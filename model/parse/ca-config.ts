@@ -3,15 +3,15 @@ import { invalid } from "../../base/error.ts";
 import type { CaConfig, ExternalCa } from "../cluster/cluster.ts";
 import { boundedString, choice, count, type Field, integer, labels, list, objectSchema } from "./schema.ts";
 
-const certExpiryMin = 3_600_000 * nanosPerMs;
+const minCertExpiry = 3_600_000 * nanosPerMs;
 /** Maximum lengths, in characters, of a PEM certificate or key and of a URL. */
-const pemLengthMax = 64 * 1024;
-const urlLengthMax = 2_000;
-const externalCasMax = 10;
+const maxPemLength = 64 * 1024;
+const maxUrlLength = 2_000;
+const maxExternalCas = 10;
 
 export const defaultCaConfig: CaConfig = { NodeCertExpiry: 90 * 24 * 3_600_000 * nanosPerMs };
 
-const pem = boundedString(pemLengthMax);
+const pem = boundedString(maxPemLength);
 
 export const createCaConfigSchema = (defaults: CaConfig): Field<CaConfig> =>
   objectSchema<CaConfig>(
@@ -20,10 +20,10 @@ export const createCaConfigSchema = (defaults: CaConfig): Field<CaConfig> =>
       ForceRotate: count,
       ExternalCAs: list(
         objectSchema<ExternalCa>(
-          { Protocol: choice("cfssl"), URL: boundedString(urlLengthMax), Options: labels, CACert: pem },
+          { Protocol: choice("cfssl"), URL: boundedString(maxUrlLength), Options: labels, CACert: pem },
           { defaults: { Protocol: "cfssl", URL: "" } },
         ),
-        externalCasMax,
+        maxExternalCas,
       ),
       SigningCACert: pem,
       SigningCAKey: pem,
@@ -33,7 +33,7 @@ export const createCaConfigSchema = (defaults: CaConfig): Field<CaConfig> =>
 
 /** Throws INVALID. The certificate contents are validated later, when they are used. */
 export function validateCaConfig(config: CaConfig, _before: CaConfig | undefined): void {
-  if (config.NodeCertExpiry < certExpiryMin) throw invalid("minimum certificate expiry time is: 1h0m0s");
+  if (config.NodeCertExpiry < minCertExpiry) throw invalid("minimum certificate expiry time is: 1h0m0s");
   if (config.SigningCAKey !== undefined && config.SigningCACert === undefined) {
     throw invalid("CAConfig.SigningCAKey: the matching certificate is missing; pass it with --ca-cert");
   }

@@ -27,7 +27,7 @@ export function validateContainerSpec(spec: ContainerSpec): void {
   validateSecrets(spec);
   validateConfigs(spec);
   if (spec.Privileges?.CredentialSpec !== undefined) {
-    throw unsupported("ContainerSpec: Privileges.CredentialSpec needs Windows nodes, which are not supported");
+    throw unsupportedError("ContainerSpec: Privileges.CredentialSpec needs Windows nodes, which are not supported");
   }
   if ((spec.Isolation ?? "default") !== "default") {
     throw invalid(`ContainerSpec: Isolation "${spec.Isolation}" needs Windows nodes, which are not supported`);
@@ -38,8 +38,8 @@ export function validateContainerSpec(spec: ContainerSpec): void {
 
 /** Validates a spec after template expansion. Throws INVALID. */
 export function validateExpandedSpec({ Hostname = "", Mounts = [], Secrets = [], Configs = [] }: ContainerSpec): void {
-  if (byteLength(Hostname) > hostnameBytesMax || Hostname.includes("\0")) {
-    throw invalidField("Hostname", Hostname, `a name of at most ${hostnameBytesMax} bytes`);
+  if (byteLength(Hostname) > maxHostnameBytes || Hostname.includes("\0")) {
+    throw invalidField("Hostname", Hostname, `a name of at most ${maxHostnameBytes} bytes`);
   }
   const files = [
     ...Secrets.map(({ File }) => getContainerPath("secret", File)),
@@ -53,7 +53,7 @@ export function validateExpandedSpec({ Hostname = "", Mounts = [], Secrets = [],
   }
 }
 
-const hostnameBytesMax = 64;
+const maxHostnameBytes = 64;
 
 function validateNames({ Hosts = [], DNSConfig }: ContainerSpec): void {
   for (const line of Hosts) {
@@ -71,12 +71,12 @@ function validateNames({ Hosts = [], DNSConfig }: ContainerSpec): void {
   }
 }
 
-const healthDurationMin = 1_000_000;
+const minHealthcheckDuration = 1_000_000;
 
 function validateHealthcheck(check: Healthcheck | undefined): void {
   for (const name of ["Interval", "Timeout", "StartPeriod", "StartInterval"] as const) {
     const duration = check?.[name];
-    if (duration !== undefined && duration < healthDurationMin) {
+    if (duration !== undefined && duration < minHealthcheckDuration) {
       throw invalid(`ContainerSpec: ${name} in HealthConfig cannot be less than 1ms`);
     }
   }
@@ -98,7 +98,7 @@ function validateConfigs(spec: ContainerSpec): void {
   for (const reference of spec.Configs ?? []) {
     if (reference.ConfigID === "" || reference.ConfigName === "") throw invalid("malformed config reference");
     if (reference.Runtime !== undefined)
-      throw unsupported("Configs.Runtime needs Windows nodes, which are not supported");
+      throw unsupportedError("Configs.Runtime needs Windows nodes, which are not supported");
     if (reference.File === undefined) throw invalid("malformed config reference, no target provided");
     if (reference.File.Name === "") throw invalid("malformed file config reference, invalid target file name provided");
     validateFile("config", reference.ConfigName, reference.File);
@@ -106,7 +106,7 @@ function validateConfigs(spec: ContainerSpec): void {
   }
 }
 
-const modeMax = 0o7777;
+const maxFileMode = 0o7777;
 
 /**
  * Docker Swarm runs these checks only on the node, where an invalid value fails every task. Clients send "" if UID or
@@ -120,7 +120,7 @@ function validateFile(kind: "secret" | "config", name: string, file: FileTarget)
   }
   if (!/^\d*$/.test(UID)) throw invalid(`malformed ${kind} reference '${name}': File.UID must be a number: ${UID}`);
   if (!/^\d*$/.test(GID)) throw invalid(`malformed ${kind} reference '${name}': File.GID must be a number: ${GID}`);
-  if (Mode > modeMax) throw invalid(`malformed ${kind} reference '${name}': File.Mode cannot be more than 07777`);
+  if (Mode > maxFileMode) throw invalid(`malformed ${kind} reference '${name}': File.Mode cannot be more than 07777`);
 }
 
 function claimTarget(owners: Map<string, string>, kind: "secret" | "config", name: string, file: FileTarget): void {
@@ -131,6 +131,6 @@ function claimTarget(owners: Map<string, string>, kind: "secret" | "config", nam
   owners.set(mountPoint, name);
 }
 
-function unsupported(reason: string): SkeinError {
+function unsupportedError(reason: string): SkeinError {
   return new SkeinError("NOT_IMPLEMENTED", { reason });
 }

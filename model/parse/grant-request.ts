@@ -5,7 +5,7 @@ import { type AccessRole, accessRoles, type Grant } from "../cluster/access.ts";
 import { choice, count, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /** The number of stacks per grant is limited because each caller's permissions are checked against every object. */
-const stacksMax = 100;
+const maxStacks = 100;
 
 /** The body of `POST /skein/v1/access`. */
 interface GrantRequest {
@@ -60,7 +60,7 @@ const grantRequest: Field<GrantRequest> = objectSchema<GrantRequest>(
   {
     Name: text,
     Role: choice(...accessRoles),
-    Stacks: list(text, stacksMax),
+    Stacks: list(text, maxStacks),
     Privileged: flag,
     ExpiresIn: count,
     Credential: credential,

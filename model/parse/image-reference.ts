@@ -1,6 +1,6 @@
 import { limits } from "../../base/limit.ts";
 
-const nameLengthMax = 255;
+const maxNameLength = 255;
 const pathComponent = "[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*";
 const path = new RegExp(`^${pathComponent}(?:/${pathComponent})*$`);
 const label = "[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?";
@@ -14,12 +14,12 @@ export function isImageReference(reference: string): boolean {
   if (/^[0-9a-f]{64}$/.test(reference)) return false; // Docker does not accept an image id as a name.
   const at = reference.indexOf("@");
   if (at >= 0 && !digest.test(reference.slice(at + 1))) return false;
-  const tagged = at >= 0 ? reference.slice(0, at) : reference;
-  const colon = tagged.lastIndexOf(":");
-  const hasTag = colon > tagged.lastIndexOf("/");
-  if (hasTag && !tag.test(tagged.slice(colon + 1))) return false;
-  const name = hasTag ? tagged.slice(0, colon) : tagged;
-  return name.length <= nameLengthMax && isName(name);
+  const nameWithTag = at >= 0 ? reference.slice(0, at) : reference;
+  const colon = nameWithTag.lastIndexOf(":");
+  const hasTag = colon > nameWithTag.lastIndexOf("/");
+  if (hasTag && !tag.test(nameWithTag.slice(colon + 1))) return false;
+  const name = hasTag ? nameWithTag.slice(0, colon) : nameWithTag;
+  return name.length <= maxNameLength && isName(name);
 }
 
 function isName(name: string): boolean {

@@ -34,11 +34,11 @@ function validateUlimit({ Name, Soft, Hard }: Ulimit): void {
   if (toUnsigned(Soft) > toUnsigned(Hard)) {
     throw invalidField(`Ulimits.Soft of ${name}`, Soft, `at most the hard limit, ${Hard} (-1 means unlimited)`);
   }
-  if (name === "nofile" && toUnsigned(Hard) > openFilesMax) {
+  if (name === "nofile" && toUnsigned(Hard) > maxOpenFiles) {
     throw invalidField(
       "Ulimits.Hard of nofile",
       Hard,
-      `between 0 and ${openFilesMax}; the number of open files cannot be unlimited`,
+      `between 0 and ${maxOpenFiles}; the number of open files cannot be unlimited`,
     );
   }
 }
@@ -49,7 +49,7 @@ function toUnsigned(limit: number): bigint {
 }
 
 /** The maximum value of fs.nr_open, which caps the open files of every process. */
-const openFilesMax = 2_147_483_584n;
+const maxOpenFiles = 2_147_483_584n;
 
 const ulimits: ReadonlySet<string> = new Set([
   ...["as", "core", "cpu", "data", "fsize", "locks", "memlock", "msgqueue", "nice", "nofile", "nproc", "rss"],

@@ -6,9 +6,9 @@ import { cleanPath, isAbsolutePath } from "./path.ts";
 export function validateMounts(mounts: readonly Mount[]): void {
   for (const mount of mounts) {
     if (mount.Type === "cluster" || mount.ClusterOptions !== undefined) {
-      throw unsupported("ContainerSpec: cluster volumes (CSI) are not supported by this version");
+      throw unsupportedError("ContainerSpec: cluster volumes (CSI) are not supported by this version");
     }
-    if (mount.Type === "image") throw unsupported("ContainerSpec: image mounts are not supported by this version");
+    if (mount.Type === "image") throw unsupportedError("ContainerSpec: image mounts are not supported by this version");
     if (mount.Type === "npipe") throw invalid("ContainerSpec: npipe mounts need Windows nodes");
     validatePaths(mount);
     const problem =
@@ -82,10 +82,10 @@ function staysInsideVolume(path: string): boolean {
   return !path.startsWith("/");
 }
 
-const modeMax = 0o7777;
+const maxFileMode = 0o7777;
 
 function checkTmpfsMount({ TmpfsOptions: { Mode = 0, Options = [] } = {} }: Mount): string | undefined {
-  if (Mode > modeMax) return "TmpfsOptions.Mode cannot be more than 07777";
+  if (Mode > maxFileMode) return "TmpfsOptions.Mode cannot be more than 07777";
   const problem = Options.find((option) => !isTmpfsOption(option));
   return problem && `TmpfsOptions.Options contains ${JSON.stringify(problem)}, which is not a tmpfs mount option`;
 }
@@ -111,6 +111,6 @@ const tmpfsValues: ReadonlyMap<string, RegExp> = new Map([
 const tmpfsFlag =
   /^(?:|defaults|r[ow]|a?sync|dirsync|(?:no)?(?:suid|dev|exec|mand|(?:dir|rel|strict)?atime)|r?(?:private|shared|slave|unbindable))$/;
 
-function unsupported(reason: string): SkeinError {
+function unsupportedError(reason: string): SkeinError {
   return new SkeinError("NOT_IMPLEMENTED", { reason });
 }

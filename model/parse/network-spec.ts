@@ -1,7 +1,7 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import { isIpv4, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
-import { getIpamConfigs, ipv6MtuMin, requestsIpv6 } from "../network/addressing.ts";
+import { getIpamConfigs, minIpv6Mtu, requestsIpv6 } from "../network/addressing.ts";
 import { localDrivers } from "../network/local.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import { validateName } from "./name.ts";
@@ -41,18 +41,18 @@ function validateIpv6(spec: NetworkSpec): void {
     );
   if (getIpamConfigs(spec, 6).length > 1) throw invalid("IPAM.Config: a network can have at most one IPv6 subnet");
   const mtu = Number(spec.Options["com.docker.network.driver.mtu"]);
-  if (mtu > 0 && mtu < ipv6MtuMin)
-    throw invalid(`Options.com.docker.network.driver.mtu: IPv6 needs at least ${ipv6MtuMin}, not ${mtu}`);
+  if (mtu > 0 && mtu < minIpv6Mtu)
+    throw invalid(`Options.com.docker.network.driver.mtu: IPv6 needs at least ${minIpv6Mtu}, not ${mtu}`);
 }
 
 function validateOptions(spec: NetworkSpec): void {
   // Options named `skein.*` are reserved for Skein's network driver. If a user set one, the driver would mistake this
   // network for the node's mesh network.
-  const reserved = Object.keys(spec.Options).find((key) => key.startsWith("skein."));
-  if (reserved !== undefined) throw invalid(`Options.${reserved} is reserved for internal use; remove it`);
+  const reservedOption = Object.keys(spec.Options).find((key) => key.startsWith("skein."));
+  if (reservedOption !== undefined) throw invalid(`Options.${reservedOption} is reserved for internal use; remove it`);
   const { "com.docker.network.driver.mtu": mtu = "0" } = spec.Options; // 0 selects the driver's default.
-  if (mtu !== "0" && !(/^\d{3,5}$/.test(mtu) && Number(mtu) <= mtuMax))
-    throw invalid(`Options.com.docker.network.driver.mtu: "${mtu}" must be a number from 100 to ${mtuMax}`);
+  if (mtu !== "0" && !(/^\d{3,5}$/.test(mtu) && Number(mtu) <= maxMtu))
+    throw invalid(`Options.com.docker.network.driver.mtu: "${mtu}" must be a number from 100 to ${maxMtu}`);
 }
 
 function validateDriver({ Driver, ConfigFrom, Options, IPAM, EnableIPv6 }: NetworkSpec): void {
@@ -76,16 +76,16 @@ function validateDriver({ Driver, ConfigFrom, Options, IPAM, EnableIPv6 }: Netwo
 }
 
 /** The largest MTU of a Linux device. */
-const mtuMax = 65_535;
+const maxMtu = 65_535;
 
 function validateIpam(ipam: NetworkSpec["IPAM"]): void {
   if (ipam.Driver !== "default")
     throw unsupported(`IPAM.Driver: only the default driver is supported, not ${ipam.Driver}`);
-  if (ipam.Config.length > subnetsMax) throw invalid(`IPAM.Config: a network can have at most ${subnetsMax} subnets`);
+  if (ipam.Config.length > maxSubnets) throw invalid(`IPAM.Config: a network can have at most ${maxSubnets} subnets`);
   for (const config of ipam.Config) validatePool(config);
 }
 
-const subnetsMax = 16;
+const maxSubnets = 16;
 
 function validatePool(config: NetworkSpec["IPAM"]["Config"][number]): void {
   if (config.Subnet === undefined) throw invalid("IPAM.Config: Subnet must be provided");

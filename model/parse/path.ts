@@ -1,10 +1,10 @@
-const pathBytesMax = 4095;
-const nameBytesMax = 255;
+const maxPathBytes = 4095;
+const maxNameBytes = 255;
 
 /** Returns whether the string is a valid absolute path on Linux. */
 export function isAbsolutePath(path: string): boolean {
-  if (!path.startsWith("/") || path.includes("\0") || byteLength(path) > pathBytesMax) return false;
-  return path.split("/").every((name) => name.length <= nameBytesMax && byteLength(name) <= nameBytesMax);
+  if (!path.startsWith("/") || path.includes("\0") || byteLength(path) > maxPathBytes) return false;
+  return path.split("/").every((name) => name.length <= maxNameBytes && byteLength(name) <= maxNameBytes);
 }
 
 /** Normalizes an absolute path: "/a//b/../c/" is "/a/c". */

@@ -19,16 +19,16 @@ export function validateProcess(spec: ContainerSpec): void {
   }
   validateOwner(spec);
   for (const field of ["CapabilityAdd", "CapabilityDrop"] as const) {
-    const unknown = spec[field]?.find((name) => !isCapability(name));
-    if (unknown !== undefined)
-      throw invalidField(`${field} entry`, unknown, "a capability such as CAP_NET_ADMIN, or ALL");
+    const unknownCapability = spec[field]?.find((name) => !isCapability(name));
+    if (unknownCapability !== undefined)
+      throw invalidField(`${field} entry`, unknownCapability, "a capability such as CAP_NET_ADMIN, or ALL");
   }
 }
 
 /** Validates only numeric ids, because names are resolved inside the image. */
 function validateOwner({ User = "", Groups = [] }: ContainerSpec): void {
-  const isOutOfRange = (id: string): boolean => /^[+-]?\d+$/.test(id) && (Number(id) < 0 || Number(id) > idMax);
-  const range = `between 0 and ${idMax} if it is numeric`;
+  const isOutOfRange = (id: string): boolean => /^[+-]?\d+$/.test(id) && (Number(id) < 0 || Number(id) > maxNumericId);
+  const range = `between 0 and ${maxNumericId} if it is numeric`;
   if (User.split(":").some(isOutOfRange)) throw invalidField("User", User, range);
   for (const group of Groups) {
     if (group === "" || group.includes(":")) throw invalidField("Groups entry", group, "a group name or id");
@@ -36,7 +36,7 @@ function validateOwner({ User = "", Groups = [] }: ContainerSpec): void {
   }
 }
 
-const idMax = 2 ** 31 - 1;
+const maxNumericId = 2 ** 31 - 1;
 
 function isSignal(text: string): boolean {
   if (/^\+?\d+$/.test(text)) return Number(text) >= 1 && Number(text) <= 64;

@@ -38,7 +38,7 @@ export function objectSchema<Value extends object>(fields: Fields<Value>, option
   const entries = getFieldEntries(fields).map(([name, field]) => ({ name, field }));
   // Index each field by both its exact and its lowercase name. Most requests use Docker's exact casing, so most lookups
   // need no lowercasing.
-  const known = new Map(
+  const entriesByName = new Map(
     entries.flatMap((element) => [element.name, element.name.toLowerCase()].map((key) => [key, element])),
   );
   const unsupported = new Map(
@@ -47,7 +47,7 @@ export function objectSchema<Value extends object>(fields: Fields<Value>, option
   const read = (value: unknown, path: string): Value => {
     const providedValue: Record<string, unknown> = { ...options.defaults };
     for (const [key, element] of readEntries(value, path)) {
-      const entry = known.get(key) ?? known.get(key.toLowerCase());
+      const entry = entriesByName.get(key) ?? entriesByName.get(key.toLowerCase());
       const reason = entry === undefined ? unsupported.get(key.toLowerCase()) : undefined;
       if (reason !== undefined && !isEmpty(element)) throw new SkeinError("NOT_IMPLEMENTED", { reason });
       if (entry === undefined || element === null || element === undefined) continue;
@@ -63,10 +63,10 @@ export function objectSchema<Value extends object>(fields: Fields<Value>, option
 }
 
 /** A string of at most `lengthMax` characters. */
-export function boundedString(lengthMax: number): Field<string> {
+export function boundedString(maxLength: number): Field<string> {
   const read = (value: unknown, path: string): string => {
     if (typeof value !== "string") return throwTypeError(path, "a string");
-    return value.length > lengthMax ? throwTypeError(path, `a string of at most ${lengthMax} characters`) : value;
+    return value.length > maxLength ? throwTypeError(path, `a string of at most ${maxLength} characters`) : value;
   };
   return { expected: "a string", expectedPlural: "strings", read, isZero: (value) => value === "" };
 }
@@ -149,11 +149,11 @@ export function choice<Word extends string>(...allowedValues: readonly Word[]): 
 }
 
 /** A list of at most `lengthMax` items. */
-export function list<Item>(item: Field<Item>, lengthMax: number = limits.collectionSizeMax): Field<readonly Item[]> {
+export function list<Item>(item: Field<Item>, maxLength: number = limits.collectionSizeMax): Field<readonly Item[]> {
   const expected = `a list of ${item.expectedPlural}`;
   const read = (value: unknown, path: string): readonly Item[] => {
     if (!Array.isArray(value)) return throwTypeError(path, expected);
-    if (value.length > lengthMax) return throwTypeError(path, `a list of at most ${lengthMax} ${item.expectedPlural}`);
+    if (value.length > maxLength) return throwTypeError(path, `a list of at most ${maxLength} ${item.expectedPlural}`);
     return value.map((element, position) => {
       const itemPath = `${path}[${position}]`;
       return item.read(element, itemPath) ?? throwTypeError(itemPath, item.expected);

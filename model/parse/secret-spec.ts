@@ -23,10 +23,10 @@ export function validateSecretOrConfigSpec(kind: "secret" | "config", spec: Secr
       "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character must be [a-zA-Z0-9]",
     );
   }
-  const bytesMax = kind === "secret" ? limits.secretBytesMax : limits.configBytesMax;
+  const maxBytes = kind === "secret" ? limits.secretBytesMax : limits.configBytesMax;
   const bytes = decodedLength(spec.Data ?? "");
-  if (bytes === 0 || bytes >= bytesMax) {
-    throw invalid(`${kind} data must be larger than 0 and less than ${bytesMax} bytes`);
+  if (bytes === 0 || bytes >= maxBytes) {
+    throw invalid(`${kind} data must be larger than 0 and less than ${maxBytes} bytes`);
   }
 }
 

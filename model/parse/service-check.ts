@@ -31,8 +31,8 @@ export function validateServiceSpec(spec: ServiceSpec): void {
 }
 
 function validateTaskSpec(task: TaskSpec): void {
-  validateAmounts("Limits", task.Resources?.Limits, limitsMin);
-  validateAmounts("Reservations", task.Resources?.Reservations, reservationsMin);
+  validateAmounts("Limits", task.Resources?.Limits, minLimits);
+  validateAmounts("Reservations", task.Resources?.Reservations, minReservations);
   if ((task.Resources?.Limits?.Pids ?? 0) < -1) {
     throw invalid("TaskSpec: Resources.Limits.Pids cannot be negative, except for -1 (unlimited)");
   }
@@ -68,12 +68,12 @@ interface Amounts {
 
 const mebibyte = 1024 * 1024;
 /** The smallest limits that engines accept for a container. */
-const limitsMin = { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte };
+const minLimits = { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte };
 /**
  * The minimum reservations that Docker Swarm accepts. They can be lower than the engine's minimum limits because only
  * the scheduler uses reservations.
  */
-const reservationsMin = { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte };
+const minReservations = { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte };
 
 function validateAmounts(field: string, specified: Amounts | undefined, minimum: Required<Amounts>): void {
   const cpus = specified?.NanoCPUs ?? 0;
@@ -122,24 +122,24 @@ function validateUpdate(update: UpdateConfig | undefined): void {
   if (ratio < 0 || ratio > 1) throw invalid("TaskSpec: update-maxfailureratio cannot be less than 0 or bigger than 1");
 }
 
-const portMax = 65_535;
+const maxPort = 65_535;
 
 function validateEndpoint(endpoint: EndpointSpec): void {
-  const published = new Set<string>();
+  const publishedPorts = new Set<string>();
   for (const port of endpoint.Ports ?? []) {
     if (endpoint.Mode === "dnsrr" && port.PublishMode === "ingress") {
       throw invalid("EndpointSpec: port published with ingress mode can't be used with dnsrr mode");
     }
-    if (port.TargetPort < 1 || port.TargetPort > portMax) {
-      throw invalid(`EndpointSpec: invalid target port ${port.TargetPort}: must be between 1 and ${portMax}`);
+    if (port.TargetPort < 1 || port.TargetPort > maxPort) {
+      throw invalid(`EndpointSpec: invalid target port ${port.TargetPort}: must be between 1 and ${maxPort}`);
     }
     if (port.PublishedPort === undefined) continue;
-    if (port.PublishedPort > portMax) {
-      throw invalid(`EndpointSpec: invalid published port ${port.PublishedPort}: must be between 1 and ${portMax}`);
+    if (port.PublishedPort > maxPort) {
+      throw invalid(`EndpointSpec: invalid published port ${port.PublishedPort}: must be between 1 and ${maxPort}`);
     }
     const key = `${port.PublishedPort}/${port.Protocol}`;
-    if (published.has(key)) throw invalid("EndpointSpec: duplicate published ports provided");
-    published.add(key);
+    if (publishedPorts.has(key)) throw invalid("EndpointSpec: duplicate published ports provided");
+    publishedPorts.add(key);
   }
 }
 

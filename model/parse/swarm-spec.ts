@@ -20,9 +20,9 @@ export function validateSwarmSpec(spec: SwarmSpec, before: SwarmSpec | undefined
   validateCaConfig(spec.CAConfig, before?.CAConfig);
   validateHeartbeat(spec.Dispatcher.HeartbeatPeriod);
   for (const name of fixedRaftSettings) {
-    const fixed = (before ?? defaultSwarmSpec).Raft[name];
-    if (spec.Raft[name] === fixed) continue;
-    throw unsupported(`Raft.${name}: the election timing cannot be changed; leave it at ${fixed}`);
+    const fixedValue = (before ?? defaultSwarmSpec).Raft[name];
+    if (spec.Raft[name] === fixedValue) continue;
+    throw unsupported(`Raft.${name}: the election timing cannot be changed; leave it at ${fixedValue}`);
   }
 }
 

@@ -1,5 +1,5 @@
 import { SkeinError } from "../../base/error.ts";
-import { seriesMax } from "../usage/history.ts";
+import { maxSeries } from "../usage/history.ts";
 import { buildUsage } from "../usage/track.ts";
 import type {
   Counters,
@@ -53,7 +53,7 @@ const task = objectSchema<TaskUsage>(
   { defaults: { id: "", usage: zeroUsage, counters: zeroUsage, oomKills: 0 } },
 );
 const currentUsageSchema = objectSchema<CurrentUsage>(
-  { machine, tasks: list(task, seriesMax) },
+  { machine, tasks: list(task, maxSeries) },
   { defaults: { machine: emptyMachineUsage, tasks: [] } },
 );
 
@@ -64,6 +64,6 @@ const series = objectSchema<PackedSeries>(
   { defaults: { task: "", service: "", hour: noTrack, day: noTrack } },
 );
 const historicalUsageSchema = objectSchema<HistoricalUsage>(
-  { now: instant, machine, series: list(series, seriesMax) },
+  { now: instant, machine, series: list(series, maxSeries) },
   { defaults: { now: 0, machine: emptyMachineUsage, series: [] } },
 );

@@ -1,5 +1,5 @@
 import { toPrintable } from "../../base/printable.ts";
-import { type ReportedVolume, type VolumeInventory, type VolumeUsage, volumesPerNodeMax } from "../cluster/volume.ts";
+import { maxVolumesPerNode, type ReportedVolume, type VolumeInventory, type VolumeUsage } from "../cluster/volume.ts";
 import { choice, count, type Field, flag, keepZero, list, objectSchema, readDocument, text } from "./schema.ts";
 
 /* Parses node reports about volumes, following the same rules as node-message.ts. */
@@ -32,7 +32,7 @@ const volume = objectSchema<ReportedVolume>(
 
 const noInventory = { storeId: "", volumes: [] };
 const inventory = objectSchema<VolumeInventory>(
-  { storeId: name, volumes: list(volume, volumesPerNodeMax), isPartial: flag },
+  { storeId: name, volumes: list(volume, maxVolumesPerNode), isPartial: flag },
   { defaults: noInventory },
 );
 

@@ -112,8 +112,8 @@ function normalizeImageName(image: string): string {
   const path = name.replace(/^(index\.)?docker\.io\//, "").replace(/^library\/(?=[^/]+$)/, "");
   const colon = path.indexOf(":", path.lastIndexOf("/") + 1);
   const hasTag = colon >= 0 && colon < path.length - 1;
-  const tagged = digest !== undefined || hasTag ? path : `${path}:latest`;
-  return digest === undefined ? tagged : `${tagged}@${digest}`;
+  const nameWithTag = digest !== undefined || hasTag ? path : `${path}:latest`;
+  return digest === undefined ? nameWithTag : `${nameWithTag}@${digest}`;
 }
 
 function getEnvName(variable: string): string {

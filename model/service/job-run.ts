@@ -43,16 +43,16 @@ export function findActiveRun(runs: JobRuns): JobRun | undefined {
  * skipped runs.
  */
 export function findLastRun({ history }: JobRuns): JobRun | undefined {
-  const finished = history.filter(({ outcome }) => outcome !== "running");
-  const lastAttempt = finished.findLast(({ outcome }) => outcome !== "skipped");
-  return lastAttempt?.outcome === "failed" ? lastAttempt : finished.at(-1);
+  const finishedRuns = history.filter(({ outcome }) => outcome !== "running");
+  const lastAttempt = finishedRuns.findLast(({ outcome }) => outcome !== "skipped");
+  return lastAttempt?.outcome === "failed" ? lastAttempt : finishedRuns.at(-1);
 }
 
 /** Appends a run. If the history is full, the oldest finished run is dropped. */
 export function appendRun(history: readonly JobRun[], run: JobRun): readonly JobRun[] {
-  const extended = [...history, run];
-  const oldest = extended.findIndex(({ outcome }) => outcome !== "running");
-  return extended.length <= limits.jobRunsMax ? extended : extended.toSpliced(oldest, 1);
+  const extendedHistory = [...history, run];
+  const oldest = extendedHistory.findIndex(({ outcome }) => outcome !== "running");
+  return extendedHistory.length <= limits.jobRunsMax ? extendedHistory : extendedHistory.toSpliced(oldest, 1);
 }
 
 /** Ends the run in progress. */

@@ -72,10 +72,14 @@ export function reviseForUpdate(service: Service, to: Target, origin: Origin): R
 export function reviseForRollback(service: Service, to: Target, origin: Origin): RevisionFields {
   if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
   const { revisions = [] } = service;
-  const known = revisions.findLast((revision) => isSameRevision(revision.spec, to.spec));
-  if (known === undefined) return reviseForUpdate(service, to, origin);
-  const history = revisions.filter((revision) => revision !== known);
-  return { ...to, revision: omit(known, ["spec", "specVersion"]), revisions: archiveRevision(history, service) };
+  const matchingRevision = revisions.findLast((revision) => isSameRevision(revision.spec, to.spec));
+  if (matchingRevision === undefined) return reviseForUpdate(service, to, origin);
+  const history = revisions.filter((revision) => revision !== matchingRevision);
+  return {
+    ...to,
+    revision: omit(matchingRevision, ["spec", "specVersion"]),
+    revisions: archiveRevision(history, service),
+  };
 }
 
 /** Returns the metadata that a service stores for its current revision. */

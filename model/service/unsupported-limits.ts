@@ -72,7 +72,7 @@ export function findIgnoredFields({ Resources }: TaskSpec, unsupported: readonly
   return unsupported.filter((name) => limits[name].isRequested(Resources)).map((name) => limits[name].field);
 }
 
-const hostnamesMax = 5;
+const maxListedHostnames = 5;
 
 /** Returns one warning for each resource setting in the spec that some nodes cannot enforce. */
 export function getLimitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<Node>): readonly string[] {
@@ -81,8 +81,9 @@ export function getLimitWarnings({ Resources }: TaskSpec, nodes: () => Iterable<
     if (!isRequested(Resources)) return [];
     const hostnames = [...nodes()].filter((node) => lacksLimit(node, name)).map(getHostname);
     if (hostnames.length === 0) return [];
-    const more = hostnames.length > hostnamesMax ? ` and ${hostnames.length - hostnamesMax} more nodes` : "";
-    const nodeList = `${hostnames.sort().slice(0, hostnamesMax).join(", ")}${more}`;
+    const more =
+      hostnames.length > maxListedHostnames ? ` and ${hostnames.length - maxListedHostnames} more nodes` : "";
+    const nodeList = `${hostnames.sort().slice(0, maxListedHostnames).join(", ")}${more}`;
     return [`Resources.${field} has no effect on ${nodeList}: ${cause}; ${fix}`];
   });
 }

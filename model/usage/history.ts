@@ -12,7 +12,7 @@ export const spans = {
 const spanNames = ["hour", "day"] as const;
 
 /** The maximum number of tasks in a node's usage history. The tasks that exited earliest are evicted first. */
-export const seriesMax = 3_000;
+export const maxSeries = 3_000;
 
 type Subject = Pick<PackedSeries, "task" | "service">;
 export type Series = Subject & Readonly<Record<Span, UsageTrack>>;
@@ -69,9 +69,9 @@ export class UsageHistory {
   }
 
   #evictOldest(): void {
-    if (this.#series.size <= seriesMax) return;
+    if (this.#series.size <= maxSeries) return;
     const latestFirst = [...this.#series.values()].sort((left, right) => right.day.end - left.day.end);
-    for (const { task } of latestFirst.slice(seriesMax)) this.#series.delete(task);
+    for (const { task } of latestFirst.slice(maxSeries)) this.#series.delete(task);
   }
 
   #getOrCreateSeries({ task, service }: Subject): Series {

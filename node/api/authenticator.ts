@@ -36,15 +36,15 @@ interface Session {
   readonly epoch: number;
 }
 
-const checkMs = 1_000;
+const checkIntervalMs = 1_000;
 /** How long requests wait for a lagging manager to catch up with the leader. */
-const catchUpMs = 5_000;
+const catchUpTimeoutMs = 5_000;
 const retryMs = 50;
 /**
  * How long connections stay open while there is no leader. This is longer than an election takes. The limit is needed
  * because a partitioned manager does not learn about revoked grants.
  */
-const leaderlessMsMax = 15_000;
+const maxLeaderlessMs = 15_000;
 
 /** Authenticates API clients on TCP, and closes their connections when their grant is revoked or expires. */
 export class ApiAuthenticator {
@@ -67,7 +67,7 @@ export class ApiAuthenticator {
     this.#options = options;
     options.node.onCommit((changes) => {
       // An empty list of changes means that a snapshot was installed, which may have changed any grant.
-      if (changes.length === 0 || changes.some(({ change }) => change.table === "grant")) this.#closeRevoked();
+      if (changes.length === 0 || changes.some(({ change }) => change.table === "grant")) this.#closeRevokedSessions();
     });
   }
 
@@ -145,7 +145,7 @@ export class ApiAuthenticator {
       throw explainNonManager(error);
     });
     if (access.kind === "leader") return access.manager.view();
-    const timeout = AbortSignal.timeout(catchUpMs);
+    const timeout = AbortSignal.timeout(catchUpTimeoutMs);
     for (;;) {
       const rows = await access.rows(signal);
       if (rows !== undefined) return rows.view();
@@ -160,7 +160,7 @@ export class ApiAuthenticator {
     if (socket.destroyed) return;
     if (!this.#sessions.has(socket)) socket.once("close", () => this.#removeSession(socket));
     this.#sessions.set(socket, session);
-    this.#checkTimer ??= setInterval(() => this.#check(), checkMs).unref();
+    this.#checkTimer ??= setInterval(() => this.#checkSessions(), checkIntervalMs).unref();
   }
 
   #removeSession(socket: Socket): void {
@@ -171,19 +171,19 @@ export class ApiAuthenticator {
     this.#leaderlessSince = undefined;
   }
 
-  #check(): void {
+  #checkSessions(): void {
     const now = this.#options.clock.monotonic();
     if (this.#options.node.hasLeader) this.#leaderlessSince = undefined;
     else {
       this.#epoch += 1;
       this.#leaderlessSince ??= now;
     }
-    const isPartitioned = this.#leaderlessSince !== undefined && now - this.#leaderlessSince > leaderlessMsMax;
+    const isPartitioned = this.#leaderlessSince !== undefined && now - this.#leaderlessSince > maxLeaderlessMs;
     if (isPartitioned) for (const socket of this.#sessions.keys()) socket.destroy();
-    else this.#closeRevoked();
+    else this.#closeRevokedSessions();
   }
 
-  #closeRevoked(): void {
+  #closeRevokedSessions(): void {
     if (this.#sessions.size === 0) return;
     const rows = [...(this.#options.node.appliedRows()?.grants() ?? [])];
     const versions = new Map(rows.map(({ id, meta }) => [id, meta.version]));

@@ -38,8 +38,8 @@ const peerCertificates = new WeakMap<Socket, PeerCertificate>();
  * that the client holds the private key.
  */
 export function getPeerCertificate(socket: Socket): PeerCertificate | undefined {
-  const known = peerCertificates.get(socket);
-  if (known !== undefined || !(socket instanceof TLSSocket)) return known;
+  const cachedCertificate = peerCertificates.get(socket);
+  if (cachedCertificate !== undefined || !(socket instanceof TLSSocket)) return cachedCertificate;
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) return undefined;
   const key = certificate.publicKey.export({ type: "spki", format: "der" });

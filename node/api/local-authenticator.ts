@@ -16,8 +16,8 @@ export function createLocalAuthenticator(node: LocalNode): Authenticator {
   const callers = new WeakMap<Socket, Caller>();
   const from = `socket on ${hostname()}`;
   return ({ socket }) => {
-    const known = callers.get(socket);
-    if (known !== undefined) return known;
+    const cachedCaller = callers.get(socket);
+    if (cachedCaller !== undefined) return cachedCaller;
     let name: string | undefined;
     const caller: Caller = {
       role: "admin",

@@ -16,7 +16,7 @@ export interface ApiRelayTarget extends Pick<ApiRelayRequest, "nodeId" | "reason
 }
 
 /** Well below the 10 seconds that Docker's clients allow for a TLS handshake. */
-const connectMs = 3_000;
+const connectTimeoutMs = 3_000;
 
 /**
  * Connects to the first manager that accepts a relayed API connection. Returns undefined if no manager accepts. See
@@ -28,7 +28,7 @@ export async function openApiRelay(
 ): Promise<TLSSocket | undefined> {
   const request = `${JSON.stringify({ ...node, ...subject } satisfies ApiRelayRequest)}\n`;
   const sockets = managers.map((address) => connect(address, credentials));
-  const signal = AbortSignal.timeout(connectMs);
+  const signal = AbortSignal.timeout(connectTimeoutMs);
   const attempts = sockets.map(async (socket) => {
     await once(socket, "secureConnect", { signal });
     socket.write(request);
@@ -36,9 +36,9 @@ export async function openApiRelay(
     if (socket.read(1) === null) throw new Error("the manager rejected the relay");
     return socket;
   });
-  const accepted = await Promise.any(attempts).catch(() => undefined);
-  for (const socket of sockets) if (socket !== accepted) socket.destroy();
-  return accepted;
+  const acceptedSocket = await Promise.any(attempts).catch(() => undefined);
+  for (const socket of sockets) if (socket !== acceptedSocket) socket.destroy();
+  return acceptedSocket;
 }
 
 function connect(address: string, { root, certificate, key }: ApiRelayTarget["credentials"]): TLSSocket {

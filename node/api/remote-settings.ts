@@ -54,9 +54,11 @@ export function parseRemoteSettings(flags: RemoteFlags, environment: Environment
   if (hasTls) return { hosts, tls: resolveTlsFiles(flags, environment["DOCKER_CERT_PATH"] ?? ""), hasDashboard };
   if (hasDashboard)
     throw badRequest(`${flags.dashboard.source} requires --tlsverify; for local use, run \`skein dashboard\` instead`);
-  const unused = [flags.tlscacert, flags.tlscert, flags.tlskey].find(({ values: [path = ""] }) => path !== "");
-  if (unused === undefined) return { hosts };
-  throw badRequest(`${unused.source} has no effect without --tlsverify: add --tlsverify, or remove this setting`);
+  const unusedTlsFlag = [flags.tlscacert, flags.tlscert, flags.tlskey].find(({ values: [path = ""] }) => path !== "");
+  if (unusedTlsFlag === undefined) return { hosts };
+  throw badRequest(
+    `${unusedTlsFlag.source} has no effect without --tlsverify: add --tlsverify, or remove this setting`,
+  );
 }
 
 function isTrue({ values: [value = ""], source }: FlagValues): boolean {

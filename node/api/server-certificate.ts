@@ -52,17 +52,17 @@ const warningIntervalMs = 60_000;
  */
 export class ApiCertificate {
   readonly #options: ApiCertificateOptions;
-  #issued: IssuedServerCertificate | undefined;
-  #notice: { readonly purpose: string; readonly certificate: ServerCertificate } | undefined;
-  #last: { readonly lookup: Lookup; readonly until: number } | undefined;
-  #pending: Promise<Lookup> | undefined;
+  #issuedCertificate: IssuedServerCertificate | undefined;
+  #noticeCertificate: { readonly purpose: string; readonly certificate: ServerCertificate } | undefined;
+  #lastLookup: { readonly lookup: Lookup; readonly until: number } | undefined;
+  #pendingLookup: Promise<Lookup> | undefined;
   #retry = { failures: 0, at: 0 };
   #lastWarning: { readonly reason: string; readonly until: number } | undefined;
 
   constructor(options: ApiCertificateOptions) {
     this.#options = options;
     const { node } = options;
-    this.#issued = node.memory?.read("api");
+    this.#issuedCertificate = node.memory?.read("api");
     // With autolock, issue the certificate even if no client has connected yet, because after a restart the manager
     // cannot sign certificates until it is unlocked.
     node.onCommit((changes) => {
@@ -86,7 +86,10 @@ export class ApiCertificate {
    */
   async current(): Promise<ServerCertificate | Duplex> {
     const { clock, node, hasClientCa } = this.#options;
-    const cached = this.#last !== undefined && clock.monotonic() < this.#last.until ? this.#last.lookup : undefined;
+    const cached =
+      this.#lastLookup !== undefined && clock.monotonic() < this.#lastLookup.until
+        ? this.#lastLookup.lookup
+        : undefined;
     const lookup = cached?.certificate === undefined ? await this.#refresh() : cached;
     if (lookup.certificate !== undefined) return lookup.certificate;
     const target = node.appliedRows()?.cluster() === undefined ? node.apiRelayTarget : undefined;
@@ -96,16 +99,16 @@ export class ApiCertificate {
   }
 
   #refresh(): Promise<Lookup> {
-    this.#pending ??= this.#lookUp().then((lookup) => {
-      this.#pending = undefined;
-      this.#last = { lookup, until: this.#options.clock.monotonic() + lookupCacheMs };
+    this.#pendingLookup ??= this.#lookUpCertificate().then((lookup) => {
+      this.#pendingLookup = undefined;
+      this.#lastLookup = { lookup, until: this.#options.clock.monotonic() + lookupCacheMs };
       return lookup;
     });
-    return this.#pending;
+    return this.#pendingLookup;
   }
 
   /** Never rejects. */
-  async #lookUp(): Promise<Lookup> {
+  async #lookUpCertificate(): Promise<Lookup> {
     const { node, names } = this.#options;
     await node.waitUntilSettled();
     const { credentials } = node;
@@ -122,7 +125,7 @@ export class ApiCertificate {
     }
     // Fall back to the last issued certificate. Clients still trust that certificate even if this manager has since
     // been locked or demoted, or has left the swarm.
-    const last = this.#issued;
+    const last = this.#issuedCertificate;
     if (last !== undefined && (clusterId ?? last.clusterId) === last.clusterId && this.#isValid(last)) {
       return { subject, certificate: last };
     }
@@ -133,11 +136,11 @@ export class ApiCertificate {
   async #getNoticeCertificate(reason: string, subject: ServerNames): Promise<ServerCertificate> {
     this.#warnUntrusted(reason);
     const purpose = JSON.stringify([reason, subject]);
-    if (this.#notice?.purpose === purpose) return this.#notice.certificate;
+    if (this.#noticeCertificate?.purpose === purpose) return this.#noticeCertificate.certificate;
     const { clock, random } = this.#options;
     const { createNoticeCertificate } = await import("../../manager/ca/io/certificate.ts");
     const certificate = createNoticeCertificate(reason, { ...subject, validity: getRootValidity(clock.now()) }, random);
-    this.#notice = { purpose, certificate };
+    this.#noticeCertificate = { purpose, certificate };
     return certificate;
   }
 
@@ -148,15 +151,22 @@ export class ApiCertificate {
   ): Promise<ServerCertificate> {
     const { clock, log, node } = this.#options;
     const purpose = JSON.stringify([subject, getSigningRoot(cluster).certificate, getApiChain(cluster)]);
-    const previous = this.#issued?.clusterId === cluster.id && this.#isValid(this.#issued) ? this.#issued : undefined;
+    const previous =
+      this.#issuedCertificate?.clusterId === cluster.id && this.#isValid(this.#issuedCertificate)
+        ? this.#issuedCertificate
+        : undefined;
     if (previous?.purpose === purpose && clock.now() < previous.renewAt) return previous;
     if (previous !== undefined && clock.monotonic() < this.#retry.at) return previous;
     try {
-      this.#issued = { ...(await this.#sign(cluster, subject, credentials)), clusterId: cluster.id, purpose };
+      this.#issuedCertificate = {
+        ...(await this.#sign(cluster, subject, credentials)),
+        clusterId: cluster.id,
+        purpose,
+      };
       this.#retry = { failures: 0, at: 0 };
-      node.memory?.write("api", this.#issued);
+      node.memory?.write("api", this.#issuedCertificate);
       log.info("issued a new API certificate", { ...subject });
-      return this.#issued;
+      return this.#issuedCertificate;
     } catch (error) {
       if (previous === undefined) throw error;
       const { failures } = this.#retry;
@@ -194,6 +204,6 @@ function listServerNames(extraNames: readonly string[]): ServerNames {
   const hostAddresses = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   // Skips link-local addresses, because they change with every container and a certificate cannot specify their
   // interface.
-  const stable = hostAddresses.filter((address) => !/^fe[89ab]/i.test(address));
-  return splitNames([hostname(), "localhost", "127.0.0.1", "::1", ...stable, ...extraNames]);
+  const stableAddresses = hostAddresses.filter((address) => !/^fe[89ab]/i.test(address));
+  return splitNames([hostname(), "localhost", "127.0.0.1", "::1", ...stableAddresses, ...extraNames]);
 }

@@ -41,11 +41,11 @@ export async function openIdentity(
   if (previousKey !== undefined) return decryptIdentity(identity, previousKey);
   const removed = responses.find(({ rejection }) => rejection?.code === "CONFLICT")?.rejection;
   if (removed !== undefined) throw removed;
-  const unresponsive = responses.filter(
+  const unresponsiveCount = responses.filter(
     ({ rejection }) => rejection === undefined || !wrongKeyCodes.includes(rejection.code),
   ).length;
   const hint = "If the key was rotated while this manager was down, enter the previous key";
-  const suffix = unresponsive === 0 ? "" : `. ${hint}: ${unresponsive} of the other managers did not respond`;
+  const suffix = unresponsiveCount === 0 ? "" : `. ${hint}: ${unresponsiveCount} of the other managers did not respond`;
   throw new SkeinError("UNAUTHENTICATED", { reason: `swarm could not be unlocked: invalid key provided${suffix}` });
 }
 

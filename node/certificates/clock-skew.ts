@@ -7,7 +7,7 @@ import { authority } from "../../proto/rpc.ts";
 const requestTimeoutMs = 5_000;
 
 /** Only a few managers are queried, because a single response is enough. */
-const queriedManagersMax = 5;
+const maxQueriedManagers = 5;
 
 /**
  * Compares this host's clock with a manager's. Returns a description of the skew, or undefined if the clocks agree or
@@ -15,7 +15,7 @@ const queriedManagersMax = 5;
  * Use the result only in messages.
  */
 export async function detectClockSkew(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
-  const responses = addresses.slice(0, queriedManagersMax).map((address) => fetchTime(address, signal));
+  const responses = addresses.slice(0, maxQueriedManagers).map((address) => fetchTime(address, signal));
   const time = await Promise.any(responses).catch(() => signal.throwIfAborted()); // No manager responded.
   return describeClockSkew(time ?? undefined, realClock.now());
 }

@@ -31,7 +31,7 @@ export interface EnrollRequest {
 
 /** A manager responds slowly when many nodes join at once. Docker allows 20 s for the whole join. */
 const connectTimeoutMs = 15_000;
-const patienceMs = 15_000;
+const issueTimeoutMs = 15_000;
 /** The timeout for requests that can be postponed until there is a leader. */
 const shortTimeoutMs = 2_000;
 
@@ -60,7 +60,10 @@ export async function enroll(request: EnrollRequest): Promise<IssuedIdentity> {
       dataPathAddress,
       description: encodedDescription,
     };
-    return validateIssued(await issued(connection, issueRequest, { root, remote, signal }), { key, root });
+    return validateIssuedCertificate(await requestCertificate(connection, issueRequest, { root, remote, signal }), {
+      key,
+      root,
+    });
   } finally {
     connection.close();
   }
@@ -85,14 +88,14 @@ async function fetchRoot(connection: JoinConnection, digest: string, signal: Abo
  * Sends the certificate request to the connected manager. Retries with the leader if that manager is not, or is no
  * longer, the leader.
  */
-async function issued(
+async function requestCertificate(
   connection: JoinConnection,
   issueRequest: Parameters<typeof authority.issue.requestSerialize>[0],
   { root, remote, signal }: { readonly root: string; readonly remote: string; readonly signal: AbortSignal },
 ): Promise<IssueResponse> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + issueTimeoutMs;
   try {
-    return await connection.call(authority.issue, issueRequest, { signal, timeoutMs: patienceMs });
+    return await connection.call(authority.issue, issueRequest, { signal, timeoutMs: issueTimeoutMs });
   } catch (error) {
     const redirect = getRedirect(error);
     const cause = fromServiceError(error);
@@ -111,7 +114,7 @@ async function issued(
  */
 export async function renew(trust: Trust, addresses: readonly string[], signal: AbortSignal): Promise<IssuedIdentity> {
   const { certificate } = trust.credentials;
-  const callSettings = { addresses, signal, patienceMs };
+  const callSettings = { addresses, signal, patienceMs: issueTimeoutMs };
   if (isCurrent(new X509Certificate(certificate))) {
     try {
       return await requestWithNewKey({ ...callSettings, credentials: () => trust.channel() });
@@ -134,7 +137,9 @@ export async function renew(trust: Trust, addresses: readonly string[], signal: 
 async function requestWithNewKey(settings: LeaderCallSettings): Promise<IssuedIdentity> {
   const key = generateKey();
   const { createRequest } = await import("../../manager/ca/io/request.ts");
-  return validateIssued(await callLeader(authority.issue, { request: createRequest(key) }, settings), { key });
+  return validateIssuedCertificate(await callLeader(authority.issue, { request: createRequest(key) }, settings), {
+    key,
+  });
 }
 
 /**
@@ -148,9 +153,12 @@ async function reissueExpired(
   const { createRequest } = await import("../../manager/ca/io/request.ts");
   const channel = anonymousChannel(root);
   const request = { request: createRequest(key), expiredCertificate: certificate };
-  return validateIssued(await callLeader(authority.issue, request, { ...callSettings, credentials: () => channel }), {
-    key,
-  });
+  return validateIssuedCertificate(
+    await callLeader(authority.issue, request, { ...callSettings, credentials: () => channel }),
+    {
+      key,
+    },
+  );
 }
 
 type IssueResponse = ReturnType<typeof authority.issue.responseDeserialize>;
@@ -159,7 +167,7 @@ type IssueResponse = ReturnType<typeof authority.issue.responseDeserialize>;
  * Validates the certificate before it is stored, because a certificate that does not match its key or root CA would
  * lock the node out. The leader's response lists the root CAs to trust. `root` is the fallback if it lists none.
  */
-function validateIssued(
+function validateIssuedCertificate(
   response: IssueResponse,
   { key, root = "" }: { readonly key: string; readonly root?: string },
 ): IssuedIdentity {
@@ -167,8 +175,8 @@ function validateIssued(
   const roots = rootCertificate || root;
   const leaf = new X509Certificate(certificate ?? "");
   const issuer = new X509Certificate(roots);
-  const trusted = leaf.checkIssued(issuer) && leaf.verify(issuer.publicKey);
-  if (!trusted)
+  const isTrusted = leaf.checkIssued(issuer) && leaf.verify(issuer.publicKey);
+  if (!isTrusted)
     throw new SkeinError("UNKNOWN", { reason: "the issued certificate is not signed by the swarm's root CA" });
   if (!isCurrent(leaf)) {
     const now = new Date(realClock.now()).toISOString();

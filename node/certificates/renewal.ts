@@ -24,9 +24,9 @@ const hourMs = 3_600_000;
  * The minimum time between renewals. Without it, a node would flood the leader with requests if certificates were so
  * short-lived that each new certificate was already due for renewal.
  */
-const renewalIntervalMsMin = 1_000;
+const minRenewalIntervalMs = 1_000;
 /** Caps the retry delay, because a node without a valid certificate can do nothing else. */
-const lockedOutRetryMsMax = 60_000;
+const maxLockedOutRetryMs = 60_000;
 const freshCertificateMs = 60_000;
 
 /** Renews this node's certificate when it is due, when a manager rejects it, and when the root CA is rotated. */
@@ -92,14 +92,14 @@ export class RenewalScheduler {
         // request.
         if (this.#desiredRoots === desiredRoots) this.#desiredRoots = { roots: identity().root, at: 0 };
         log.info("renewed the node certificate", { until: getValidity(identity().certificate).notAfter });
-        await wait(renewalIntervalMsMin, this.#options.signal);
+        await wait(minRenewalIntervalMs, this.#options.signal);
       } catch (error) {
         this.#options.signal.throwIfAborted();
         failures += 1;
         const clocks = await this.#options.detectClockSkew();
         this.#lastError = clocks ?? getErrorMessage(error);
         log.warn("failed to renew the node certificate", { error: getErrorMessage(error), ...(clocks && { clocks }) });
-        await this.#sleepFor(Math.min(renewalRetryMs(failures - 1), isLockedOut ? lockedOutRetryMsMax : hourMs));
+        await this.#sleepFor(Math.min(renewalRetryMs(failures - 1), isLockedOut ? maxLockedOutRetryMs : hourMs));
       }
     }
   }
@@ -107,9 +107,11 @@ export class RenewalScheduler {
   #dueInMs(certificate: string, fraction: number): number {
     const { clock, identity } = this.#options;
     if (this.#isRejected || !this.#isCurrent(certificate)) return 0;
-    const regular = getRenewalTime(getValidity(certificate), fraction) - clock.now();
+    const scheduledRenewalInMs = getRenewalTime(getValidity(certificate), fraction) - clock.now();
     const hasDesiredRoots = this.#desiredRoots === undefined || this.#desiredRoots.roots === identity().root;
-    return hasDesiredRoots ? regular : Math.min(regular, (this.#desiredRoots?.at ?? 0) - clock.monotonic());
+    return hasDesiredRoots
+      ? scheduledRenewalInMs
+      : Math.min(scheduledRenewalInMs, (this.#desiredRoots?.at ?? 0) - clock.monotonic());
   }
 
   #isCurrent(certificate: string): boolean {

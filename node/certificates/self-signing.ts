@@ -24,11 +24,11 @@ export async function signOwnCertificate(
       import("../../model/cluster/root-ca.ts"),
     ]);
   const key = previous?.key ?? generateKey();
-  const fresh = getNodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
+  const newValidity = getNodeValidity(clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
   // Keep the start time of the old certificate. If this manager was demoted while offline, a certificate that starts
   // after the demotion would make it look as if the node had been promoted again.
-  const notBefore = Math.min(fresh.notBefore, previous?.validity.notBefore ?? fresh.notBefore);
-  const validity = { ...fresh, notBefore };
+  const notBefore = Math.min(newValidity.notBefore, previous?.validity.notBefore ?? newValidity.notBefore);
+  const validity = { ...newValidity, notBefore };
   const signer = signerOf(cluster, { clock, random, credentials: () => ({}) });
   const certificate = await signer.sign({ ...subject, request: createRequest(key), validity });
   return { certificate: `${certificate.trimEnd()}\n${apiChain(cluster)}`, key, root: trustedRoots(cluster) };

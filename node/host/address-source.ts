@@ -10,10 +10,10 @@ export interface InterfaceAddress {
 
 /** Returns the addresses of this host that other nodes could use to reach it. */
 export function listInterfaceAddresses(): readonly InterfaceAddress[] {
-  const expiring = readExpiringAddresses();
+  const expiringAddresses = readExpiringAddresses();
   return Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
     addresses
-      .filter(({ address, internal }) => !internal && isHostAddress(address) && !expiring.has(address))
+      .filter(({ address, internal }) => !internal && isHostAddress(address) && !expiringAddresses.has(address))
       .map(({ address }) => ({ name, address })),
   );
 }
@@ -25,8 +25,10 @@ export function listInterfaceAddresses(): readonly InterfaceAddress[] {
 export async function findSourceAddress(host: string, family: IpFamily): Promise<string> {
   const source = await lookUpRouteSource(host, family);
   const name = readExpiringAddresses().get(source);
-  const stable = listInterfaceAddresses().filter((candidate) => candidate.name === name && isIpv6(candidate.address));
-  return stable.find(({ address }) => getSubnetPrefix(address) === getSubnetPrefix(source))?.address ?? source;
+  const stableAddresses = listInterfaceAddresses().filter(
+    (candidate) => candidate.name === name && isIpv6(candidate.address),
+  );
+  return stableAddresses.find(({ address }) => getSubnetPrefix(address) === getSubnetPrefix(source))?.address ?? source;
 }
 
 function getSubnetPrefix(address: string): string {

@@ -47,8 +47,11 @@ export async function chooseAddresses(request: AddressRequest): Promise<Addresse
       : resolveHostPort(requestedAdvertise, { what: "advertise address", family }, listen.port);
   if (isWildcard(advertise.host))
     throw badRequest("advertise address must be a non-zero IP address or network interface");
-  const own = getFamily(advertise.host);
-  const dataPath = resolveAddress(requestedDataPath ?? advertise.host, { what: "data path address", family: own });
+  const advertiseFamily = getFamily(advertise.host);
+  const dataPath = resolveAddress(requestedDataPath ?? advertise.host, {
+    what: "data path address",
+    family: advertiseFamily,
+  });
   if (!isHostAddress(dataPath)) {
     throw badRequest(
       `invalid data path address "${dataPath}": it is not reachable from other nodes - specify one with --data-path-addr`,
@@ -56,7 +59,7 @@ export async function chooseAddresses(request: AddressRequest): Promise<Addresse
   }
   requireFamily(advertise.host, { "--data-path-addr": dataPath, "--listen-addr": listen.host });
   // Docker treats 0.0.0.0 as all addresses of both IP families.
-  const listenHost = own === 6 && isWildcard(listen.host) ? "::" : listen.host;
+  const listenHost = advertiseFamily === 6 && isWildcard(listen.host) ? "::" : listen.host;
   return {
     listen: joinHostPort(listenHost, listen.port),
     advertise: joinHostPort(advertise.host, advertise.port),
@@ -66,7 +69,9 @@ export async function chooseAddresses(request: AddressRequest): Promise<Addresse
 
 /** Whether the address is assigned to an interface of this host. */
 export function isLocalAddress(address: string): boolean {
-  return Object.values(networkInterfaces()).some((all = []) => all.some((own) => own.address === address));
+  return Object.values(networkInterfaces()).some((all = []) =>
+    all.some((advertiseFamily) => advertiseFamily.address === address),
+  );
 }
 
 /** Adds the default port if the address has none. */

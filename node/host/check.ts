@@ -9,11 +9,11 @@ import { parseProbeOutput, probeScript, type UnmetRequirement } from "./requirem
  * work anyway.
  */
 export async function checkHost(log: Logger, isInSwarm: boolean): Promise<void> {
-  const unmet = await probeHost();
-  for (const { text, isFatal } of unmet) log.write(isFatal ? "error" : "warn", text);
-  const fatal = unmet.filter(({ isFatal }) => isFatal);
-  if (fatal.length === 0 || isInSwarm) return;
-  throw new SkeinError("UNAVAILABLE", { reason: fatal.map(({ text }) => text).join("\n") });
+  const unmetRequirements = await probeHost();
+  for (const { text, isFatal } of unmetRequirements) log.write(isFatal ? "error" : "warn", text);
+  const fatalRequirements = unmetRequirements.filter(({ isFatal }) => isFatal);
+  if (fatalRequirements.length === 0 || isInSwarm) return;
+  throw new SkeinError("UNAVAILABLE", { reason: fatalRequirements.map(({ text }) => text).join("\n") });
 }
 
 async function probeHost(): Promise<readonly UnmetRequirement[]> {

@@ -1,7 +1,7 @@
 import type { Server } from "node:net";
 import { getHost } from "../../model/network/host-port.ts";
 import { setMaxSegmentSize } from "../../overlay-net/io/kernel/ffi.ts";
-import { pathMtuMin } from "../../overlay-net/mtu/discovery.ts";
+import { minPathMtu } from "../../overlay-net/mtu/discovery.ts";
 import { isLoopback } from "../api/hosts.ts";
 import { getFileDescriptor } from "../api/local-authenticator.ts";
 
@@ -15,5 +15,5 @@ const headerBytes = 60;
 export function clampControlSegments(server: Server, advertiseAddress: string): void {
   const descriptor = getFileDescriptor(server);
   if (descriptor !== undefined && !isLoopback(getHost(advertiseAddress)))
-    setMaxSegmentSize(descriptor, pathMtuMin - headerBytes);
+    setMaxSegmentSize(descriptor, minPathMtu - headerBytes);
 }

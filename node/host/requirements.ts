@@ -52,28 +52,36 @@ const links = {
   policyRouting: requireKernelOption("policy routing", "CONFIG_IP_MULTIPLE_TABLES", "ip rule add fwmark 1 lookup 1"),
 } as const;
 
-const onOutput = "type filter hook output priority 0;";
-const natOnOutput = "type nat hook output priority 0;";
+const filterOutputHook = "type filter hook output priority 0;";
+const natOutputHook = "type nat hook output priority 0;";
 const rules = {
-  tables: requireRule("nftables", "CONFIG_NF_TABLES and CONFIG_NF_TABLES_IPV4", onOutput),
-  nat: requireRule("nftables NAT", "CONFIG_NFT_NAT", `${natOnOutput} dnat to 192.0.2.1;`),
+  tables: requireRule("nftables", "CONFIG_NF_TABLES and CONFIG_NF_TABLES_IPV4", filterOutputHook),
+  nat: requireRule("nftables NAT", "CONFIG_NFT_NAT", `${natOutputHook} dnat to 192.0.2.1;`),
   tracking: requireRule(
     "connection tracking",
     "CONFIG_NF_CONNTRACK and CONFIG_NFT_CT",
-    `${onOutput} ct mark 1 accept;`,
+    `${filterOutputHook} ct mark 1 accept;`,
   ),
-  routes: requireRule("nftables route lookups", "CONFIG_NFT_FIB_IPV4", `${onOutput} fib daddr type local accept;`),
-  chance: requireRule("nftables load balancing", "CONFIG_NFT_NUMGEN", `${onOutput} numgen random mod 2 0 accept;`),
+  routes: requireRule(
+    "nftables route lookups",
+    "CONFIG_NFT_FIB_IPV4",
+    `${filterOutputHook} fib daddr type local accept;`,
+  ),
+  chance: requireRule(
+    "nftables load balancing",
+    "CONFIG_NFT_NUMGEN",
+    `${filterOutputHook} numgen random mod 2 0 accept;`,
+  ),
   shares: requireRule(
     "nftables sticky load balancing",
     "CONFIG_NFT_HASH",
-    `${onOutput} jhash ip saddr mod 2 0 accept;`,
+    `${filterOutputHook} jhash ip saddr mod 2 0 accept;`,
   ),
-  refusals: requireRule("the nftables reject statement", "CONFIG_NFT_REJECT_IPV4", `${onOutput} reject;`),
+  refusals: requireRule("the nftables reject statement", "CONFIG_NFT_REJECT_IPV4", `${filterOutputHook} reject;`),
   ranges: requireRule(
     "nftables sets with concatenated ranges",
     "CONFIG_NF_TABLES on Linux 5.10 or newer",
-    `${onOutput} ip saddr . ip daddr { 192.0.2.1 . 192.0.2.0/24, 192.0.2.2 . 198.51.100.0/24 } accept;`,
+    `${filterOutputHook} ip saddr . ip daddr { 192.0.2.1 . 192.0.2.0/24, 192.0.2.2 . 198.51.100.0/24 } accept;`,
   ),
   earlyRefusals: requireRule(
     "the reject statement in the prerouting hook",
@@ -114,12 +122,12 @@ export function parseProbeOutput(output: string): readonly UnmetRequirement[] {
   // A syntax error means that nft is too old, regardless of what the kernel supports.
   const isNftOld = Object.keys(rules).some((name) => results.get(name)?.includes("syntax error") === true);
   const missing = new Set([...results.keys(), ...(isNftOld ? ["nft"] : [])]);
-  const untested = new Set([
+  const untestedRequirements = new Set([
     ...(missing.has("ip") ? Object.keys(links) : []),
     ...(missing.has("nft") ? Object.keys(rules) : []),
   ]);
   return Object.entries(requirements)
-    .filter(([name]) => missing.has(name) && !untested.has(name))
+    .filter(([name]) => missing.has(name) && !untestedRequirements.has(name))
     .map(([name, { description, hint, isFatal }]) => {
       const found = name in commands ? results.get(`${name}-version`) || "none" : results.get("kernel");
       return { text: `this host is missing ${description}; found: ${found}; fix: ${hint}`, isFatal };

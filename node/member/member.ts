@@ -88,7 +88,7 @@ export class Member {
     this.attachments = new AttachmentClient({
       worker: () => this.#worker,
       waitForWorkerRestart: () => this.#autolock.idle(),
-      leaderCall: (request) => this.#leaderCall(request),
+      leaderCall: (request) => this.#getLeaderCallSettings(request),
       log,
     });
   }
@@ -203,13 +203,16 @@ export class Member {
     const request = { address: advertiseAddress, raftId: raft?.id ?? 0, returns };
     // This manager's own address is included last, because it may be the leader itself.
     const addresses = [...new Set([...this.#otherManagers(), advertiseAddress])];
-    const { removed } = await callLeader(managersRpc.join, request, { ...this.#leaderCall(signal), addresses });
+    const { removed } = await callLeader(managersRpc.join, request, {
+      ...this.#getLeaderCallSettings(signal),
+      addresses,
+    });
     this.#roles.record({ kind: removed ? "removedFromRaft" : "joinedRaft" });
   }
 
   /** Asks the leader to remove this manager from Raft, so that quorum no longer depends on its vote. */
   async leaveManagers(signal: AbortSignal): Promise<void> {
-    const settings = { ...this.#leaderCall(signal), addresses: this.#otherManagers(), patienceMs: 3_000 };
+    const settings = { ...this.#getLeaderCallSettings(signal), addresses: this.#otherManagers(), patienceMs: 3_000 };
     await callLeader(managersRpc.leave, { raftId: this.identity.raft?.id ?? 0 }, settings);
   }
 
@@ -343,7 +346,7 @@ export class Member {
     return this.identity.role === "manager" && hasUnlockKey(this.identity) ? "memory" : "disk";
   }
 
-  #leaderCall(signal: AbortSignal): LeaderCallSettings {
+  #getLeaderCallSettings(signal: AbortSignal): LeaderCallSettings {
     const credentials = () => this.trust.channel();
     return { addresses: this.managerAddresses(), credentials, signal, patienceMs: leaderTimeoutMs };
   }

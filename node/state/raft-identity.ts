@@ -5,7 +5,7 @@ import type { RaftIdentity } from "./identity.ts";
  * The number of previous Raft log keys to keep. Log files that use an old key are replaced quickly, so more than one
  * old key is rarely needed.
  */
-const olderKeysMax = 4;
+const maxOlderKeys = 4;
 
 /** A Raft ID must never be reused, so it consists of 48 random bits. */
 export function newRaftIdentity(): RaftIdentity {
@@ -14,7 +14,7 @@ export function newRaftIdentity(): RaftIdentity {
 
 /** Returns the same Raft identity with a new log encryption key. */
 export function withNewRaftKey(raft: RaftIdentity): RaftIdentity {
-  return { ...raft, key: newRaftKey(), olderKeys: [raft.key, ...(raft.olderKeys ?? [])].slice(0, olderKeysMax) };
+  return { ...raft, key: newRaftKey(), olderKeys: [raft.key, ...(raft.olderKeys ?? [])].slice(0, maxOlderKeys) };
 }
 
 function newRaftKey(): string {

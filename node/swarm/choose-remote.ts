@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { splitHostPort } from "../../model/network/host-port.ts";
 
-const connectMs = 5_000;
+const connectTimeoutMs = 5_000;
 
 /**
  * Returns the first manager address that accepts a connection. If none does, returns the first address, so that the
@@ -11,7 +11,7 @@ const connectMs = 5_000;
 export async function chooseRemote(addresses: readonly string[], aborted: AbortSignal): Promise<string> {
   const [first = ""] = addresses;
   if (addresses.length === 1) return first;
-  const signal = AbortSignal.any([aborted, AbortSignal.timeout(connectMs)]);
+  const signal = AbortSignal.any([aborted, AbortSignal.timeout(connectTimeoutMs)]);
   const probe = async (address: string): Promise<string> => {
     const { host, port = 0 } = splitHostPort(address);
     const socket = connect({ host, port });

@@ -13,7 +13,7 @@ import type { Identity } from "../state/identity.ts";
 import { newRaftIdentity } from "../state/raft-identity.ts";
 import { type NodeOptions, newId, startMember, toAddressFields } from "./start-member.ts";
 
-const seedMs = 15_000;
+const seedTimeoutMs = 15_000;
 
 /** Creates a new swarm with this node as its only manager. */
 export async function createSwarm(request: InitRequest, addresses: Addresses, options: NodeOptions): Promise<Member> {
@@ -36,7 +36,7 @@ export async function createSwarm(request: InitRequest, addresses: Addresses, op
   const member = new Member(identity, options);
   return await startMember(member, async () => {
     const manager = await member.startManager({ bootstrap: true });
-    const signal = AbortSignal.timeout(seedMs);
+    const signal = AbortSignal.timeout(seedTimeoutMs);
     const secret = { root, unlockKey };
     await manager.seed(await buildSeedCommand({ ...request, spec }, identity, secret, options), signal);
   });

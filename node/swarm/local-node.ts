@@ -280,9 +280,9 @@ export class SwarmNode implements NodeBackend {
     if (membership.kind !== "locked") throw new SkeinError("CONFLICT", { reason: "swarm is not locked" });
     const { identity, containers } = membership;
     const managers = [...new Set([...containers.managers, ...identity.managers])];
-    const opened = await openIdentity(identity, unlockKey, { managers, log: this.#options.log, signal });
+    const unlockedIdentity = await openIdentity(identity, unlockKey, { managers, log: this.#options.log, signal });
     if (this.#membership !== membership) throw new SkeinError("NOT_IN_SWARM", {}); // The node left the swarm while the key was being checked.
-    await this.#run(opened, () => containers.stop()).catch((error: unknown) => this.#failFatally(error));
+    await this.#run(unlockedIdentity, () => containers.stop()).catch((error: unknown) => this.#failFatally(error));
   }
 
   async waitUntilLockedWith(unlockKey: string, signal: AbortSignal): Promise<void> {
@@ -373,14 +373,14 @@ export class SwarmNode implements NodeBackend {
   /** Runs an init or join. The operation continues if the caller stops waiting, and cleans up if it fails. */
   async #changeMembership(signal: AbortSignal, work: (ended: AbortSignal) => Promise<Member>): Promise<Member> {
     const abort = new AbortController();
-    const done = this.#runChange(work, abort.signal);
+    const done = this.#runMembershipChange(work, abort.signal);
     this.#membership = { kind: "changing", done, abort };
     // The caller may have stopped waiting; `state()` reports the failure.
     done.catch(() => undefined);
     return await abortable(done, signal);
   }
 
-  async #runChange(work: (ended: AbortSignal) => Promise<Member>, ended: AbortSignal): Promise<Member> {
+  async #runMembershipChange(work: (ended: AbortSignal) => Promise<Member>, ended: AbortSignal): Promise<Member> {
     try {
       const member = await work(ended);
       this.#membership = { kind: "member", member, ready: true };
@@ -416,7 +416,7 @@ export class SwarmNode implements NodeBackend {
       await member.joinManagers(ended).catch(async (error: unknown) => {
         // Leave Raft after a failed join, because the leader may already have added this manager as a member. If the
         // swarm has only one other manager, an absent second member would cause loss of quorum.
-        await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftMs));
+        await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftTimeoutMs));
         throw error;
       });
     });
@@ -489,7 +489,7 @@ export class SwarmNode implements NodeBackend {
 }
 
 const settleMs = 5_000;
-const leaveRaftMs = 5_000;
+const leaveRaftTimeoutMs = 5_000;
 
 function buildLockedState(identity: LockedIdentity): Partial<SwarmState> {
   const { role, nodeId, clusterId, advertiseAddress, managers } = identity;

@@ -4,7 +4,7 @@ import { fromServiceError, isCertificateError } from "../../proto/grpc-error.ts"
 import { managers } from "../../proto/rpc.ts";
 import type { Member } from "../member/member.ts";
 
-const pingMs = 5_000;
+const pingTimeoutMs = 5_000;
 
 /**
  * Connects this node to a manager of the same swarm that has a new address, after a restore or `--force-new-cluster`.
@@ -13,7 +13,7 @@ const pingMs = 5_000;
  */
 export async function reconnect(member: Member, address: string, signal: AbortSignal): Promise<void> {
   const fetchLeaderAddress = async (manager: string): Promise<string> => {
-    const settings = { address: manager, credentials: member.trust.channel(), signal, timeoutMs: pingMs };
+    const settings = { address: manager, credentials: member.trust.channel(), signal, timeoutMs: pingTimeoutMs };
     return (await callOnce(managers.ping, {}, settings)).leaderAddress ?? "";
   };
   const [leader, ...currentLeaders] = await Promise.all([

@@ -15,7 +15,7 @@ import { newRaftIdentity } from "../state/raft-identity.ts";
 import { type applySettings, prepareSettings } from "./recovery-settings.ts";
 import { type NodeOptions, toAddressFields } from "./start-member.ts";
 
-const recoverMs = 30_000;
+const recoveryTimeoutMs = 30_000;
 
 /** The changes to a manager's identity when it forces a new cluster. */
 export interface Recovery {
@@ -84,10 +84,10 @@ export async function recover(
     raft: { ...assertPresent(last.raft, "a manager's Raft ID"), ...raft },
   };
   await writeIdentity(options.stateDir, identity);
-  const recovered = new Member(identity, options);
-  await recovered.run();
-  await recovered.manager?.waitUntilRegistered(AbortSignal.timeout(recoverMs));
-  return recovered;
+  const recoveredMember = new Member(identity, options);
+  await recoveredMember.run();
+  await recoveredMember.manager?.waitUntilRegistered(AbortSignal.timeout(recoveryTimeoutMs));
+  return recoveredMember;
 }
 
 /** Returns the node's previous addresses as defaults, if the user specified none and this host still has them. */

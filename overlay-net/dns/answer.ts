@@ -23,7 +23,7 @@ const ttlSeconds = 5;
 const flag = { response: 0x8000, authoritative: 0x0400, truncated: 0x0200, recursionAvailable: 0x0080 } as const;
 /** The header bits that a response copies from the query: opcode and "recursion desired". */
 const copiedFlags = 0x7900;
-const messageBytesMax = 65_535;
+const maxMessageBytes = 65_535;
 /** The size of a record header: name pointer, type, class, TTL and data length. */
 const recordHeaderBytes = 12;
 
@@ -79,14 +79,17 @@ export function encodeResponse(
   const [type, bytes] = getFamily(addresses[0] ?? "") === 4 ? [recordTypes.A, 4] : [recordTypes.AAAA, 16];
   const addressRecordBytes = recordHeaderBytes + bytes;
   const capacity = Math.floor(
-    ((protocol === "udp" ? datagramMax : messageBytesMax) - head.length) / addressRecordBytes,
+    ((protocol === "udp" ? datagramMax : maxMessageBytes) - head.length) / addressRecordBytes,
   );
   const isTruncated = protocol === "udp" && addresses.length > capacity;
   const count = Math.min(addresses.length, capacity);
   const first = count < addresses.length ? scatter(rotation, addresses.length) : rotation;
-  const chosen = Array.from({ length: count }, (_, index) => addresses[(first + index) % addresses.length] ?? "");
+  const chosenAddresses = Array.from(
+    { length: count },
+    (_, index) => addresses[(first + index) % addresses.length] ?? "",
+  );
   const records = [
-    ...chosen.map((address) => encodeRecord(type, encodeAddress(address))),
+    ...chosenAddresses.map((address) => encodeRecord(type, encodeAddress(address))),
     ...(pointer === undefined ? [] : [encodeRecord(recordTypes.PTR, encodeName(pointer))]),
   ];
   const message = new Uint8Array(head.length + records.reduce((sum, { length }) => sum + length, 0));

@@ -3,27 +3,27 @@
  * regardless of chunk boundaries.
  */
 export class FrameReader {
-  #isLength = true;
+  #isReadingLength = true;
   /** The length prefix or message currently being received, and the number of bytes received so far. */
   #part = new Uint8Array(2);
-  #filled = 0;
+  #filledBytes = 0;
 
   /**
    * Yields the messages that this chunk completes. The caller must iterate to the end, because the chunk is consumed
    * lazily.
    */
   *push(chunk: Uint8Array): Generator<Uint8Array, void> {
-    for (let at = 0; at < chunk.length || this.#filled === this.#part.length; ) {
-      const piece = chunk.subarray(at, at + this.#part.length - this.#filled);
-      this.#part.set(piece, this.#filled);
-      this.#filled += piece.length;
+    for (let at = 0; at < chunk.length || this.#filledBytes === this.#part.length; ) {
+      const piece = chunk.subarray(at, at + this.#part.length - this.#filledBytes);
+      this.#part.set(piece, this.#filledBytes);
+      this.#filledBytes += piece.length;
       at += piece.length;
-      if (this.#filled < this.#part.length) return;
+      if (this.#filledBytes < this.#part.length) return;
       const completed = this.#part;
-      this.#part = new Uint8Array(this.#isLength ? ((completed[0] ?? 0) << 8) | (completed[1] ?? 0) : 2);
-      this.#filled = 0;
-      this.#isLength = !this.#isLength;
-      if (this.#isLength) yield completed;
+      this.#part = new Uint8Array(this.#isReadingLength ? ((completed[0] ?? 0) << 8) | (completed[1] ?? 0) : 2);
+      this.#filledBytes = 0;
+      this.#isReadingLength = !this.#isReadingLength;
+      if (this.#isReadingLength) yield completed;
     }
   }
 }

@@ -15,16 +15,16 @@ export interface DnsQuery {
 export const recordTypes = { A: 1, PTR: 12, AAAA: 28, OPT: 41 } as const;
 export const headerBytes = 12;
 /** The size of the type and class fields that follow a question's name. */
-const typeAndClass = 4;
+const typeAndClassBytes = 4;
 /** The size of the type, class, TTL and data length fields that follow a record's name. */
 const recordFixedBytes = 10;
 /**
  * The query size is limited because each query is kept in memory until its response arrives. The largest legitimate
  * queries contain a cryptographic key of a few kilobytes.
  */
-const queryBytesMax = 16_384;
-const nameBytesMax = 255;
-const labelBytesMax = 63;
+const maxQueryBytes = 16_384;
+const maxNameBytes = 255;
+const maxLabelBytes = 63;
 const dot = 0x2e;
 const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
 /**
@@ -40,15 +40,19 @@ const datagramBytes = { least: 512, most: 4_096 } as const;
  */
 export function parseQuery(message: Uint8Array): DnsQuery | undefined {
   const view = toDataView(message);
-  if (!isQuery(message) || message.length > queryBytesMax || view.getUint16(4) !== 1) return undefined;
+  if (!isQuery(message) || message.length > maxQueryBytes || view.getUint16(4) !== 1) return undefined;
   const root = skipLabels(message, headerBytes);
   const end = root + 1;
-  if (message[root] !== 0 || end - headerBytes > nameBytesMax || end + typeAndClass > message.length) return undefined;
+  if (message[root] !== 0 || end - headerBytes > maxNameBytes || end + typeAndClassBytes > message.length)
+    return undefined;
   return {
     name: decodeName(message.subarray(headerBytes, root)),
     type: view.getUint16(end),
-    head: message.subarray(0, end + typeAndClass),
-    datagramMax: Math.min(Math.max(datagramBytes.least, readEdnsSize(message, end + typeAndClass)), datagramBytes.most),
+    head: message.subarray(0, end + typeAndClassBytes),
+    datagramMax: Math.min(
+      Math.max(datagramBytes.least, readEdnsSize(message, end + typeAndClassBytes)),
+      datagramBytes.most,
+    ),
   };
 }
 
@@ -66,7 +70,7 @@ export function isResponseTo({ head }: Pick<DnsQuery, "head">, message: Uint8Arr
   if (message[0] !== head[0] || message[1] !== head[1]) return false;
   const [view, code] = [toDataView(message), (message[3] ?? 0) & 0x0f];
   if (view.getUint16(4) === 0) return code !== 0 && view.getUint16(6) === 0;
-  const nameEnd = head.length - typeAndClass;
+  const nameEnd = head.length - typeAndClassBytes;
   return (
     view.getUint16(4) === 1 &&
     message.length >= head.length &&
@@ -83,7 +87,7 @@ export function isResponseTo({ head }: Pick<DnsQuery, "head">, message: Uint8Arr
  */
 function skipLabels(message: Uint8Array, start: number): number {
   let at = start;
-  for (let length = message[at] ?? 0; length > 0 && length <= labelBytesMax; length = message[at] ?? 0)
+  for (let length = message[at] ?? 0; length > 0 && length <= maxLabelBytes; length = message[at] ?? 0)
     at += length + 1;
   return at;
 }

@@ -112,10 +112,10 @@ export class QueryScheduler {
       this.#lastSentAt = now;
       ask.push(candidate.server);
     }
-    const awaited = this.#attempts.filter(
+    const awaitedAttempts = this.#attempts.filter(
       (candidate) => isPending(candidate) && this.#mayOverrideNxdomain(candidate, now),
     );
-    return { ask, wakeInMs: this.#wakeInMs(now), isOver: awaited.length === 0 };
+    return { ask, wakeInMs: this.#wakeInMs(now), isOver: awaitedAttempts.length === 0 };
   }
 
   recordOutcome(server: string, outcome: DnsOutcome, now: number): void {

@@ -12,7 +12,7 @@ export interface ResolvConf {
 }
 
 /** The C library and Docker use at most three nameservers. */
-const serversMax = 3;
+const maxNameservers = 3;
 /**
  * The default timeout is shorter than the C library's five seconds, because the Docker Engine would time out before
  * such a late retry.
@@ -71,7 +71,9 @@ export interface NameserverChoice {
 /** Returns the nameservers to query, in order. */
 export function selectNameservers({ host, systemd, isSkeinResolver, fallback }: NameserverChoice): readonly string[] {
   const getUsableNameservers = ({ nameservers }: ResolvConf): readonly string[] =>
-    [...new Set(nameservers)].filter((address) => !(isIpv4(address) && isSkeinResolver(address))).slice(0, serversMax);
+    [...new Set(nameservers)]
+      .filter((address) => !(isIpv4(address) && isSkeinResolver(address)))
+      .slice(0, maxNameservers);
   if (host.nameservers.length === 0) return fallback;
   // As in Docker, the upstream servers of systemd-resolved are queried before its stub resolver. The stub refuses
   // single-label names, and it serves the host's /etc/hosts, where the hostname maps to a loopback address. The stub

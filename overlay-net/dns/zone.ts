@@ -46,17 +46,17 @@ export function lookUpAddresses(
   family: IpFamily = 4,
 ): readonly string[] | undefined {
   const name = queryName.toLowerCase().replace(/\.$/, "");
-  const visible = getVisibleNetworks(zone, client);
+  const visibleNetworks = getVisibleNetworks(zone, client);
   const getNetworkAddresses = (network: NetworkNames, key: string, version: IpFamily): readonly string[] => {
-    const listed = (version === 6 ? network.ipv6 : network)?.addresses.get(key) ?? [];
+    const listedAddresses = (version === 6 ? network.ipv6 : network)?.addresses.get(key) ?? [];
     const record = zone.tasks.get(client)?.ownRecord;
     const entry = record && network.source && findOwnAddress(record, network.source, { name: key, family: version });
-    return entry === undefined || listed.includes(entry) ? listed : [...listed, entry];
+    return entry === undefined || listedAddresses.includes(entry) ? listedAddresses : [...listedAddresses, entry];
   };
   // Docker also resolves the NAME.NETWORK form.
-  const qualified = visible.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
+  const qualified = visibleNetworks.filter((network) => name.endsWith(`.${network.name.toLowerCase()}`));
   const candidates = [
-    ...visible.map((network) => ({ network, key: name })),
+    ...visibleNetworks.map((network) => ({ network, key: name })),
     ...qualified.map((network) => ({ network, key: name.slice(0, -network.name.length - 1) })),
   ].filter(({ network, key }) => network.addresses.has(key));
   // IPv4 and IPv6 addresses are taken from the same network, because the name may refer to a different service on
@@ -104,10 +104,10 @@ function buildNames({ name, services }: DesiredNetwork): NetworkNames {
   };
   for (const service of services) {
     const tasks = getStartedTasks(service);
-    const started = tasks.map((task) => task.address);
+    const startedAddresses = tasks.map((task) => task.address);
     for (const entry of service.names) {
-      add(entry, service.virtualIp === undefined ? started : [service.virtualIp]);
-      add(`tasks.${entry}`, started);
+      add(entry, service.virtualIp === undefined ? startedAddresses : [service.virtualIp]);
+      add(`tasks.${entry}`, startedAddresses);
     }
     for (const task of tasks) for (const entry of task.names) add(entry, [task.address]);
     for (const [address, entry] of getPointers(service)) pointers.set(address, `${entry}.${name}`);

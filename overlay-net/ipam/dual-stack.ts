@@ -1,6 +1,6 @@
 import { bareAddress, contains, formatAddress, parseAddress, parseSubnet, subnetSize } from "../../base/ip/ipv4.ts";
 import { formatAddress6, parseAddress6 } from "../../base/ip/ipv6.ts";
-import { type Addressing, getIpv4Pools, ipv6MtuMin } from "../../model/network/addressing.ts";
+import { type Addressing, getIpv4Pools, minIpv6Mtu } from "../../model/network/addressing.ts";
 
 /*
  * IPv6 addresses are derived from IPv4 addresses instead of being allocated. The addresses in a network's IPv4 subnets
@@ -41,7 +41,7 @@ export function mapToIpv4(network: Addressing, address: string): string | undefi
  * MTU are fragmented.
  */
 export function raiseMtuForIpv6({ ipv6 }: { readonly ipv6?: object }, mtu: number): number {
-  return ipv6 === undefined ? mtu : Math.max(mtu, ipv6MtuMin);
+  return ipv6 === undefined ? mtu : Math.max(mtu, minIpv6Mtu);
 }
 
 /**

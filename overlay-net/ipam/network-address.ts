@@ -26,10 +26,10 @@ export function allocateNextAddress(
  * to the IPv6 gateway and to the IPv6 auxiliary addresses.
  */
 export function getReservedAddresses(network: Network): readonly string[] {
-  const auxiliary = getIpamConfigs(network.spec, 4).flatMap(getAuxiliaryAddresses);
-  if (network.ipv6 === undefined) return auxiliary;
+  const auxiliaryAddresses = getIpamConfigs(network.spec, 4).flatMap(getAuxiliaryAddresses);
+  if (network.ipv6 === undefined) return auxiliaryAddresses;
   const addresses = [network.ipv6.gateway, ...getIpamConfigs(network.spec, 6).flatMap(getAuxiliaryAddresses)];
-  return [...auxiliary, ...addresses.flatMap((address) => mapToIpv4(network, address) ?? [])];
+  return [...auxiliaryAddresses, ...addresses.flatMap((address) => mapToIpv4(network, address) ?? [])];
 }
 
 /** Returns the pool that contains an IPv4 address, falling back to the first pool. */

@@ -36,7 +36,7 @@ export function allocateNodeIndex(taken: (nodeIndex: number) => boolean): number
     }
     return above;
   }
-  return findFirstFree(taken);
+  return findFirstFreeIndex(taken);
 }
 
 /** Throws INVALID unless the number is a valid node index. */
@@ -114,7 +114,7 @@ function getBlockSubnet(meshPool: string, block: number): string {
 }
 
 /** A linear fallback for when the mesh is almost full and the binary search finds nothing. */
-function findFirstFree(taken: (nodeIndex: number) => boolean): number {
+function findFirstFreeIndex(taken: (nodeIndex: number) => boolean): number {
   for (let nodeIndex = 1; nodeIndex < nodeIndexLimit; nodeIndex += 1) if (!taken(nodeIndex)) return nodeIndex;
   throw new SkeinError("PRECONDITION", {
     reason: `the routing mesh is full: it supports at most ${nodeIndexLimit - 1} nodes`,

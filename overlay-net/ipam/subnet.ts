@@ -13,7 +13,7 @@ import {
 } from "../../base/ip/ipv4.ts";
 
 /** The smallest subnet that fits a gateway, a virtual IP and a task. */
-const prefixMax = 29;
+const maxPrefixLength = 29;
 
 export interface SubnetRequest {
   /** The address pools, as in `docker swarm init --default-addr-pool`: ["10.0.0.0/8"]. */
@@ -39,7 +39,7 @@ export function allocateSubnet({ pools, size, taken, avoided = [], requested }: 
   // subnet may be part of a larger network. Then exclude only the host subnets, and finally exclude nothing.
   for (const excluded of [avoided.map(toEnclosing16), avoided.map(parseSubnet), []]) {
     for (const pool of pools.map(parseSubnet)) {
-      const free = findFirstFree(pool, Math.max(size, pool.prefix), [...existing, ...excluded]);
+      const free = findFirstFreeSubnet(pool, Math.max(size, pool.prefix), [...existing, ...excluded]);
       if (free !== undefined) return formatSubnet(free);
     }
   }
@@ -107,7 +107,7 @@ export function allocateAddress(request: AddressRequest): AllocatedAddress | und
 }
 
 /** Ranges with a special meaning: "this host", loopback, link-local, multicast and reserved addresses. */
-const reserved = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"].map(parseSubnet);
+const reservedSubnets = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"].map(parseSubnet);
 
 /** The /16 that contains a network. */
 function toEnclosing16(network: string): Subnet {
@@ -116,9 +116,10 @@ function toEnclosing16(network: string): Subnet {
 
 function validateRequestedSubnet(text: string, existing: readonly Subnet[]): string {
   const subnet = parseSubnet(text);
-  if (subnet.prefix > prefixMax) throw invalid(`subnet ${text} is too small: use /${prefixMax} or larger`);
+  if (subnet.prefix > maxPrefixLength) throw invalid(`subnet ${text} is too small: use /${maxPrefixLength} or larger`);
   if (subnet.prefix < 8) throw invalid(`subnet ${text} is too large: use /8 or smaller`);
-  if (reserved.some((range) => overlaps(range, subnet))) throw invalid(`subnet ${text} is in a reserved address range`);
+  if (reservedSubnets.some((range) => overlaps(range, subnet)))
+    throw invalid(`subnet ${text} is in a reserved address range`);
   const other = existing.find((range) => overlaps(range, subnet));
   if (other !== undefined) {
     throw invalid(`Pool overlaps with other one on this address space: ${text} and ${formatSubnet(other)}`);
@@ -126,7 +127,7 @@ function validateRequestedSubnet(text: string, existing: readonly Subnet[]): str
   return text;
 }
 
-function findFirstFree(pool: Subnet, prefix: number, existing: readonly Subnet[]): Subnet | undefined {
+function findFirstFreeSubnet(pool: Subnet, prefix: number, existing: readonly Subnet[]): Subnet | undefined {
   const step = 2 ** (32 - prefix);
   const end = pool.base + subnetSize(pool);
   let { base } = pool;

@@ -26,7 +26,9 @@ export interface Ipv6Request {
 /** Returns the requested IPv6 subnet, or else a free /64 from the cluster's prefix. Throws INVALID or PRECONDITION. */
 export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request): Ipv6Pool {
   const existing = [meshSubnet6, ...taken].map(parseSubnet6);
-  const pool = config.Subnet ? validateRequestedSubnet(config.Subnet, existing) : findFirstFree(clusterId, existing);
+  const pool = config.Subnet
+    ? validateRequestedSubnet(config.Subnet, existing)
+    : findFirstFreeSubnet(clusterId, existing);
   const subnet = formatSubnet6(pool);
   const range = config.IPRange ? parseSubnet6(config.IPRange) : pool;
   if (range.prefix < pool.prefix || !contains6(pool, range.base))
@@ -46,11 +48,11 @@ export function allocateIpv6Pool({ clusterId, config, size, taken }: Ipv6Request
 }
 
 /** Ranges with a special meaning: loopback and embedded IPv4, link-local and site-local, multicast. */
-const reserved = ["::/8", "fe80::/9", "ff00::/8"];
+const reservedSubnets = ["::/8", "fe80::/9", "ff00::/8"];
 
 function validateRequestedSubnet(text: string, existing: readonly Subnet6[]): Subnet6 {
   const subnet = parseSubnet6(text);
-  if (reserved.some((range) => overlaps6(parseSubnet6(range), subnet)))
+  if (reservedSubnets.some((range) => overlaps6(parseSubnet6(range), subnet)))
     throw invalid(`subnet ${text} is in a reserved address range; use a subnet such as fd00:1::/64`);
   const other = existing.find((range) => overlaps6(range, subnet));
   if (other === undefined) return subnet;
@@ -61,7 +63,7 @@ function validateRequestedSubnet(text: string, existing: readonly Subnet6[]): Su
  * Returns the first free /64 in the cluster's unique local address prefix. The prefix needs 40 random bits (RFC 4193),
  * which are derived from the cluster id.
  */
-function findFirstFree(clusterId: string, existing: readonly Subnet6[]): Subnet6 {
+function findFirstFreeSubnet(clusterId: string, existing: readonly Subnet6[]): Subnet6 {
   const site = new TextEncoder().encode(clusterId).reduce((sum, byte) => (sum * 131n + BigInt(byte)) % 2n ** 40n, 0n);
   const base = (0xfdn << 120n) | (site << 80n);
   for (let number = 1n; number < 0x10000n; number += 1n) {

@@ -4,10 +4,10 @@ import { SkeinError } from "../../base/error.ts";
 export const meshVni = 4_095;
 /** The VXLAN identifier of the ingress network, the same as in Docker Swarm. */
 export const ingressVni = 4_096;
-const vniMax = 2 ** 24 - 1;
+const maxVni = 2 ** 24 - 1;
 
 /** The lowest free VXLAN identifier above `ingressVni`. Throws PRECONDITION if none is free. */
 export function allocateVni(taken: ReadonlySet<number>): number {
-  for (let vni = ingressVni + 1; vni <= vniMax; vni += 1) if (!taken.has(vni)) return vni;
+  for (let vni = ingressVni + 1; vni <= maxVni; vni += 1) if (!taken.has(vni)) return vni;
   throw new SkeinError("PRECONDITION", { reason: "no VXLAN network identifier is left" });
 }

@@ -34,20 +34,20 @@ export function diffPeerTable(observed: PeerTable, peers: readonly Peer[], links
   const link = links.vxlan;
   const neighbourLink = links.bridge ?? links.vxlan;
   const removedTunnels = [...observed.tunnels].filter(([mac]) => !next.tunnels.has(mac));
-  const removedBridged = [...observed.bridged].filter((mac) => !next.bridged.has(mac));
+  const removedBridgeEntries = [...observed.bridged].filter((mac) => !next.bridged.has(mac));
   const removedNeighbours = [...observed.neighbours.keys()].filter((address) => !next.neighbours.has(address));
   const addedTunnels = [...next.tunnels].filter(([mac, tunnel]) => observed.tunnels.get(mac) !== tunnel);
-  const addedBridged = [...next.bridged].filter((mac) => !observed.bridged.has(mac));
+  const addedBridgeEntries = [...next.bridged].filter((mac) => !observed.bridged.has(mac));
   const addedNeighbours = [...next.neighbours].filter(([address, mac]) => observed.neighbours.get(address) !== mac);
   return [
     ...removedNeighbours.map((address) => ({ do: "deleteNeighbour", link: neighbourLink, address }) as const),
     ...removedTunnels.map(([mac, to]) => ({ do: "deleteTunnel", link, mac, to }) as const),
-    ...removedBridged.map((mac) => ({ do: "deleteForwarding", link, mac }) as const),
+    ...removedBridgeEntries.map((mac) => ({ do: "deleteForwarding", link, mac }) as const),
     ...addedNeighbours.map(
       ([address, mac]) => ({ do: "replaceNeighbour", link: neighbourLink, address, mac }) as const,
     ),
     ...addedTunnels.map(([mac, to]) => ({ do: "replaceTunnel", link, mac, to }) as const),
-    ...addedBridged.map((mac) => ({ do: "replaceForwarding", link, mac }) as const),
+    ...addedBridgeEntries.map((mac) => ({ do: "replaceForwarding", link, mac }) as const),
   ];
 }
 
@@ -80,10 +80,10 @@ export function observePeerTable(
   // Select only static entries, which are the entries that Skein added. The bridge itself adds a permanent entry for
   // the VXLAN's own MAC address.
   const bridged = vxlanEntries.filter(({ isOfMaster, isStatic }) => isOfMaster && isStatic);
-  const permanent = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
+  const permanentNeighbours = neighbours.filter(({ link, isPermanent }) => link === neighbourIndex && isPermanent);
   return {
     neighbours: new Map(
-      permanent.flatMap(({ address, mac }) => (address === undefined ? [] : [[address, mac] as const])),
+      permanentNeighbours.flatMap(({ address, mac }) => (address === undefined ? [] : [[address, mac] as const])),
     ),
     tunnels: new Map(tunnels),
     bridged: new Set(bridged.map(({ mac }) => mac)),

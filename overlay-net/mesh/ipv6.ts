@@ -1,5 +1,5 @@
 import { getFamily } from "../../base/ip/address.ts";
-import { ipv6MtuMin } from "../../model/network/addressing.ts";
+import { minIpv6Mtu } from "../../model/network/addressing.ts";
 import type { PortItem } from "../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
 import { getNextHop6, isOnMesh6, meshSubnet6, toMesh6 } from "../ipam/dual-stack.ts";
@@ -23,7 +23,7 @@ export function routesIpv6({ networks, ports }: Pick<DesiredDataPlane, "networks
 
 /** Raises the mesh MTU to the IPv6 minimum if this node routes IPv6. */
 export function raiseMeshMtuForIpv6(desired: Pick<DesiredDataPlane, "networks" | "ports">, mtu: number): number {
-  return routesIpv6(desired) ? Math.max(mtu, ipv6MtuMin) : mtu;
+  return routesIpv6(desired) ? Math.max(mtu, minIpv6Mtu) : mtu;
 }
 
 /** Returns the ports that the kernel forwards directly over IPv6, with their backends' IPv6 mesh addresses. */

@@ -63,11 +63,11 @@ export function planMeshSetup(
     to: getNodeSubnet(self.meshPool, peer.slice),
     via: getNodeGateway(self.meshPool, peer.slice),
   }));
-  const known = new Map(routes.map(({ to, via }) => [to, via]));
+  const gatewayByDestination = new Map(routes.map(({ to, via }) => [to, via]));
   const subnets = new Set(peerSubnets.map(({ to }) => to));
-  const obsolete = routes.filter(({ to }) => !subnets.has(to));
+  const obsoleteRoutes = routes.filter(({ to }) => !subnets.has(to));
   const localSubnet = getNodeSubnet(self.meshPool, self.slice);
-  const stale = observed.blackholes.filter(({ to }) => isNodeSubnet(to, self.meshPool) && to !== localSubnet);
+  const staleBlackholes = observed.blackholes.filter(({ to }) => isNodeSubnet(to, self.meshPool) && to !== localSubnet);
   const newLink: readonly KernelChange[] = [
     { do: "addVxlan", link, mac: getMeshMac(self.slice), ...settings },
     { do: "addAddress", link, address: `${getNodeGateway(self.meshPool, self.slice)}/32` },
@@ -77,14 +77,14 @@ export function planMeshSetup(
     ...(isConfigured ? planMtuChange(observed.link, mtu) : newLink),
     // The link must be up before routes are added.
     ...(isConfigured && observed.link?.isUp ? [] : [{ do: "up", link } as const]),
-    ...stale.map(({ to }) => ({ do: "deleteBlackhole", to }) as const),
+    ...staleBlackholes.map(({ to }) => ({ do: "deleteBlackhole", to }) as const),
     // Packets to unused addresses in this node's mesh subnet must not leave through the default route.
     ...(observed.blackholes.some(({ to }) => to === localSubnet)
       ? []
       : [{ do: "addBlackhole", to: localSubnet } as const]),
-    ...obsolete.map(({ to }) => ({ do: "deleteRoute", to, link }) as const),
+    ...obsoleteRoutes.map(({ to }) => ({ do: "deleteRoute", to, link }) as const),
     ...peerSubnets
-      .filter(({ to, via }) => known.get(to) !== via)
+      .filter(({ to, via }) => gatewayByDestination.get(to) !== via)
       .map(({ to, via }) => ({ do: "replaceRoute", to, via, link }) as const),
     ...planReplyRouting(peerSubnets, { rules: observed.rules, replyRoutes }, 4),
   ];

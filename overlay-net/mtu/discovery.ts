@@ -1,16 +1,16 @@
 import type { PeerItem } from "../../model/task/assignment.ts";
 
 /** The minimum MTU of IPv6 paths and common tunnels. Smaller sizes are not probed. */
-export const pathMtuMin = 1_280;
+export const minPathMtu = 1_280;
 /** The minimum datagram size that every IPv4 host accepts. Lower values reported by peers are raised to it. */
-const reportedMin = 576;
-const probePeersMax = 16;
+const minReportedMtu = 576;
+const maxProbePeers = 16;
 /**
  * The number of probe bursts that must confirm a new path MTU. Even at 50% packet loss, only 1 in 65,536 results is
  * wrong.
  */
 const confirmations = 16;
-const emptyBurstsMax = 4;
+const maxEmptyBursts = 4;
 
 /**
  * Returns the cluster-wide MTU, which is the smallest MTU that any node has measured. The MTU must be the same on all
@@ -21,7 +21,7 @@ export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pa
   let smallest = ownMtu;
   for (const { pathMtu } of peers) {
     if (pathMtu === undefined) return undefined;
-    if (Number.isInteger(pathMtu)) smallest = Math.min(smallest, Math.max(pathMtu, reportedMin));
+    if (Number.isInteger(pathMtu)) smallest = Math.min(smallest, Math.max(pathMtu, minReportedMtu));
   }
   return smallest;
 }
@@ -36,7 +36,7 @@ export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
 ): readonly Peer[] {
   const sorted = peers.toSorted((left, right) => left.slice - right.slice);
   const ring = [...sorted.filter(({ slice }) => slice > ownSlice), ...sorted.filter(({ slice }) => slice < ownSlice)];
-  const step = Math.ceil(ring.length / probePeersMax);
+  const step = Math.ceil(ring.length / maxProbePeers);
   return ring.filter((_, at) => at % step === 0);
 }
 
@@ -54,12 +54,12 @@ export function* searchMtu(
   let best = Math.max(0, ...(yield [...new Set([maxMtu, Math.min(expected + 1, maxMtu), expected])]));
   if (best === expected) return best;
   for (let [confirmed, emptyBursts] = [0, 0]; best < maxMtu && confirmed < confirmations; ) {
-    const acknowledged = yield buildBurst(best === 0 ? Math.min(pathMtuMin, maxMtu) : best, maxMtu);
-    emptyBursts = acknowledged.length === 0 ? emptyBursts + 1 : 0;
-    if (emptyBursts >= (best === 0 ? emptyBurstsMax : confirmations)) return undefined;
-    const largest = Math.max(0, ...acknowledged);
+    const acknowledgedSizes = yield buildBurst(best === 0 ? Math.min(minPathMtu, maxMtu) : best, maxMtu);
+    emptyBursts = acknowledgedSizes.length === 0 ? emptyBursts + 1 : 0;
+    if (emptyBursts >= (best === 0 ? maxEmptyBursts : confirmations)) return undefined;
+    const largest = Math.max(0, ...acknowledgedSizes);
     if (largest > best) [best, confirmed] = [largest, 0];
-    else if (acknowledged.includes(best)) confirmed += 1;
+    else if (acknowledgedSizes.includes(best)) confirmed += 1;
   }
   return best;
 }

@@ -100,13 +100,13 @@ export interface KernelHandles {
 }
 
 const request = 0x1;
-const acknowledge = 0x4;
-const replace = 0x100;
-const exclusive = 0x200;
-const create = 0x400;
+const ackFlag = 0x4;
+const replaceFlag = 0x100;
+const exclusiveFlag = 0x200;
+const createFlag = 0x400;
 const addressFamily = { any: 0, bridge: 7 } as const;
-const isUp = 1;
-const permanent = 0x80;
+const upFlag = 1;
+const permanentState = 0x80;
 /** A static entry that never ages: NUD_NOARP and NUD_REACHABLE. */
 const staticState = 0x42;
 const [selfFlag, masterFlag] = [2, 4];
@@ -114,7 +114,7 @@ const [selfFlag, masterFlag] = [2, 4];
 /** Encodes the change as a netlink message. */
 export function encodeChange(change: KernelChange, sequence: number, handles: KernelHandles): Uint8Array {
   const { type, flags, start, attributes } = buildParts(change, handles);
-  const header: Header = { type, flags: flags | request | acknowledge, sequence };
+  const header: Header = { type, flags: flags | request | ackFlag, sequence };
   return encodeMessage(header, start, attributes);
 }
 
@@ -165,7 +165,7 @@ function buildParts(change: KernelChange, handles: KernelHandles): MessageParts 
     case "addVxlan":
       return {
         type: types.newLink,
-        flags: create | exclusive,
+        flags: createFlag | exclusiveFlag,
         start: encodeLinkHeader(),
         attributes: buildNewLink(change, handles),
       };
@@ -229,8 +229,8 @@ function encodeLinkHeader({ family = addressFamily.any, index = 0, up = false }:
   const view = toDataView(bytes);
   bytes[0] = family;
   view.setInt32(4, index, true);
-  view.setUint32(8, up ? isUp : 0, true);
-  view.setUint32(12, up ? isUp : 0, true);
+  view.setUint32(8, up ? upFlag : 0, true);
+  view.setUint32(12, up ? upFlag : 0, true);
   return bytes;
 }
 
@@ -308,7 +308,7 @@ function buildAddressParts(
   const head = Uint8Array.of(kernelFamily[family], getPrefixLength(change.address), family === 6 ? noDad : 0, 0);
   return {
     type: change.do === "addAddress" ? types.newAddress : types.deleteAddress,
-    flags: change.do === "addAddress" ? create | replace : 0,
+    flags: change.do === "addAddress" ? createFlag | replaceFlag : 0,
     start: concatBytes([head, encodeUint32(handles.indexOf(change.link))]),
     attributes: [
       [1, value],
@@ -352,7 +352,7 @@ function buildRouteParts(change: RouteChange, handles: KernelHandles): MessagePa
   if (via !== undefined) toDataView(bytes).setUint32(8, onLink, true);
   return {
     type: isDelete ? types.deleteRoute : types.newRoute,
-    flags: isDelete ? 0 : create | replace,
+    flags: isDelete ? 0 : createFlag | replaceFlag,
     start: bytes,
     attributes: [
       ...(prefix === 0 ? [] : [[routeAttribute.to, encodeAddress(bareAddress(change.to))] as const]),
@@ -384,7 +384,7 @@ function buildRuleParts(change: MarkRule & { readonly do: string }): MessagePart
   if (unmarkedGoto !== undefined) toDataView(bytes).setUint32(8, invertMatch, true);
   return {
     type: action === "addRule" ? types.newRule : types.deleteRule,
-    flags: action === "addRule" ? create | exclusive : 0,
+    flags: action === "addRule" ? createFlag | exclusiveFlag : 0,
     start: bytes,
     attributes: [
       [ruleAttribute.priority, encodeUint32(priority)],
@@ -411,12 +411,12 @@ function buildNeighbourParts(change: NeighbourChange, handles: KernelHandles): M
   const view = toDataView(bytes);
   bytes[0] = "address" in change ? kernelFamily[getFamily(change.address)] : addressFamily.bridge;
   view.setInt32(4, handles.indexOf(change.link), true);
-  view.setUint16(8, isFdbEntry ? staticState : permanent, true);
+  view.setUint16(8, isFdbEntry ? staticState : permanentState, true);
   bytes[10] = isFdbEntry ? (change.do.endsWith("Tunnel") ? selfFlag : masterFlag) : 0;
   const address = "to" in change ? change.to : "address" in change ? change.address : undefined;
   return {
     type: isDelete ? types.deleteNeighbour : types.newNeighbour,
-    flags: isDelete ? 0 : create | replace,
+    flags: isDelete ? 0 : createFlag | replaceFlag,
     start: bytes,
     attributes: [
       ...(address === undefined ? [] : [[1, encodeAddress(address)] as const]),

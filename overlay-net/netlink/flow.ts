@@ -9,7 +9,7 @@ export interface TrackedFlow extends UdpFlow {
 }
 
 const [list, remove, statistics] = [0x101, 0x102, 0x105];
-const nested = 0x8000;
+const nestedFlag = 0x8000;
 const udp = 17;
 const encodeHeader = (family: IpFamily): Uint8Array => Uint8Array.of(kernelFamily[family], 0, 0, 0);
 const inet = encodeHeader(4);
@@ -36,7 +36,7 @@ export function parseFlowCount(body: Uint8Array): number {
 /** Builds the request that deletes the flow's conntrack entry. */
 export function buildDeleteFlowRequest({ identity, address }: TrackedFlow, sequence: number): Uint8Array {
   return encodeMessage({ type: remove, flags: 0x5, sequence }, encodeHeader(getFamily(address)), [
-    [attribute.original | nested, identity],
+    [attribute.original | nestedFlag, identity],
   ]);
 }
 

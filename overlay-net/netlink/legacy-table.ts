@@ -6,22 +6,22 @@ import { toDataView } from "./wire.ts";
  */
 
 const nameLength = 32;
-const infoSizeAt = 80;
-const entriesAt = 40;
+const infoSizeOffset = 80;
+const entriesOffset = 40;
 /** The field offsets in each iptables rule entry. The rule's matches and target follow these fields. */
 const entry = { next: 90, visited: 92, counters: 96, end: 112 } as const;
 
 /** Builds the buffer that the kernel fills with a table's info. */
 export function buildInfoRequest(table: string): Uint8Array {
-  const bytes = new Uint8Array(infoSizeAt + 4);
+  const bytes = new Uint8Array(infoSizeOffset + 4);
   bytes.set(new TextEncoder().encode(table).subarray(0, nameLength - 1));
   return bytes;
 }
 
 /** Builds the buffer that the kernel fills with a table's entries. `info` is the result of the info request. */
 export function buildEntriesRequest(info: Uint8Array): Uint8Array {
-  const size = toDataView(info).getUint32(infoSizeAt, true);
-  const bytes = new Uint8Array(entriesAt + size);
+  const size = toDataView(info).getUint32(infoSizeOffset, true);
+  const bytes = new Uint8Array(entriesOffset + size);
   bytes.set(info.subarray(0, nameLength));
   toDataView(bytes).setUint32(nameLength, size, true);
   return bytes;
@@ -31,7 +31,7 @@ export function buildEntriesRequest(info: Uint8Array): Uint8Array {
 export function withoutCounters(response: Uint8Array): Uint8Array {
   const bytes = response.slice();
   const view = toDataView(bytes);
-  for (let at = entriesAt; at + entry.end <= bytes.length; ) {
+  for (let at = entriesOffset; at + entry.end <= bytes.length; ) {
     bytes.fill(0, at + entry.visited, at + entry.end);
     const length = view.getUint16(at + entry.next, true);
     if (length < entry.end) break;

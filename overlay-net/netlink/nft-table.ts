@@ -1,6 +1,6 @@
 import { decodeString, encodeMessage, parseAttributes, toDataView } from "./wire.ts";
 
-const listTables = 0xa01;
+const listTablesMessageType = 0xa01;
 const families: Readonly<Record<number, string>> = {
   1: "inet",
   2: "ip",
@@ -12,7 +12,7 @@ const families: Readonly<Record<number, string>> = {
 
 /** Builds the request that lists all nftables tables. */
 export function buildTablesRequest(sequence: number): Uint8Array {
-  return encodeMessage({ type: listTables, flags: 0x301, sequence }, new Uint8Array(4), []);
+  return encodeMessage({ type: listTablesMessageType, flags: 0x301, sequence }, new Uint8Array(4), []);
 }
 
 /** Returns a table's family and name, such as "ip skein". */
@@ -20,14 +20,14 @@ export function parseTableName(body: Uint8Array): string {
   return `${families[body[0] ?? 0] ?? "unknown"} ${decodeString(parseAttributes(body, 4).get(1))}`;
 }
 
-const getGeneration = 0xa10;
+const generationMessageType = 0xa10;
 const idAttribute = 1;
 
 /**
  * Builds the request for the ruleset generation, which the kernel increments on each nft or iptables-nft transaction.
  */
 export function buildGenerationRequest(sequence: number): Uint8Array {
-  return encodeMessage({ type: getGeneration, flags: 1, sequence }, new Uint8Array(4), []);
+  return encodeMessage({ type: generationMessageType, flags: 1, sequence }, new Uint8Array(4), []);
 }
 
 export function parseGeneration(body: Uint8Array): number {

@@ -29,7 +29,7 @@ const globalScope = 0;
 const linkAttribute = { name: 3, mtu: 4, group: 27 } as const;
 const [forwardingAttribute, rpFilterAttribute] = [2, 3];
 const looseFilter = 2;
-const isUp = 1;
+const upFlag = 1;
 /** The change mask that the kernel reports for a new link. */
 const allFlagsMask = 0xffffffff;
 
@@ -86,7 +86,7 @@ export function isMtuChange({ type, body }: Message, { name, mtu }: Pick<Link, "
 
 function wasTakenDown(link: Uint8Array): boolean {
   const [flags, changed] = [toDataView(link).getUint32(8, true), toDataView(link).getUint32(12, true)];
-  return (flags & isUp) === 0 && (changed & isUp) !== 0 && changed !== allFlagsMask;
+  return (flags & upFlag) === 0 && (changed & upFlag) !== 0 && changed !== allFlagsMask;
 }
 
 /**

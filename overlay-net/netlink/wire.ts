@@ -8,7 +8,7 @@ export type Attribute = readonly [type: number, value: Uint8Array | readonly Att
 
 const headerLength = 16;
 const attributeLength = 4;
-const nested = 0x8000;
+const nestedFlag = 0x8000;
 
 export interface Header {
   readonly type: number;
@@ -35,7 +35,7 @@ function encodeAttribute([type, value]: Attribute): Uint8Array {
   const bytes = new Uint8Array(align4(attributeLength + content.length));
   const view = new DataView(bytes.buffer);
   view.setUint16(0, attributeLength + content.length, true);
-  view.setUint16(2, isNested ? type | nested : type, true);
+  view.setUint16(2, isNested ? type | nestedFlag : type, true);
   bytes.set(content, attributeLength);
   return bytes;
 }

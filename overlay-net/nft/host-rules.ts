@@ -36,7 +36,7 @@ function buildHostTables(
   localTaskSets: readonly TaskSet[],
 ): Script {
   const ports = desired.ports.filter(hasBackends);
-  const published = ports.map((port) => buildPublishedElement(tables.ip, port));
+  const publishedElements = ports.map((port) => buildPublishedElement(tables.ip, port));
   const body = [
     ...buildTunnelRules({ ...desired, attached }),
     ...buildSets(desired),
@@ -49,7 +49,7 @@ function buildHostTables(
     ...buildNatChains(desired),
   ];
   return joinScripts(
-    [replaceTable(tables.ip, body), ...published, ...buildTunnelTable6({ ...desired, attached })],
+    [replaceTable(tables.ip, body), ...publishedElements, ...buildTunnelTable6({ ...desired, attached })],
     "\n",
   );
 }
@@ -99,10 +99,10 @@ export function diffTaskSets(before: DesiredDataPlane, next: DesiredDataPlane): 
   const lines = (verb: Script, from: DesiredDataPlane, other: DesiredDataPlane): readonly Script[] => {
     const otherSets = new Map(buildTaskSets(other).map(({ name, members }) => [name, new Set(members)]));
     return buildTaskSets(from).flatMap(({ name, members }) => {
-      const differing = [...new Set(members)].filter((member) => otherSets.get(name)?.has(member) !== true);
-      return differing.length === 0
+      const differingMembers = [...new Set(members)].filter((member) => otherSets.get(name)?.has(member) !== true);
+      return differingMembers.length === 0
         ? []
-        : script`${verb} element ${tables.ip} ${name} { ${joinScripts(differing, ", ")} }`;
+        : script`${verb} element ${tables.ip} ${name} { ${joinScripts(differingMembers, ", ")} }`;
     });
   };
   return joinScripts([...lines(script`delete`, before, next), ...lines(script`add`, next, before)], "\n");
@@ -215,7 +215,7 @@ export function buildConnectionChains(
 ): readonly Script[] {
   const { ip, icmp } = familyKeywords[family];
   const mesh = script`iifname "${linkNames.mesh}"`;
-  const marked = script`ct mark and ${replyMarkMask} == ${replyMarkTag}`;
+  const replyMarkMatch = script`ct mark and ${replyMarkMask} == ${replyMarkTag}`;
   return [
     script`chain connections {`,
     script`  type filter hook prerouting priority -150;`,
@@ -225,7 +225,7 @@ export function buildConnectionChains(
     // Update the mark on every UDP packet. A UDP client may switch to another ingress node while using the same socket,
     // and its packets then still match the same conntrack entry on this node.
     script`  ${mesh} meta l4proto udp ct direction original ct mark set ether saddr map @node_by_mac`,
-    script`  iifgroup ${group} ct direction reply ${marked} meta mark set ct mark`,
+    script`  iifgroup ${group} ct direction reply ${replyMarkMatch} meta mark set ct mark`,
     script`}`,
     // Clear the mark once it has selected the route. Otherwise the mark would also route the outer VXLAN packet back
     // into the mesh.
@@ -240,7 +240,7 @@ export function buildConnectionChains(
     script`  ${ip} daddr ${slice} ${ip} daddr != ${gateway} fib daddr oif missing goto refuse`,
     script`}`,
     script`chain refuse {`,
-    script`  ${marked} meta mark set ct mark`,
+    script`  ${replyMarkMatch} meta mark set ct mark`,
     script`  meta l4proto tcp reject with tcp reset`,
     script`  reject with ${icmp} type port-unreachable`,
     script`}`,

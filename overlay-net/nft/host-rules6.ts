@@ -32,9 +32,9 @@ export function buildHostRules6(desired: DesiredDataPlane, guard?: ForwardingGua
   const ports = getDirectIpv6Ports(desired.ports);
   const slice = token.subnet6(toMesh6(getNodeSubnet(self.meshPool, self.slice)));
   const gateway = token.address6(getNodeAddress6(self));
-  const isDual = ({ networks }: DesiredDataPlane["tasks"][number]): boolean =>
+  const isDualStack = ({ networks }: DesiredDataPlane["tasks"][number]): boolean =>
     networks.some((id) => desired.networks.get(id)?.ipv6);
-  const addresses = tasks.filter(isDual).map((task) => token.address6(toMesh6(task.gatewayAddress)));
+  const addresses = tasks.filter(isDualStack).map((task) => token.address6(toMesh6(task.gatewayAddress)));
   const peerAddresses = desired.peers.map(
     (peer) =>
       script`${formatReplyMark(peer.slice)} : ${token.address6(getNodeAddress6({ ...self, slice: peer.slice }))}`,

@@ -45,9 +45,9 @@ function createStalePredicate(
   hostAddresses: ReadonlySet<string>,
   isMesh: (address: string) => boolean,
 ): (flow: UdpFlow) => boolean {
-  const served = ports.filter(({ protocol, backends }) => protocol === "udp" && backends.length > 0);
+  const servedPorts = ports.filter(({ protocol, backends }) => protocol === "udp" && backends.length > 0);
   const backendsByKey = new Map(
-    served.map((port) => [
+    servedPorts.map((port) => [
       port.publishedPort,
       new Set(port.backends.map((target) => `${target.address}:${target.port}`)),
     ]),
@@ -86,11 +86,11 @@ export function removesBackend(before: readonly VirtualService[], after: readonl
  */
 export function onlyAddsBackends(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
   if (removesBackend(before, after)) return false;
-  const known = new Map(before.map((service) => [service.address, service]));
+  const servicesByAddress = new Map(before.map((service) => [service.address, service]));
   return (
     before.length === after.length &&
     after.every(({ address, backends, isSticky }) => {
-      const previous = known.get(address);
+      const previous = servicesByAddress.get(address);
       if (previous === undefined || previous.isSticky !== isSticky) return false;
       return previous.backends.length > 0 || backends.length === 0;
     })

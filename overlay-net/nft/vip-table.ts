@@ -41,12 +41,12 @@ function buildEntry(service: VirtualService, previous: VipEntry | undefined): Vi
   const [backends, isSticky] = [addresses.join(), service.isSticky === true && addresses.length > 1];
   if (previous?.backends === backends && previous.isSticky === isSticky) return previous;
   if (isSticky) return { backends, isSticky, slots: getStickyBuckets(service.backends).map(({ address }) => address) };
-  const unplaced = new Set(addresses);
+  const unplacedAddresses = new Set(addresses);
   const kept = addresses.map((_, slot) => {
     const address = previous?.slots[slot];
-    return address !== undefined && unplaced.delete(address) ? address : undefined;
+    return address !== undefined && unplacedAddresses.delete(address) ? address : undefined;
   });
-  const rest = [...unplaced].reverse();
+  const rest = [...unplacedAddresses].reverse();
   return { backends, isSticky, slots: kept.flatMap((address) => address ?? rest.pop() ?? []) };
 }
 
@@ -85,11 +85,13 @@ function getFamilies(table: VipTable): readonly IpFamily[] {
 
 function diffFamily(family: IpFamily, before: VipTable, after: VipTable): readonly Script[] {
   const table = script`${familyKeywords[family].ip} skein`;
-  const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+  const changedAddresses = [...new Set([...before.keys(), ...after.keys()])].filter(
     (address) => before.get(address) !== after.get(address) && getFamily(address) === family,
   );
   const elementLines = (verb: Script, from: VipTable, other: VipTable): readonly Script[] => {
-    const elements = changed.flatMap((address) => findMissingElements(address, from.get(address), other.get(address)));
+    const elements = changedAddresses.flatMap((address) =>
+      findMissingElements(address, from.get(address), other.get(address)),
+    );
     return [...Map.groupBy(elements, ({ set }) => set)].map(([set, group]) => {
       const entries = group.map(({ key, value }) => (verb === "add" && value ? script`${key} : ${value}` : key));
       return script`${verb} element ${table} ${set} { ${joinScripts(entries, ", ")} }`;

@@ -88,10 +88,10 @@ export function diffConfig(observed: WireguardConfig, desired: WireguardConfig, 
     const isLearned = found?.hasHandshake === true && previous.get(peer.allowedIps)?.endpoint === peer.endpoint;
     return formatPeerSection(isLearned ? { ...peer, endpoint: found.endpoint } : peer, found);
   });
-  const kept = new Set(desired.peers.map(({ publicKey }) => publicKey));
+  const desiredPublicKeys = new Set(desired.peers.map(({ publicKey }) => publicKey));
   return {
     text: [...(local.length === 0 ? [] : ["[Interface]", ...local]), ...peers].join("\n"),
-    removedKeys: observed.peers.map(({ publicKey }) => publicKey).filter((key) => !kept.has(key)),
+    removedKeys: observed.peers.map(({ publicKey }) => publicKey).filter((key) => !desiredPublicKeys.has(key)),
   };
 }
 

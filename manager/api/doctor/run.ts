@@ -5,7 +5,7 @@ import {
   type Destination,
   type DoctorReport,
   type DoctorStep,
-  doctorGroupMax,
+  maxDoctorGroupSize,
   type ProbeKind,
   type ProbeResult,
   type ProbeStep,
@@ -63,7 +63,7 @@ export async function runDoctor(nodes: readonly Node[], options: DoctorOptions):
 
 /** Splits the nodes into random groups, so that each run tests different pairs. */
 function splitIntoGroups(nodes: readonly Node[], random: Random): readonly (readonly Node[])[] {
-  const count = Math.ceil(nodes.length / doctorGroupMax);
+  const count = Math.ceil(nodes.length / maxDoctorGroupSize);
   const shuffled = nodes.map((node) => ({ node, lot: random.fraction() })).sort((left, right) => left.lot - right.lot);
   return [
     ...Map.groupBy(

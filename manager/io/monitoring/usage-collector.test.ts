@@ -1,6 +1,6 @@
 import { beforeEach, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { minuteMs, seriesMax, UsageHistory } from "../../../model/usage/history.ts";
+import { maxSeries, minuteMs, UsageHistory } from "../../../model/usage/history.ts";
 import { buildUsage } from "../../../model/usage/track.ts";
 import type { Span } from "../../../model/usage/usage.ts";
 import type { UsageSubject } from "../../api/backend.ts";
@@ -119,7 +119,7 @@ test("ignores an invalid reply without affecting the metrics of other nodes", as
 
 test("evicts the history of the tasks that terminated first when too many tasks are stored", async () => {
   await pass(15);
-  w1.tasks = Object.fromEntries(Array.from({ length: seriesMax }, (_, at) => [`new${at}`, 1]));
+  w1.tasks = Object.fromEntries(Array.from({ length: maxSeries }, (_, at) => [`new${at}`, 1]));
   await pass(1);
-  expect((await cores(newLeader(), "hour")).slice(-2)).toEqual([undefined, seriesMax]);
+  expect((await cores(newLeader(), "hour")).slice(-2)).toEqual([undefined, maxSeries]);
 });

@@ -16,7 +16,7 @@ interface Options {
 /** Runs a resolver in each running container that was attached to an overlay with `docker network connect`. */
 export class SandboxResolvers {
   readonly #options: Options;
-  readonly #open = new Map<string, SandboxResolver>();
+  readonly #resolversBySandbox = new Map<string, SandboxResolver>();
   readonly #job = new CoalescedJob(() => this.#reconcile());
   #isClosed = false;
 
@@ -53,11 +53,11 @@ export class SandboxResolvers {
   async #reconcile(): Promise<void> {
     const { store, log } = this.#options;
     const endpoints = this.#isClosed ? [] : [...store.endpoints.values()];
-    const needed = new Set(endpoints.flatMap(({ isConnected, sandbox }) => (isConnected && sandbox) || []));
-    for (const sandbox of new Set([...this.#open.keys(), ...needed])) {
+    const neededSandboxes = new Set(endpoints.flatMap(({ isConnected, sandbox }) => (isConnected && sandbox) || []));
+    for (const sandbox of new Set([...this.#resolversBySandbox.keys(), ...neededSandboxes])) {
       try {
-        if (!needed.has(sandbox)) await this.#stopResolver(sandbox);
-        else if (!this.#open.has(sandbox) && isNamespace(sandbox)) await this.#startResolver(sandbox);
+        if (!neededSandboxes.has(sandbox)) await this.#stopResolver(sandbox);
+        else if (!this.#resolversBySandbox.has(sandbox) && isNamespace(sandbox)) await this.#startResolver(sandbox);
       } catch (error) {
         if (isNamespace(sandbox)) log(`failed to configure DNS in the container at ${sandbox}`, error);
       }
@@ -66,12 +66,15 @@ export class SandboxResolvers {
 
   async #startResolver(sandbox: string): Promise<void> {
     const { SandboxResolver } = await import("./sandbox-resolver.ts");
-    this.#open.set(sandbox, await SandboxResolver.start(sandbox, (query) => this.#resolve(sandbox, query)));
+    this.#resolversBySandbox.set(
+      sandbox,
+      await SandboxResolver.start(sandbox, (query) => this.#resolve(sandbox, query)),
+    );
   }
 
   async #stopResolver(sandbox: string): Promise<void> {
-    const resolver = this.#open.get(sandbox);
-    this.#open.delete(sandbox);
+    const resolver = this.#resolversBySandbox.get(sandbox);
+    this.#resolversBySandbox.delete(sandbox);
     await resolver?.close({ hasLeft: this.#getEndpoints(sandbox).length === 0 });
   }
 

@@ -4,7 +4,7 @@ import { limits } from "../../../base/limit.ts";
 import { FrameReader, frameMessage } from "../../dns/frames.ts";
 
 /** The idle timeout for TCP clients. */
-const idleMs = 10_000;
+const idleTimeoutMs = 10_000;
 
 type QueryHandler = (message: Uint8Array) => Promise<Uint8Array | undefined>;
 
@@ -13,7 +13,7 @@ type QueryHandler = (message: Uint8Array) => Promise<Uint8Array | undefined>;
  * written. If the handler returns undefined, the message is not DNS and the connection is closed. Never rejects.
  */
 export async function serveStream(stream: Stream, handleQuery: QueryHandler): Promise<void> {
-  stream.setTimeout(idleMs, () => stream.destroy());
+  stream.setTimeout(idleTimeoutMs, () => stream.destroy());
   stream.on("error", () => {}); // The client disconnected.
   try {
     await serveQueries(stream, handleQuery);

@@ -90,7 +90,7 @@ async function runQueries(
   signal: AbortSignal,
 ): Promise<void> {
   const finished = new AbortController();
-  const running: Promise<void>[] = [];
+  const runningQueries: Promise<void>[] = [];
   let progress = Promise.withResolvers<void>();
   const queryServer = async (server: string): Promise<void> => {
     const { protocol } = request;
@@ -108,7 +108,7 @@ async function runQueries(
   };
   while (!signal.aborted) {
     const step = scheduler.next(performance.now());
-    running.push(...step.ask.map(queryServer));
+    runningQueries.push(...step.ask.map(queryServer));
     if (step.isOver) break;
     const { promise } = progress;
     const wake = step.wakeInMs ?? totalTimeoutMs;
@@ -117,7 +117,7 @@ async function runQueries(
   }
   scheduler.end(performance.now());
   finished.abort();
-  await Promise.all(running);
+  await Promise.all(runningQueries);
 }
 
 /** Uses a new socket for each query, so that an attacker must guess the source port to forge a response. */
@@ -139,21 +139,21 @@ async function queryOverUdp(
   const send = (): void => {
     attemptsLeft -= 1;
     socket.send(message);
-    if (attemptsLeft === 0) clearInterval(repeat);
+    if (attemptsLeft === 0) clearInterval(retransmitTimer);
   };
-  let repeat: NodeJS.Timeout | undefined;
+  let retransmitTimer: NodeJS.Timeout | undefined;
   // The socket is connected so that the kernel drops packets from other senders. If there is no route to the server,
   // connect() fails, and calling send() afterwards would throw.
   socket.connect(53, server, (error?: Error) => {
     if (error !== undefined) return reject(error);
     if (signal.aborted) return;
-    repeat = setInterval(send, timeoutMs); // Retransmits, because datagrams can be lost.
+    retransmitTimer = setInterval(send, timeoutMs); // Retransmits, because datagrams can be lost.
     send();
   });
   try {
     return await promise;
   } finally {
-    clearInterval(repeat);
+    clearInterval(retransmitTimer);
     socket.close();
   }
 }

@@ -4,7 +4,7 @@ import type { DesiredDataPlane } from "../../desired-state.ts";
 import type { AttachmentStore } from "../driver/attachment-store.ts";
 import { checkReachable, countAddresses, runProbe } from "./probes.ts";
 
-const containersMax = 20;
+const maxProbedContainers = 20;
 const engineResolver = "127.0.0.11";
 
 /** Tests DNS resolution and virtual IP connectivity from a random sample of the node's ready tasks. */
@@ -12,7 +12,7 @@ export async function probeContainers(
   store: AttachmentStore,
   desired: () => DesiredDataPlane | undefined,
 ): Promise<readonly ProbeResult[]> {
-  const probes = sample(findCallers(store, desired()), containersMax).flatMap(({ task, sandbox, services }) =>
+  const probes = sample(findCallers(store, desired()), maxProbedContainers).flatMap(({ task, sandbox, services }) =>
     sample(services, 1).map(async ({ name, virtualIp }) => {
       const results = await Promise.all([
         runProbe({ kind: "serviceName", subject: `the name ${name} (queried from task ${task})` }, async () => {

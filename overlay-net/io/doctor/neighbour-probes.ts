@@ -5,7 +5,7 @@ import { run } from "../command.ts";
  * The minimum acceptable gc_thresh3. It is enough for a node with the maximum number of tasks, each of which needs
  * neighbour entries for 30 other tasks.
  */
-const limitMin = 8_192;
+const minTableLimit = 8_192;
 const familyNames: Readonly<Record<string, string>> = { inet: "ipv4", inet6: "ipv6" };
 
 /**
@@ -34,7 +34,7 @@ export function checkNeighbourTables(json: string): readonly ProbeResult[] {
   return tables.flatMap(({ family, thresh3, table_fulls: overflows = 0 }): readonly ProbeResult[] => {
     if (thresh3 === undefined || familyNames[family] === undefined) return [];
     const result = { kind: "neighbourTable", subject: `net.${familyNames[family]}.neigh.default.gc_thresh3` } as const;
-    if (thresh3 >= limitMin) return [result];
+    if (thresh3 >= minTableLimit) return [result];
     const effect =
       overflows > 0 ? `the table has overflowed ${overflows} times since boot` : "a full table drops packets";
     return [{ ...result, failure: `is ${thresh3} (shared by all containers), and ${effect}` }];

@@ -68,12 +68,12 @@ export class EndpointRepair {
     );
     if (endpoints.length === 0) return;
     const [links, routes] = [await this.#host.links(), await this.#host.routes()];
-    const routed = new Set(routes.map(({ to, link }) => `${to} ${link}`));
+    const existingRoutes = new Set(routes.map(({ to, link }) => `${to} ${link}`));
     const changes = endpoints.flatMap(([endpointId, { address }]): readonly KernelChange[] => {
       const link = links.find(({ name }) => name === linkNames.gateway(endpointId));
       // Checking the route also detects an interface that is down, because Linux deletes the route when the interface
       // goes down.
-      const isIntact = link === undefined || routed.has(`${address}/32 ${link.index}`);
+      const isIntact = link === undefined || existingRoutes.has(`${address}/32 ${link.index}`);
       return isIntact ? [] : planGatewayRoute({ endpointId, address });
     });
     await this.#host.applyIgnoringMissing(changes);

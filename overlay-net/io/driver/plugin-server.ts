@@ -123,25 +123,27 @@ class PluginServer extends Server {
 
   /** Drains the accept queue, because closing the socket would break connections that are not yet accepted. */
   async #drainAcceptQueue(): Promise<void> {
-    const hidden = `${this.#path}.closing`;
+    const closingSocketPath = `${this.#path}.closing`;
     try {
-      renameSync(this.#path, hidden); // New connection attempts fail from here on.
+      renameSync(this.#path, closingSocketPath); // New connection attempts fail from here on.
     } catch {
       return; // The socket file was already removed, so there can be no new connections.
     }
     // Sends a request to this server. Connections are accepted in order, so the accept queue is empty once the request
     // completes.
     await new Promise<void>((resolve) => {
-      const last = request({ socketPath: hidden, method: "POST", agent: false }, (response) => response.resume());
+      const last = request({ socketPath: closingSocketPath, method: "POST", agent: false }, (response) =>
+        response.resume(),
+      );
       last.on("error", () => undefined).on("close", resolve);
       last.end();
     });
-    rmSync(hidden, { force: true });
+    rmSync(closingSocketPath, { force: true });
   }
 }
 
 /** A call describes at most one endpoint, so its body is small. */
-const bodyLengthMax = 1024 * 1024;
+const maxBodyLength = 1024 * 1024;
 
 /** The calls that the engine makes without arguments. */
 const callsWithoutBody: ReadonlySet<string> = new Set([
@@ -155,7 +157,7 @@ async function readBody(request: IncomingMessage): Promise<string> {
   let body = "";
   for await (const chunk of request.setEncoding("utf8")) {
     body += String(chunk);
-    if (body.length > bodyLengthMax) throw new Error(`request body exceeds ${bodyLengthMax} characters`);
+    if (body.length > maxBodyLength) throw new Error(`request body exceeds ${maxBodyLength} characters`);
   }
   return body;
 }

@@ -15,8 +15,8 @@ export async function recoverEndpoints(
   links: readonly string[],
 ): Promise<boolean> {
   const kinds = [linkNames.gateway, linkNames.port];
-  const known = new Set([...store.endpoints.keys()].flatMap((id) => kinds.map((toLinkName) => toLinkName(id))));
-  if (!links.some((link) => kinds.some((toLinkName) => link.startsWith(toLinkName(""))) && !known.has(link)))
+  const knownLinks = new Set([...store.endpoints.keys()].flatMap((id) => kinds.map((toLinkName) => toLinkName(id))));
+  if (!links.some((link) => kinds.some((toLinkName) => link.startsWith(toLinkName(""))) && !knownLinks.has(link)))
     return false;
   let found = false;
   for await (const { Id, Options = {}, IPAM, Containers = {} } of listEngineNetworks(engineSocket)) {

@@ -28,8 +28,8 @@ export async function removeStaleEndpoints(
   }
   // Removes only interfaces that are still on the host. An interface inside a container is in use, even if its record
   // was lost.
-  const known = new Set([...store.endpoints.keys()].map(linkNames.container));
-  await removeLinks(stack, (link) => link.startsWith(linkNames.container("")) && !known.has(link));
+  const knownLinks = new Set([...store.endpoints.keys()].map(linkNames.container));
+  await removeLinks(stack, (link) => link.startsWith(linkNames.container("")) && !knownLinks.has(link));
 }
 
 /** Removes the interfaces of all endpoints from the host's namespace. */

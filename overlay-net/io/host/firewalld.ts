@@ -20,11 +20,11 @@ const [dockerZone, trustedZone] = ["docker", "trusted"];
 export async function joinFirewalldZone(): Promise<void> {
   const zones = await getActiveZones();
   if (zones === undefined) return;
-  const bound = [...zones.values()].flat();
+  const boundInterfaces = [...zones.values()].flat();
   await changeZone(
     zones.has(dockerZone) ? dockerZone : trustedZone,
     "add",
-    interfaces.filter((name) => !bound.includes(name)),
+    interfaces.filter((name) => !boundInterfaces.includes(name)),
   );
 }
 

@@ -4,7 +4,7 @@ import { planForwardRules, planForwardRulesRemoval } from "../../nft/forward-rul
 import { CommandError, run } from "../command.ts";
 
 /** The number of attempts, in case another process changes the same chain concurrently. */
-const attemptsMax = 3;
+const maxAttempts = 3;
 
 /**
  * Makes the iptables FORWARD chain accept Skein's packets, unless the administrator drops them in DOCKER-USER. Call
@@ -37,7 +37,7 @@ async function updateTable(
   planChange: (listRules: readonly string[]) => string | undefined,
 ): Promise<void> {
   let currentLines: readonly string[] | undefined = lines;
-  for (let attempt = 0; attempt < attemptsMax && currentLines !== undefined; attempt += 1) {
+  for (let attempt = 0; attempt < maxAttempts && currentLines !== undefined; attempt += 1) {
     const input = planChange(currentLines);
     if (input === undefined) return;
     await run([`${program}-restore`, "-w", "--noflush"], input);

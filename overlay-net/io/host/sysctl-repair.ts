@@ -1,7 +1,7 @@
 import { linkNames } from "../../links/names.ts";
 import { listHostLinks } from "./links.ts";
 import { overlayNamespaceSettings } from "./namespace.ts";
-import { getTaskLinkSysctls4, meshSysctls, repairSysctls } from "./sysctl.ts";
+import { getTaskLinkIpv4Sysctls, meshSysctls, repairSysctls } from "./sysctl.ts";
 
 /**
  * Restores the sysctls of Skein's interfaces and overlay namespaces, and returns the names of the settings that had
@@ -13,7 +13,7 @@ export function repairHostSysctls(overlayNamespaces: readonly string[]): readonl
   const taskLinks = links.filter((name) => [linkNames.gateway(""), "sku"].some((prefix) => name.startsWith(prefix)));
   // Repairs on task interfaces are not reported, because an interface that is still being created does not have its
   // settings yet.
-  for (const link of taskLinks) repairSysctls(getTaskLinkSysctls4(link));
+  for (const link of taskLinks) repairSysctls(getTaskLinkIpv4Sysctls(link));
   return [
     ...(links.includes(linkNames.mesh) ? repairSysctls(meshSysctls) : []),
     ...overlayNamespaces.flatMap((namespace) => repairSysctls(overlayNamespaceSettings, namespace)),

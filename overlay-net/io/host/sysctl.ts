@@ -54,7 +54,7 @@ export const meshSysctls: Readonly<Record<string, string>> = {
 };
 
 /** The IPv4 sysctls for a task-facing host interface. */
-export function getTaskLinkSysctls4(link: string): Readonly<Record<string, string>> {
+export function getTaskLinkIpv4Sysctls(link: string): Readonly<Record<string, string>> {
   // A task's gateway address is on mesh0, not on this interface, so an `all/arp_ignore` of 1 or 2 would leave the
   // task's ARP requests unanswered. Setting 3 overrides those values, because the kernel uses the higher of the two
   // settings.
@@ -63,7 +63,7 @@ export function getTaskLinkSysctls4(link: string): Readonly<Record<string, strin
 
 /** The IPv4 and IPv6 sysctls for a task-facing host interface. */
 export function getTaskLinkSysctls(link: string, hasIpv6 = false): Readonly<Record<string, string>> {
-  return { ...getTaskLinkSysctls4(link), ...getIpv6Sysctls(link, hasIpv6) };
+  return { ...getTaskLinkIpv4Sysctls(link), ...getIpv6Sysctls(link, hasIpv6) };
 }
 
 /** Enables or disables IPv6 on a Skein interface, regardless of the host's default. Autoconfiguration is turned off. */

@@ -17,7 +17,7 @@ export interface HostChanges {
   readonly sysctls?: true;
 }
 
-const packetMax = 1 << 16;
+const maxPacketBytes = 1 << 16;
 
 /**
  * Detects changes that other processes made to the host's network since the last poll. It is cheap enough to poll every
@@ -27,10 +27,10 @@ const packetMax = 1 << 16;
 export class ChangeWatch {
   readonly #host: Pick<NetworkStack, "port" | "ruleChanges">;
   readonly #namespace: string | undefined;
-  readonly #buffer = new Uint8Array(packetMax);
+  readonly #buffer = new Uint8Array(maxPacketBytes);
   readonly #notifications: number;
   #rules: { readonly all: number; readonly foreign: number } | undefined;
-  #legacy: Uint8Array | undefined;
+  #legacyRules: Uint8Array | undefined;
 
   /**
    * `host` is the netlink connection through which Skein makes its own changes. `namespace` is the network namespace of
@@ -55,10 +55,10 @@ export class ChangeWatch {
     });
     const rules = await this.#host.ruleChanges();
     const legacy = runInNamespace(this.#namespace, readLegacyRules);
-    const isSame = isEqual(legacy, this.#legacy);
+    const isSame = isEqual(legacy, this.#legacyRules);
     const before = this.#rules;
     this.#rules = rules;
-    this.#legacy = legacy;
+    this.#legacyRules = legacy;
     return {
       network,
       rules: !isSame || rules.foreign !== before?.foreign,

@@ -176,11 +176,11 @@ export function trimHeap(): void {
   mallocTrim()?.(0);
 }
 
-const detach = 2;
+const detachFlag = 2;
 
 /** Lazily unmounts the path, even if it is in use. */
 export function unmount(path: string): void {
-  checkResult(`umount ${path}`, libc().unmount(path, detach));
+  checkResult(`umount ${path}`, libc().unmount(path, detachFlag));
 }
 
 const closeOnExec = 0o2000000;
@@ -259,7 +259,7 @@ export function queryLegacyTable(option: keyof typeof legacyOptions, request: Ui
     const [answer, size] = [request.slice(), new Uint8Array(4)];
     new DataView(size.buffer).setUint32(0, answer.length, true);
     const result = libc().getOption(socket, 0, legacyOptions[option], answer, size);
-    if (result < 0 && koffi?.errno() === tryAgain) return undefined;
+    if (result < 0 && koffi?.errno() === eagain) return undefined;
     checkResult("getsockopt", result);
     return answer;
   } finally {
@@ -278,17 +278,17 @@ export function send(socket: number, bytes: Uint8Array): Promise<void> {
   });
 }
 
-const dontWait = 0x40;
-const tryAgain = 11;
-const overrun = 105;
+const dontWaitFlag = 0x40;
+const eagain = 11;
+const enobufs = 105;
 
 /** Receives a packet without blocking. Returns undefined if there is none, or "lost" if the kernel dropped packets. */
 export function receive(socket: number, buffer: Uint8Array): Uint8Array | "lost" | undefined {
-  const length = libc().recv(socket, buffer, buffer.length, dontWait);
+  const length = libc().recv(socket, buffer, buffer.length, dontWaitFlag);
   if (length >= 0) return buffer.subarray(0, length);
   const errno = koffi?.errno() ?? 0;
-  if (errno === tryAgain) return undefined;
-  if (errno === overrun) return "lost";
+  if (errno === eagain) return undefined;
+  if (errno === enobufs) return "lost";
   throw new SystemError("recv", errno);
 }
 

@@ -67,16 +67,16 @@ const routeQueue = new SerialQueue();
 const ruleQueue = new SerialQueue();
 /** The error codes that mean that an object does not exist. */
 const notFoundCodes: ReadonlySet<string> = new Set(["ENODEV", "ENOENT", "ESRCH"]);
-const packetMax = 1 << 17;
+const maxPacketBytes = 1 << 17;
 /**
  * The maximum number of cached interface indexes. The limit is needed because container interfaces are constantly
  * created and removed.
  */
-const indicesMax = 100;
+const maxCachedLinkIndices = 100;
 /** A shared receive buffer for non-blocking reads. Each packet is copied out immediately. */
-const receiveBuffer = new Uint8Array(packetMax);
+const receiveBuffer = new Uint8Array(maxPacketBytes);
 /** The maximum number of changes per netlink packet. Each error response needs space in the socket buffer. */
-const changesMax = 100;
+const maxChangesPerBatch = 100;
 const [errorType, doneType] = [2, 3];
 
 /** A netlink and nftables connection to one network namespace. It spawns no external commands. */
@@ -89,7 +89,7 @@ export class NetworkStack {
   #port: number | undefined;
   #ownRuleChanges = 0;
   /** Cached interface indexes by name. */
-  readonly #indices = new Map<string, number>();
+  readonly #linkIndices = new Map<string, number>();
 
   /** `namespace` is the path of a network namespace. Defaults to this process's namespace. */
   constructor(namespace?: string) {
@@ -263,16 +263,16 @@ export class NetworkStack {
    */
   async #getLinkIndex(name: string): Promise<number> {
     const socket = this.#routeSocket();
-    const known = this.#indices.get(name);
-    if (known !== undefined && queryLinkName(socket, known) === name) return known;
-    if (this.#indices.size >= indicesMax) this.#indices.clear();
-    this.#indices.delete(name);
+    const cachedIndex = this.#linkIndices.get(name);
+    if (cachedIndex !== undefined && queryLinkName(socket, cachedIndex) === name) return cachedIndex;
+    if (this.#linkIndices.size >= maxCachedLinkIndices) this.#linkIndices.clear();
+    this.#linkIndices.delete(name);
     const [found] = await this.#request(socket, (sequence) => dumpRequests.link(name, sequence), {
       what: `link ${name}`,
     });
     if (found === undefined) return 0;
     const { index } = parseLink(found);
-    this.#indices.set(name, index);
+    this.#linkIndices.set(name, index);
     return index;
   }
 
@@ -280,7 +280,7 @@ export class NetworkStack {
   async #receiveResponse(socket: number): Promise<Uint8Array> {
     const packet = receive(socket, receiveBuffer);
     if (packet === "lost") throw new Error("netlink: the kernel's response was lost");
-    return packet?.slice() ?? (await receiveNext(socket, new Uint8Array(packetMax)));
+    return packet?.slice() ?? (await receiveNext(socket, new Uint8Array(maxPacketBytes)));
   }
 
   #list(request: (sequence: number) => Uint8Array): Promise<readonly Uint8Array[]> {
@@ -298,7 +298,9 @@ export class NetworkStack {
     const bodies: Uint8Array[] = [];
     for (;;) {
       // The kernel generates a dump while the dump is being read, so the read runs in a worker thread.
-      const packet = await (isList ? receiveNext(socket, new Uint8Array(packetMax)) : this.#receiveResponse(socket));
+      const packet = await (isList
+        ? receiveNext(socket, new Uint8Array(maxPacketBytes))
+        : this.#receiveResponse(socket));
       const messages = parseMessages(packet);
       for (const message of messages.filter((candidate) => candidate.sequence === sequence)) {
         if (message.type === doneType) return bodies;
@@ -349,7 +351,7 @@ function batchChanges(changes: readonly KernelChange[]): readonly (readonly Kern
   let last: KernelChange[] | undefined;
   for (const change of changes) {
     const needsOwnBatch = /^(add(Bridge|Veth|Vxlan)|deleteLink)$/.test(change.do);
-    if (last === undefined || needsOwnBatch || last.length >= changesMax) {
+    if (last === undefined || needsOwnBatch || last.length >= maxChangesPerBatch) {
       last = [];
       groups.push(last);
     }

@@ -11,7 +11,7 @@ const packetFamily = 17;
 const discovery = { 4: [0, 10], 6: [41, 23] } as const;
 /** IP_PMTUDISC_PROBE: sets Don't Fragment and ignores the kernel's cached path MTU. */
 const pmtuProbeMode = 3;
-const getLinkIndex = 0x8933;
+const linkIndexIoctl = 0x8933;
 
 /** Opens a UDP socket that is bound to the address and never fragments its packets. */
 export function openDontFragmentSocket(address: string): number {
@@ -49,7 +49,7 @@ export function openCaptureSocket(link: string, address: string): number {
     );
     const request = new Uint8Array(40);
     request.set(encodeString(link));
-    checkResult(`link ${link}`, libc().ioctl(socket, getLinkIndex, request));
+    checkResult(`link ${link}`, libc().ioctl(socket, linkIndexIoctl, request));
     return Uint8Array.of(packetFamily, 0, ...bigEndian16(0x0800), ...request.subarray(16, 20), ...new Uint8Array(12));
   });
 }

@@ -20,7 +20,7 @@ interface HostIpv6Options {
 export class HostIpv6 {
   readonly #log: HostIpv6Options["log"];
   readonly #router: Ipv6Router | undefined;
-  readonly #serial = new SerialQueue();
+  readonly #queue = new SerialQueue();
   #relay: Relay | undefined;
   #desired: DesiredDataPlane | undefined;
   #failures: readonly string[] = [];
@@ -32,12 +32,12 @@ export class HostIpv6 {
 
   apply(desired: DesiredDataPlane): Promise<void> {
     this.#desired = desired;
-    return this.#serial.run(() => this.#apply());
+    return this.#queue.run(() => this.#apply());
   }
 
   /** Repairs changes made by other processes. `rules` indicates that firewall rules changed. */
   check(rules: boolean): Promise<void> {
-    return this.#serial.run(async () => {
+    return this.#queue.run(async () => {
       await this.#router?.invalidate(rules);
       await this.#apply();
     });

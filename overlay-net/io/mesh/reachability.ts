@@ -15,7 +15,7 @@ const healthyIntervalMs = 20_000;
  * The number of consecutive failed probe rounds before a failure is reported. The first rounds may fail because peers
  * need a moment to learn about a new node.
  */
-const failedRoundsMax = 5;
+const maxFailedRounds = 5;
 const workersPerRound = 16;
 
 /**
@@ -24,7 +24,7 @@ const workersPerRound = 16;
  */
 export class MeshReachabilityMonitor {
   readonly #options: MeshReachabilityOptions;
-  #reach: MeshReachability = "probing";
+  #reachability: MeshReachability = "probing";
   #failedRounds = 0;
   #hasWorkerResponded = false;
   #nextWorker = 0;
@@ -38,7 +38,7 @@ export class MeshReachabilityMonitor {
   }
 
   get reach(): MeshReachability {
-    return this.#reach;
+    return this.#reachability;
   }
 
   onChange(listener: (reach: MeshReachability) => void): void {
@@ -73,7 +73,7 @@ export class MeshReachabilityMonitor {
     this.#dueAt = 0;
     this.#hasWorkerResponded ||= await anyResponds(this.#nextWorkerBatch(peers));
     this.#failedRounds += 1;
-    if (this.#failedRounds < failedRoundsMax) return;
+    if (this.#failedRounds < maxFailedRounds) return;
     this.#report(this.#hasWorkerResponded ? "workers" : "none");
     [this.#failedRounds, this.#hasWorkerResponded] = [0, false];
   }
@@ -86,10 +86,10 @@ export class MeshReachabilityMonitor {
   }
 
   #report(reach: MeshReachability): void {
-    if (reach === this.#reach) return;
+    if (reach === this.#reachability) return;
     if (reach !== "managers")
       this.#options.log(`no ${reach === "none" ? "node" : "manager"} responds on the routing mesh; run skein doctor`);
-    this.#reach = reach;
+    this.#reachability = reach;
     this.#listener(reach);
   }
 }

@@ -33,7 +33,7 @@ const tcpOptions = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAl
 
 /** Proxies TCP connections and UDP flows from IPv6 clients to tasks over IPv4. */
 export class Relay {
-  readonly #clientsMax: number;
+  readonly #maxClients: number;
   readonly #listeners = new Map<string, Listener>();
   readonly #connections = new Set<Socket>();
   /** Ordered from least to most recently used. */
@@ -41,7 +41,7 @@ export class Relay {
 
   /** `clientsMax` is a per-protocol limit, so that clients cannot exhaust skeind's file descriptors and memory. */
   constructor(clientsMax = 2_048) {
-    this.#clientsMax = clientsMax;
+    this.#maxClients = clientsMax;
   }
 
   /**
@@ -50,7 +50,7 @@ export class Relay {
    */
   async set(ports: readonly RelayedPort[]): Promise<void> {
     const desired = new Map(ports.map((port) => [getListenerKey(port), port]));
-    this.#keepOnly(desired);
+    this.#closeUnwantedListeners(desired);
     const added = [...desired].filter(([key]) => !this.#listeners.has(key));
     await awaitAll(
       added.map(async ([key, port]) => {
@@ -60,11 +60,11 @@ export class Relay {
   }
 
   close(): void {
-    this.#keepOnly(new Map());
+    this.#closeUnwantedListeners(new Map());
     for (const client of this.#connections) abort(client);
   }
 
-  #keepOnly(desired: ReadonlyMap<string, RelayedPort>): void {
+  #closeUnwantedListeners(desired: ReadonlyMap<string, RelayedPort>): void {
     for (const [key, listener] of this.#listeners) {
       listener.port = desired.get(key) ?? { ...listener.port, backends: [] };
       if (desired.has(key)) continue;
@@ -85,7 +85,7 @@ export class Relay {
 
   #connect(client: Socket, port: RelayedPort): void {
     client.on("error", () => {}); // Cleanup happens in the "close" handler.
-    if (this.#connections.size >= this.#clientsMax) {
+    if (this.#connections.size >= this.#maxClients) {
       abort(client);
       return;
     }
@@ -127,7 +127,7 @@ export class Relay {
       return existing;
     }
     const [oldest = ""] = this.#udpSessions.keys();
-    if (this.#udpSessions.size >= this.#clientsMax) this.#closeUdpSession(oldest);
+    if (this.#udpSessions.size >= this.#maxClients) this.#closeUdpSession(oldest);
     const backend = chooseBackend(listener.port, client.address);
     const timer = setTimeout(() => this.#closeUdpSession(key), udpIdleMs);
     const socket = createSocket("udp4", (data, sender) => {

@@ -42,9 +42,9 @@ export class EndpointMtus {
 
   /** Returns the interface MTU for the network. */
   getMtu(network: NetworkRecord, self: SelfItem, pathMtu = this.#underlay.getTunnelMtu(self.dataPathAddress)): number {
-    const inner = getInnerMtu(pathMtu, self);
-    if (network.kind === "gateway") return getMeshMtu(self, inner);
-    return network.mtu ?? raiseMtuForIpv6(network, getOverlayMtu(inner, network.isEncrypted));
+    const innerMtu = getInnerMtu(pathMtu, self);
+    if (network.kind === "gateway") return getMeshMtu(self, innerMtu);
+    return network.mtu ?? raiseMtuForIpv6(network, getOverlayMtu(innerMtu, network.isEncrypted));
   }
 
   /** Returns and records the MTU for an endpoint that the caller is about to create. */
@@ -64,7 +64,10 @@ export class EndpointMtus {
     this.#lastVerified = undefined;
     for (const id of this.#knownMtus.keys()) if (!this.#store.endpoints.has(id)) this.#knownMtus.delete(id);
     let isComplete = true;
-    for (const [overlay, group] of Map.groupBy(this.#findOutdated(desired.self), (endpoint) => endpoint.overlay)) {
+    for (const [overlay, group] of Map.groupBy(
+      this.#findOutdatedEndpoints(desired.self),
+      (endpoint) => endpoint.overlay,
+    )) {
       await inNamespace(overlay, async (stack, links) => {
         for (const endpoint of group) {
           if (await resize(endpoint, stack, links)) this.#knownMtus.set(endpoint.id, endpoint.mtu);
@@ -75,7 +78,7 @@ export class EndpointMtus {
     if (isComplete) this.#lastVerified = desired;
   }
 
-  #findOutdated(self: SelfItem): readonly SizedEndpoint[] {
+  #findOutdatedEndpoints(self: SelfItem): readonly SizedEndpoint[] {
     const pathMtu = this.#underlay.getTunnelMtu(self.dataPathAddress);
     return [...this.#store.endpoints].flatMap(([id, { network: networkId, sandbox }]) => {
       const network = this.#store.network(networkId);
@@ -104,15 +107,16 @@ async function resize(
 ): Promise<boolean> {
   if (sandbox === undefined) return false;
   const link = overlay === undefined ? linkNames.gateway(id) : linkNames.port(id);
-  const outer = links.find(({ name }) => name === link);
-  if (outer === undefined || outer.mtu === mtu) return true;
+  const outerLink = links.find(({ name }) => name === link);
+  if (outerLink === undefined || outerLink.mtu === mtu) return true;
   const isDone = await inNamespace(sandbox, async (stack, inside) => {
     // Skips an interface that still has its initial name, because the engine is about to rename it.
-    const inner = inside.find(
-      ({ index, peer, name }) => index === outer.peer && peer === outer.index && name !== linkNames.container(id),
+    const innerMtu = inside.find(
+      ({ index, peer, name }) =>
+        index === outerLink.peer && peer === outerLink.index && name !== linkNames.container(id),
     );
-    if (inner !== undefined) await stack.applyIgnoringMissing([{ do: "setMtu", link: inner.name, mtu }]);
-    return inner !== undefined;
+    if (innerMtu !== undefined) await stack.applyIgnoringMissing([{ do: "setMtu", link: innerMtu.name, mtu }]);
+    return innerMtu !== undefined;
   });
   if (isDone !== true) return false;
   await outerStack.applyIgnoringMissing([{ do: "setMtu", link, mtu }]);

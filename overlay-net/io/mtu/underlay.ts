@@ -26,7 +26,7 @@ export class Underlay {
    * value is kept.
    */
   #lowMtuPaths: ReadonlyMap<number, number> = new Map();
-  #measuring: Promise<void> | undefined;
+  #pendingMeasurement: Promise<void> | undefined;
   #measuredAt = Number.NEGATIVE_INFINITY;
   #needsRecheck = false;
   /** The interface's MTU at the last measurement. */
@@ -75,20 +75,20 @@ export class Underlay {
     this.#needsRecheck ||= hasNetworkChanged;
     const now = performance.now();
     if (
-      this.#measuring !== undefined ||
+      this.#pendingMeasurement !== undefined ||
       now - this.#measuredAt < (this.#needsRecheck ? recheckIntervalMs : normalIntervalMs)
     )
       return;
     [this.#measuredAt, this.#needsRecheck] = [now, false];
-    this.#measuring = this.#measure(desired)
+    this.#pendingMeasurement = this.#measure(desired)
       .catch((error: unknown) => this.#logFailure(error))
       .finally(() => {
-        this.#measuring = undefined;
+        this.#pendingMeasurement = undefined;
       });
   }
 
   async idle(): Promise<void> {
-    await this.#measuring;
+    await this.#pendingMeasurement;
   }
 
   async #measure({ self, peers: all }: DesiredDataPlane): Promise<void> {

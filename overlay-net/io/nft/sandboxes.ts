@@ -11,7 +11,7 @@ import { SerialQueue } from "../serial-queue.ts";
 import { detectVipTableSupport, VipScripts } from "./vip-scripts.ts";
 
 /** The maximum number of namespaces updated concurrently. */
-const parallelMax = 4;
+const maxConcurrency = 4;
 /** The debounce delay for adding new tasks to the rules. */
 const debounceMs = { firstMs: 250, maxMs: 2_000 } as const;
 /**
@@ -48,7 +48,7 @@ export interface SandboxesOptions {
 /** Maintains the nftables rules in the network namespaces of this node's containers. */
 export class Sandboxes {
   readonly #options: SandboxesOptions;
-  readonly #applied = new Map<string, AppliedRules>();
+  readonly #appliedRules = new Map<string, AppliedRules>();
   readonly #queues = new Map<string, SerialQueue>();
   /**
    * The nftables connection to each container's namespace. It is kept open while the container runs, because closing a
@@ -79,18 +79,18 @@ export class Sandboxes {
    */
   async apply(sandboxes: readonly string[]): Promise<void> {
     this.keepOnly(sandboxes);
-    const outdated = sandboxes.filter((sandbox) => !this.#skipIfUnchanged(sandbox));
-    const urgent = outdated.filter((sandbox) => !this.#canDeferUpdate(sandbox));
-    if (urgent.length < outdated.length) this.#scheduleUpdate();
-    await runInParallel(urgent, parallelMax, (sandbox) => this.#refresh(sandbox));
+    const outdatedSandboxes = sandboxes.filter((sandbox) => !this.#skipIfUnchanged(sandbox));
+    const urgentSandboxes = outdatedSandboxes.filter((sandbox) => !this.#canDeferUpdate(sandbox));
+    if (urgentSandboxes.length < outdatedSandboxes.length) this.#scheduleUpdate();
+    await runInParallel(urgentSandboxes, maxConcurrency, (sandbox) => this.#refresh(sandbox));
   }
 
   /**
    * Closes the connections to all namespaces that are not listed, because an open connection keeps a namespace alive.
    */
   keepOnly(sandboxes: readonly string[]): void {
-    const kept = new Set(sandboxes);
-    for (const known of this.#applied.keys()) if (!kept.has(known)) this.#release(known);
+    const keptSandboxes = new Set(sandboxes);
+    for (const known of this.#appliedRules.keys()) if (!keptSandboxes.has(known)) this.#release(known);
   }
 
   /**
@@ -98,16 +98,16 @@ export class Sandboxes {
    * applied, so that the next update can use the same cached script as other containers.
    */
   #skipIfUnchanged(sandbox: string): boolean {
-    const [before, services] = [this.#applied.get(sandbox), this.#options.getServices(sandbox)];
+    const [before, services] = [this.#appliedRules.get(sandbox), this.#options.getServices(sandbox)];
     // Do not skip if an update is in progress, because that update may be about to write an older list of services.
     if (before === undefined || before.isNew || this.#queues.get(sandbox)?.isIdle === false) return false;
     if (services === undefined || this.#scripts.change(before.services, services) !== "") return false;
-    this.#applied.set(sandbox, { services });
+    this.#appliedRules.set(sandbox, { services });
     return true;
   }
 
   #canDeferUpdate(sandbox: string): boolean {
-    const before = this.#applied.get(sandbox);
+    const before = this.#appliedRules.get(sandbox);
     const services = this.#options.getServices(sandbox);
     if (before === undefined || before.isNew || this.#queues.get(sandbox)?.isIdle === false) return false;
     return services !== undefined && this.#compare(before.services, services).onlyGains;
@@ -128,7 +128,7 @@ export class Sandboxes {
   #scheduleUpdate(): void {
     this.#debounceTimer ??= setTimeout(() => {
       this.#debounceTimer = undefined;
-      runInParallel([...this.#applied.keys()], parallelMax, (sandbox) => this.#refresh(sandbox)).catch(
+      runInParallel([...this.#appliedRules.keys()], maxConcurrency, (sandbox) => this.#refresh(sandbox)).catch(
         (error: unknown) => {
           this.#options.log("failed to add new tasks to the load balancing rules of some containers; retrying", error);
           if (!this.#stopped.signal.aborted) this.#scheduleUpdate();
@@ -138,7 +138,7 @@ export class Sandboxes {
   }
 
   #getDebounceMs(): number {
-    const minimumMs = Math.min(this.#applied.size * debounceMsPerSandbox, debounceMs.maxMs);
+    const minimumMs = Math.min(this.#appliedRules.size * debounceMsPerSandbox, debounceMs.maxMs);
     return Math.max(this.#debounce.begin(performance.now()), minimumMs);
   }
 
@@ -148,7 +148,8 @@ export class Sandboxes {
    * the rules takes about 10 ms.
    */
   expect(sandbox: string, mayHaveRules = false): void {
-    if (!mayHaveRules && !this.#applied.has(sandbox)) this.#applied.set(sandbox, { services: [], isNew: true });
+    if (!mayHaveRules && !this.#appliedRules.has(sandbox))
+      this.#appliedRules.set(sandbox, { services: [], isNew: true });
     const before = this.#starting.get(sandbox) ?? Promise.resolve();
     const started: Promise<void> = before
       .then(() =>
@@ -183,17 +184,17 @@ export class Sandboxes {
     return queue.run(async () => {
       const services = this.#options.getServices(sandbox);
       if (services === undefined || !isNamespace(sandbox)) return;
-      const before = this.#applied.get(sandbox);
+      const before = this.#appliedRules.get(sandbox);
       const stack = this.#stacks.get(sandbox) ?? new NetworkStack(sandbox);
       this.#stacks.set(sandbox, stack);
       try {
-        await this.#write(stack, before, services);
+        await this.#writeRules(stack, before, services);
         // After a restart the previous services are unknown, so any backend may have been removed.
         if (before === undefined || this.#compare(before.services, services).losesBackend)
           await deleteStaleFlows(stack, services);
-        this.#applied.set(sandbox, { services });
+        this.#appliedRules.set(sandbox, { services });
       } catch (error) {
-        this.#applied.delete(sandbox);
+        this.#appliedRules.delete(sandbox);
         this.#close(sandbox);
         // If the namespace is gone, the container exited before the rules were written.
         if (isNamespace(sandbox)) throw error;
@@ -201,7 +202,7 @@ export class Sandboxes {
     });
   }
 
-  async #write(
+  async #writeRules(
     stack: NetworkStack,
     before: AppliedRules | undefined,
     services: readonly VirtualService[],
@@ -220,7 +221,7 @@ export class Sandboxes {
   }
 
   #release(sandbox: string): void {
-    this.#applied.delete(sandbox);
+    this.#appliedRules.delete(sandbox);
     this.#queues.delete(sandbox);
     this.#close(sandbox);
   }

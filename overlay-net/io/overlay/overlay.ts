@@ -33,7 +33,7 @@ export class Overlay {
   readonly #directory: string;
   readonly #name: string;
   readonly #context: OverlayContext;
-  readonly #serial = new SerialQueue();
+  readonly #queue = new SerialQueue();
   #stack: NetworkStack | undefined;
   #uplink: Uplink | undefined;
   /** The arguments of the last setMappings() call. */
@@ -57,17 +57,17 @@ export class Overlay {
   }
 
   get isIdle(): boolean {
-    return this.#serial.isIdle;
+    return this.#queue.isIdle;
   }
 
   /** Creates or repairs the namespace, so that ports can be added. */
   ensure(settings: OverlaySettings, self: SelfItem): Promise<void> {
-    return this.#serial.run(() => this.#ensure(settings, self));
+    return this.#queue.run(() => this.#ensure(settings, self));
   }
 
   /** Creates the interfaces of a local task's endpoint. The namespace must exist. */
   addEndpoint(endpoint: Endpoint): Promise<void> {
-    return this.#serial.run(async () => {
+    return this.#queue.run(async () => {
       const links = planOverlayEndpoint(endpoint, this.path);
       await this.#context.host.change(links.host);
       await this.#getStack().change(links.namespace);
@@ -75,14 +75,14 @@ export class Overlay {
   }
 
   async removeEndpoint(port: string): Promise<void> {
-    await this.#serial.run(async () => {
+    await this.#queue.run(async () => {
       if (isNamespace(this.path)) await this.#getStack().applyIgnoringMissing([{ do: "deleteLink", link: port }]);
     });
   }
 
   /** Sets the remote tasks that are reachable on this overlay. */
   setRemotes(remotes: readonly RemoteEndpoint[]): Promise<void> {
-    return this.#serial.run(() => this.#setRemotes(remotes));
+    return this.#queue.run(() => this.#setRemotes(remotes));
   }
 
   /**
@@ -91,7 +91,7 @@ export class Overlay {
    */
   setMappings(mappings: readonly AddressMapping[], network: UplinkNetwork, self: SelfItem): Promise<void> {
     this.#mappings = [mappings, network, self];
-    return this.#serial.run(async () => {
+    return this.#queue.run(async () => {
       const newest = this.#mappings ?? [mappings, network, self];
       if (!isNamespace(this.path) || (newest[0].length === 0 && this.#uplink === undefined)) return;
       this.#uplink ??= new Uplink({ ...this.#context, own: this.#getStack(), namespace: this.path });
@@ -101,7 +101,7 @@ export class Overlay {
 
   /** Makes the bridge route packets within the network: see subnet-routes.ts. */
   enableRouting(gateways: readonly string[]): Promise<void> {
-    return this.#serial.run(async () => {
+    return this.#queue.run(async () => {
       if (this.#routedGateways === gateways.join()) return;
       const stack = this.#getStack();
       await stack.nft(buildNotrackRules(gateways));
@@ -113,7 +113,7 @@ export class Overlay {
 
   /** Invalidates the cached kernel state, because another process may have changed it. */
   async invalidate(): Promise<void> {
-    await this.#serial.run(async () => {
+    await this.#queue.run(async () => {
       this.#clearCache();
       this.#uplink?.invalidate();
     });
@@ -121,11 +121,11 @@ export class Overlay {
 
   /** Releases this process's resources. The network stays in place. */
   close(): Promise<void> {
-    return this.#serial.run(() => this.#close());
+    return this.#queue.run(() => this.#close());
   }
 
   remove(): Promise<void> {
-    return this.#serial.run(async () => {
+    return this.#queue.run(async () => {
       await this.#close(); // An open connection would keep the namespace alive.
       await removeNamespace(this.path);
     });

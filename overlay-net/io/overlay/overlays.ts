@@ -4,7 +4,7 @@ import { listNamespaces } from "../host/namespace.ts";
 import { runInParallel } from "../parallel.ts";
 import { Overlay, type OverlayContext } from "./overlay.ts";
 
-const parallelMax = 4;
+const maxConcurrency = 4;
 
 /**
  * The overlay networks on this node. Their namespaces are mounted in the data plane's own directory, so that several
@@ -42,8 +42,8 @@ export class Overlays {
   }
 
   async removeUnless(isInUse: (id: NetworkId) => boolean): Promise<void> {
-    const unused = this.existing.filter((id) => !isInUse(id));
-    await runInParallel(unused, parallelMax, (id) => this.#remove(id));
+    const unusedIds = this.existing.filter((id) => !isInUse(id));
+    await runInParallel(unusedIds, maxConcurrency, (id) => this.#remove(id));
   }
 
   async removeAll(): Promise<void> {

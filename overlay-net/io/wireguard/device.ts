@@ -30,7 +30,7 @@ export class WireguardDevice {
   readonly #options: DeviceOptions;
   readonly #path: string;
   #open: { readonly stack: NetworkStack; readonly notifications: number; readonly buffer: Uint8Array } | undefined;
-  #configured: WireguardConfig | undefined;
+  #appliedConfig: WireguardConfig | undefined;
 
   constructor(options: DeviceOptions) {
     this.#options = options;
@@ -109,7 +109,7 @@ export class WireguardDevice {
   async #configure(config: WireguardConfig): Promise<void> {
     const observed = await this.observe();
     if (observed.port !== config.port) await requireFreePort(config.port);
-    const { text, removedKeys } = diffConfig(observed, config, this.#configured);
+    const { text, removedKeys } = diffConfig(observed, config, this.#appliedConfig);
     if (text !== "") {
       // The keys are passed in a file, because command-line arguments are visible to all users.
       const file = `${this.#options.keyDir}/change.conf`;
@@ -118,7 +118,7 @@ export class WireguardDevice {
     }
     if (removedKeys.length > 0)
       await this.#wg(this.#path, "set", link, ...removedKeys.flatMap((key) => ["peer", key, "remove"]));
-    this.#configured = config;
+    this.#appliedConfig = config;
   }
 
   #wg(namespace: string | undefined, ...args: readonly string[]): Promise<string> {

@@ -20,7 +20,7 @@ export interface EncryptionOptions extends DeviceOptions {
 }
 
 /** After this many consecutive failures, the node reports the problem and the managers move its tasks away. */
-const failuresMax = 3;
+const maxFailures = 3;
 const slowRetryMs = 10_000;
 /**
  * The bounds for how long this node delays its key rotation. The delay lets the node complete handshakes with peers
@@ -35,7 +35,7 @@ const rotationDelayMs = { least: 1_000, most: 12_000 } as const;
 export class Encryption {
   readonly #options: EncryptionOptions;
   readonly #device: WireguardDevice;
-  readonly #serial = new SerialQueue();
+  readonly #queue = new SerialQueue();
   #key: KeyPair | undefined;
   #desired: DesiredDataPlane | undefined;
   /** The inputs of the last device configuration. */
@@ -54,7 +54,7 @@ export class Encryption {
   /** Returns the encryption status for the node's description. */
   state(): NodeEncryption {
     const [key, failure] = [this.#key, this.#failure];
-    const problem = findMissingPrerequisite() ?? (failure && failure.count >= failuresMax ? failure.message : "");
+    const problem = findMissingPrerequisite() ?? (failure && failure.count >= maxFailures ? failure.message : "");
     return { problem, ...(key && { publicKey: key.publicKey, generation: key.generation }) };
   }
 
@@ -65,20 +65,20 @@ export class Encryption {
 
   /** The namespace in which encrypted VXLANs must be created. */
   namespace(): Promise<NetworkStack> {
-    return this.#serial.run(() => this.#device.namespace());
+    return this.#queue.run(() => this.#device.namespace());
   }
 
   async apply(desired: DesiredDataPlane): Promise<void> {
     if (desired.self.encryption === undefined) return;
     this.#desired = desired;
-    await this.#serial.run(() => this.#apply(desired));
+    await this.#queue.run(() => this.#apply(desired));
   }
 
   /** Poll this regularly. Returns whether apply() has work to do even though the assignments are unchanged. */
   isDue(): boolean {
     if (this.#desired === undefined) return false;
     const failure = this.#failure;
-    const isRetry = failure && (failure.count < failuresMax || performance.now() - failure.at >= slowRetryMs);
+    const isRetry = failure && (failure.count < maxFailures || performance.now() - failure.at >= slowRetryMs);
     if (this.#device.hasChanged() || isRetry) this.#inputs = undefined;
     return this.#inputs === undefined || this.#rotationEligibleAt !== undefined || this.#hasUnusedState(this.#desired);
   }
@@ -92,7 +92,7 @@ export class Encryption {
   }
 
   async remove(): Promise<void> {
-    await this.#serial.run(() => this.#device.remove());
+    await this.#queue.run(() => this.#device.remove());
     rmSync(this.#options.keyDir, { recursive: true, force: true });
     this.#key = undefined;
     this.#inputs = undefined;
@@ -104,7 +104,7 @@ export class Encryption {
 
   /** Releases this process's resources. The device stays in place, so traffic keeps flowing. */
   close(): Promise<void> {
-    return this.#serial.run(() => this.#device.close());
+    return this.#queue.run(() => this.#device.close());
   }
 
   #isNeeded({ self, networks }: DesiredDataPlane): boolean {
@@ -119,17 +119,17 @@ export class Encryption {
   async #apply(desired: DesiredDataPlane): Promise<void> {
     const { self, peers } = desired;
     const settings = this.#isNeeded(desired) ? self.encryption : undefined;
-    const rotates = settings !== undefined && (await this.#mayRotate(desired, settings.generation));
+    const shouldRotate = settings !== undefined && (await this.#mayRotate(desired, settings.generation));
     const inputs = settings === undefined ? "" : JSON.stringify([settings, self.slice, peers]);
-    if (this.#inputs === inputs && !rotates) return;
+    if (this.#inputs === inputs && !shouldRotate) return;
     this.#inputs = inputs;
     if (settings === undefined) return;
     const { port, generation, translatedTo } = settings;
     let key = this.#key;
     try {
-      if (key === undefined || rotates) key = createKeyPair(this.#options.keyDir, generation);
-      const missing = findMissingPrerequisite();
-      if (missing !== undefined) throw new Error(missing);
+      if (key === undefined || shouldRotate) key = createKeyPair(this.#options.keyDir, generation);
+      const missingPrerequisite = findMissingPrerequisite();
+      if (missingPrerequisite !== undefined) throw new Error(missingPrerequisite);
       const secret = persistSecret(this.#options.keyDir, settings.secret);
       const peerConfigs =
         secret === undefined

@@ -59,8 +59,8 @@ export function createPresharedKeyDeriver(keyPair: KeyPair, secret: string): (pu
   const privateKey = createPrivateKey(der("pkcs8", keyPair.privateKey));
   return (peerKey) => {
     try {
-      const shared = diffieHellman({ privateKey, publicKey: createPublicKey(der("spki", peerKey)) });
-      return Buffer.from(hkdfSync("sha256", shared, secret, "skein preshared key", 32)).toString("base64");
+      const sharedSecret = diffieHellman({ privateKey, publicKey: createPublicKey(der("spki", peerKey)) });
+      return Buffer.from(hkdfSync("sha256", sharedSecret, secret, "skein preshared key", 32)).toString("base64");
     } catch {
       return undefined; // The key is a low-order point, which no legitimate node uses.
     }

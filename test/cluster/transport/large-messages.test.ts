@@ -16,7 +16,7 @@ import { NodeQueryClient } from "../../../manager/io/dispatcher/node-queries.ts"
 import { post } from "../../../manager/io/monitoring/webhook.ts";
 import { callOnce, unary } from "../../../manager/io/rpc/calls.ts";
 import { parsePastUsage } from "../../../model/parse/usage-message.ts";
-import { minuteMs, seriesMax, UsageHistory } from "../../../model/usage/history.ts";
+import { maxSeries, minuteMs, UsageHistory } from "../../../model/usage/history.ts";
 import { buildUsage } from "../../../model/usage/track.ts";
 import { listenAsPlugin } from "../../../overlay-net/io/driver/plugin-server.ts";
 import { fromServiceError } from "../../../proto/grpc-error.ts";
@@ -129,5 +129,5 @@ test("one reply can hold a full day of usage history for a node with the maximum
     });
   });
   queries.open(["history"]);
-  expect(parsePastUsage(await queries.ask("history", 0, signal)).series).toHaveLength(seriesMax);
+  expect(parsePastUsage(await queries.ask("history", 0, signal)).series).toHaveLength(maxSeries);
 });

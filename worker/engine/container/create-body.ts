@@ -59,7 +59,7 @@ export function buildEndpointSettings({
 
 const nanosPerSecond = 1_000_000_000;
 /** The smallest memory limit or reservation that the Docker Engine accepts. */
-const memoryMin = 6 * 1024 * 1024;
+const minMemoryBytes = 6 * 1024 * 1024;
 
 function buildHostConfig({ spec: task, networking, files }: ContainerPlan): Readonly<Record<string, unknown>> {
   const spec = task.ContainerSpec;
@@ -117,13 +117,14 @@ function fieldsFromLabels(labels: Labels): Readonly<Record<string, unknown>> {
 
 function buildResourceFields({ Resources }: TaskSpec): Readonly<Record<string, unknown>> {
   const limit = Resources?.Limits?.MemoryBytes || undefined;
-  const reserved = Resources?.Reservations?.MemoryBytes ?? 0;
+  const reservedMemory = Resources?.Reservations?.MemoryBytes ?? 0;
   const pids = Resources?.Limits?.Pids ?? 0;
   return {
     ...buildCpuQuota(Resources?.Limits?.NanoCPUs ?? 0),
     Memory: limit,
-    MemoryReservation: reserved >= memoryMin && reserved <= (limit ?? reserved) ? reserved : undefined,
-    PidsLimit: pids > 0 ? Math.min(pids, pidsMax) : undefined,
+    MemoryReservation:
+      reservedMemory >= minMemoryBytes && reservedMemory <= (limit ?? reservedMemory) ? reservedMemory : undefined,
+    PidsLimit: pids > 0 ? Math.min(pids, maxPids) : undefined,
     MemorySwap: getMemorySwap(limit, Resources?.SwapBytes),
     // -1 means the host's default.
     MemorySwappiness: Resources?.MemorySwappiness === -1 ? undefined : Resources?.MemorySwappiness,
@@ -131,10 +132,10 @@ function buildResourceFields({ Resources }: TaskSpec): Readonly<Record<string, u
 }
 
 /** The kernel's maximum number of processes, and the largest limit that it accepts. */
-const pidsMax = 4_194_304;
+const maxPids = 4_194_304;
 const cpuPeriodMicros = 100_000;
 /** The quota for one million CPUs. */
-const cpuQuotaMicrosMax = cpuPeriodMicros * 1_000_000;
+const maxCpuQuotaMicros = cpuPeriodMicros * 1_000_000;
 
 /**
  * Expresses the CPU limit as a CFS quota. With `NanoCpus`, the engine would reject a limit above the host's CPU count.
@@ -142,7 +143,7 @@ const cpuQuotaMicrosMax = cpuPeriodMicros * 1_000_000;
 function buildCpuQuota(nanoCpus: number): Readonly<Record<string, unknown>> {
   if (nanoCpus === 0) return {};
   const quota = Math.trunc((nanoCpus * cpuPeriodMicros) / 1e9);
-  return { CpuPeriod: cpuPeriodMicros, CpuQuota: Math.min(quota, cpuQuotaMicrosMax) };
+  return { CpuPeriod: cpuPeriodMicros, CpuQuota: Math.min(quota, maxCpuQuotaMicros) };
 }
 
 /** Returns the API's MemorySwap, which is memory plus swap. -1 means unlimited. */

@@ -35,10 +35,10 @@ export function formatHostsFile(
 ): string {
   const { Hostname, Hosts = [] } = spec.ContainerSpec;
   const name = Hostname || containerId.slice(0, 12);
-  const short = name.split(".", 1)[0] ?? "";
+  const shortName = name.split(".", 1)[0] ?? "";
   const first = networking.attachments.find(({ address }) => address === getOwnAddress(networking));
   const addresses = [getOwnAddress(networking), first?.ipv6Address].filter((address) => address !== undefined);
-  const hostnameEntries = addresses.map((address) => `${address}\t${name}${short === name ? "" : ` ${short}`}`);
+  const hostnameEntries = addresses.map((address) => `${address}\t${name}${shortName === name ? "" : ` ${shortName}`}`);
   return [...defaultEntries, ...Hosts, ...hostnameEntries, ""].join("\n");
 }
 

@@ -1,7 +1,7 @@
 import type { ContainerPlan } from "../plan.ts";
 
 /** From this API version on, the engine rejects per-interface sysctls at the container level. */
-const endpointSysctlsMinor = 48;
+const minApiMinorForEndpointSysctls = 48;
 const option = "com.docker.network.endpoint.sysctls";
 
 /**
@@ -10,15 +10,17 @@ const option = "com.docker.network.endpoint.sysctls";
  */
 export function withInterfaceSysctls(plan: ContainerPlan, minor: number): ContainerPlan {
   const all = Object.entries(plan.spec.ContainerSpec.Sysctls ?? {});
-  const moved = all.filter(([name]) => firstInterfacePattern.test(name));
+  const interfaceSysctls = all.filter(([name]) => firstInterfacePattern.test(name));
   const [first, ...others] = plan.networking.attachments;
-  if (minor < endpointSysctlsMinor || moved.length === 0 || first === undefined) return plan;
-  const settings = moved.map(([name, value]) => `${name.replace(firstInterfacePattern, "$1.IFNAME.")}=${value}`);
+  if (minor < minApiMinorForEndpointSysctls || interfaceSysctls.length === 0 || first === undefined) return plan;
+  const settings = interfaceSysctls.map(
+    ([name, value]) => `${name.replace(firstInterfacePattern, "$1.IFNAME.")}=${value}`,
+  );
   // The user's per-network sysctls go last so that they take precedence, because they are more specific.
   const userSysctls = first.driverOptions?.[option] ?? "";
   const combined = [...settings, userSysctls].filter((entry) => entry !== "").join(",");
   const attachment = { ...first, driverOptions: { ...first.driverOptions, [option]: combined } };
-  const Sysctls = Object.fromEntries(all.filter((entry) => !moved.includes(entry)));
+  const Sysctls = Object.fromEntries(all.filter((entry) => !interfaceSysctls.includes(entry)));
   return {
     ...plan,
     spec: { ...plan.spec, ContainerSpec: { ...plan.spec.ContainerSpec, Sysctls } },

@@ -112,10 +112,10 @@ export class DockerEngine implements Engine {
       keepWaiting: waitSignal,
     } as const;
     const created = (await this.#http.call(call)) as CreateResponse;
-    const dropped = findDiscardedLimit(plan.spec, created.Warnings ?? []);
-    if (dropped === undefined) return created.Id;
+    const discardedLimit = findDiscardedLimit(plan.spec, created.Warnings ?? []);
+    if (discardedLimit === undefined) return created.Id;
     await this.remove(created.Id);
-    throw new EngineError("refused", dropped);
+    throw new EngineError("refused", discardedLimit);
   }
 
   async relabel(containerId: string, paths: readonly string[]): Promise<void> {

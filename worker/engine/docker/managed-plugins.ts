@@ -26,7 +26,7 @@ export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed:
     if (isEngineError(error, "away")) throw error;
     return null; // An authorization plugin may deny the request, which must not take the node down.
   });
-  const managed = (Array.isArray(response) ? (response as readonly PluginResponse[]) : [])
+  const managedPlugins = (Array.isArray(response) ? (response as readonly PluginResponse[]) : [])
     .filter(({ Enabled }) => Enabled)
     .flatMap(({ Name: name, Config }) =>
       (Config.Interface.Types ?? []).flatMap((type) => {
@@ -36,6 +36,6 @@ export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed:
     );
   // The plugins are sorted because the engine lists them in random order, and every change to the node description is
   // written to the Raft log.
-  const byKey = new Map([...listed, ...managed].map((plugin) => [`${plugin.type} ${plugin.name}`, plugin]));
+  const byKey = new Map([...listed, ...managedPlugins].map((plugin) => [`${plugin.type} ${plugin.name}`, plugin]));
   return [...byKey].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, plugin]) => plugin);
 }

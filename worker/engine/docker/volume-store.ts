@@ -49,9 +49,9 @@ export class DockerVolumeStore implements VolumeStore {
     // The stream is opened before the first listing, so that no change is missed in between.
     const stream = await this.#http.open({ path: "/events", query, signal, isLongLived: true });
     const changes = new VolumeEvents(stream);
-    let listed: readonly ListedVolume[] = [];
+    let listedVolumes: readonly ListedVolume[] = [];
     let listedAt = Number.NEGATIVE_INFINITY;
-    let withoutFiles = new Set<ListedVolume>();
+    let emptyVolumes = new Set<ListedVolume>();
     let mounted: ReadonlySet<string | undefined> | undefined;
     try {
       while (!signal.aborted) {
@@ -59,23 +59,25 @@ export class DockerVolumeStore implements VolumeStore {
         const isDue = performance.now() - listedAt >= relistMs;
         if (changed.containers || isDue) mounted = undefined;
         if (changed.volumes.size > 0 || isDue) {
-          const withFiles = new Set(listed.filter((volume) => !withoutFiles.has(volume)).map(({ Name }) => Name));
-          listed = await this.#list();
-          withoutFiles = new Set(
-            listed.filter(({ Name }) => isDue || !withFiles.has(Name) || changed.volumes.has(Name)),
+          const withFiles = new Set(
+            listedVolumes.filter((volume) => !emptyVolumes.has(volume)).map(({ Name }) => Name),
+          );
+          listedVolumes = await this.#list();
+          emptyVolumes = new Set(
+            listedVolumes.filter(({ Name }) => isDue || !withFiles.has(Name) || changed.volumes.has(Name)),
           );
           if (isDue) listedAt = performance.now();
         }
-        for (const volume of withoutFiles)
-          if (!(await isEmpty(getVolumeDirectory(volume)))) withoutFiles.delete(volume);
-        if (withoutFiles.size > 0) mounted ??= await this.#listMounted();
-        yield listed.map((volume) => {
+        for (const volume of emptyVolumes)
+          if (!(await isEmpty(getVolumeDirectory(volume)))) emptyVolumes.delete(volume);
+        if (emptyVolumes.size > 0) mounted ??= await this.#listMountedVolumes();
+        yield listedVolumes.map((volume) => {
           const unwritten = mounted?.has(volume.Name) === true ? "mounted" : "empty";
-          return convertVolume(volume, withoutFiles.has(volume) ? unwritten : "data");
+          return convertVolume(volume, emptyVolumes.has(volume) ? unwritten : "data");
         });
-        const isWatchingFiles = withoutFiles.size > 0;
+        const isWatchingFiles = emptyVolumes.size > 0;
         // The interval grows with the number of empty volumes. With 1,000 empty volumes, it is ten times longer.
-        const delayMs = isWatchingFiles ? Math.max(recheckMs, 30 * withoutFiles.size) : relistMs;
+        const delayMs = isWatchingFiles ? Math.max(recheckMs, 30 * emptyVolumes.size) : relistMs;
         await changes.wait(delayMs, { forContainers: isWatchingFiles });
       }
     } finally {
@@ -95,14 +97,14 @@ export class DockerVolumeStore implements VolumeStore {
 
   async #list(): Promise<readonly ListedVolume[]> {
     const { Volumes } = (await this.#http.call({ path: "/volumes" })) as { Volumes: readonly ListedVolume[] | null };
-    const named = (Volumes ?? []).filter(({ Name }) => !isAnonymousName(Name));
-    this.#directories = new Map(named.map((volume) => [volume.Name, getVolumeDirectory(volume)]));
-    return named;
+    const namedVolumes = (Volumes ?? []).filter(({ Name }) => !isAnonymousName(Name));
+    this.#directories = new Map(namedVolumes.map((volume) => [volume.Name, getVolumeDirectory(volume)]));
+    return namedVolumes;
   }
 
-  async #listMounted(): Promise<ReadonlySet<string | undefined>> {
-    const running = (await this.#http.call({ path: "/containers/json" })) as readonly RunningContainer[];
-    return new Set(running.flatMap(({ Mounts }) => (Mounts ?? []).map(({ Name }) => Name)));
+  async #listMountedVolumes(): Promise<ReadonlySet<string | undefined>> {
+    const runningContainers = (await this.#http.call({ path: "/containers/json" })) as readonly RunningContainer[];
+    return new Set(runningContainers.flatMap(({ Mounts }) => (Mounts ?? []).map(({ Name }) => Name)));
   }
 }
 

@@ -77,12 +77,12 @@ export class ContainerActions {
         task: task.id,
         reason: `the kernel cannot enforce Resources.${field}`,
       });
-    const plan = await this.#withHosts(await this.#plan(task, remappedRoot), task.id, remappedRoot);
+    const plan = await this.#addHostsFile(await this.#plan(task, remappedRoot), task.id, remappedRoot);
     const { hostname } = await this.#options.describe();
     await this.#volumes.reconcile({ plan, task, hostname, assignments: this.#options.assignments() });
     for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
     try {
-      const container = await this.#createOrFind(plan, task, waitSignal);
+      const container = await this.#createOrFindContainer(plan, task, waitSignal);
       const { id } = container;
       if (plan.networking.gateway === undefined) this.#tasksOnGatewayNetwork.add(task.id);
       if (needsHostsFile(plan)) await this.taskFiles.writeHosts(task.id, formatHostsFile(plan, id));
@@ -155,7 +155,7 @@ export class ContainerActions {
    * Adds an /etc/hosts file to the plan if the container needs one. The content is written once the container's ID is
    * known.
    */
-  async #withHosts(plan: ContainerPlan, id: TaskId, remappedRoot: FileOwner | undefined): Promise<ContainerPlan> {
+  async #addHostsFile(plan: ContainerPlan, id: TaskId, remappedRoot: FileOwner | undefined): Promise<ContainerPlan> {
     if (!needsHostsFile(plan)) return plan;
     const source = await this.taskFiles.writeHosts(id, "", remappedRoot);
     return { ...plan, files: [...plan.files, { source, target: "/etc/hosts", isWritable: true }] };
@@ -183,7 +183,7 @@ export class ContainerActions {
     };
   }
 
-  async #createOrFind(plan: ContainerPlan, task: TaskItem, waitSignal: AbortSignal): Promise<ContainerStatus> {
+  async #createOrFindContainer(plan: ContainerPlan, task: TaskItem, waitSignal: AbortSignal): Promise<ContainerStatus> {
     const { engine } = this.#options;
     try {
       const id = await engine.create(plan, waitSignal);

@@ -22,7 +22,7 @@ import type { Log } from "../log.ts";
 import type { DataPlaneSync } from "../network/data-plane-sync.ts";
 import { VolumeInUseError } from "../volumes/manager.ts";
 import type { ContainerActions } from "./actions.ts";
-import { type OpenPorts, untilListening } from "./listening.ts";
+import { type OpenPorts, waitUntilListening } from "./listening.ts";
 import { Semaphore } from "./semaphore.ts";
 import { TaskRecord } from "./task-record.ts";
 
@@ -76,8 +76,8 @@ export class Executor {
   }
 
   record(id: TaskId): TaskRecord {
-    const known = this.#records.get(id);
-    if (known !== undefined) return known;
+    const existingRecord = this.#records.get(id);
+    if (existingRecord !== undefined) return existingRecord;
     const record = new TaskRecord(id, this.#options.engine, this.#options.log);
     this.#records.set(id, record);
     return record;
@@ -214,9 +214,9 @@ export class Executor {
   async #waitForPorts(record: TaskRecord, ports: AwaitedPorts, signal: AbortSignal): Promise<void> {
     const { processes, openPorts, clock } = this.#options;
     const directory = `${processes}/${record.context.container?.pid}`;
-    const runs = (): boolean => record.context.container?.state === "running";
+    const isContainerRunning = (): boolean => record.context.container?.state === "running";
     try {
-      await untilListening({ directory, ports, openPorts, isRunning: runs, clock, signal });
+      await waitUntilListening({ directory, ports, openPorts, isRunning: isContainerRunning, clock, signal });
       record.update({ listens: true });
     } catch (error) {
       if (!signal.aborted) throw error;
@@ -285,10 +285,11 @@ export class Executor {
     // retry timeout until their stop grace period has expired.
     if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
       record.failingSince = now;
-    const known = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;
-    if (isEngineError(error, "conflict")) return known;
+    const existingRecord = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;
+    if (isEngineError(error, "conflict")) return existingRecord;
     // The assignments are still incomplete, and the missing items will arrive.
-    if (error instanceof SkeinError) return known && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
+    if (error instanceof SkeinError)
+      return existingRecord && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
     const isImageMissing = error instanceof EngineError && error.kind === "absent" && record.failures < 2;
     if (isImageMissing) record.update({ imageReady: false });
     return isImageMissing;

@@ -28,11 +28,11 @@ export interface ListeningOptions {
  * Resolves when the container listens on the ports, when it exits, or after `listenTimeoutMs`. Reads the kernel's socket list
  * instead of connecting, because the application might log or count a connection. Rejects when the signal aborts.
  */
-export async function untilListening(options: ListeningOptions): Promise<void> {
+export async function waitUntilListening(options: ListeningOptions): Promise<void> {
   const { directory, ports, openPorts, isRunning, clock, signal } = options;
-  const started = clock.monotonic();
+  const startedAt = clock.monotonic();
   while (isRunning()) {
-    const elapsedMs = clock.monotonic() - started;
+    const elapsedMs = clock.monotonic() - startedAt;
     const open = openPorts?.(`${directory}/ns/net`) ?? readSocketTables(directory).flatMap(parseListeningPorts);
     if (elapsedMs >= listenTimeoutMs || isListening(ports, open)) return;
     // The polling interval grows the longer the container takes to start, because many containers may be starting at

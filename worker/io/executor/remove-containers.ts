@@ -12,8 +12,8 @@ import { Semaphore } from "./semaphore.ts";
  * removal fails.
  */
 export async function removeContainers(engine: Engine, log: Log): Promise<void> {
-  const managed = await engine.list(label.managed);
-  const taskContainers = managed.filter(({ labels }) => getAttachmentTaskId(labels) === undefined);
+  const managedContainers = await engine.list(label.managed);
+  const taskContainers = managedContainers.filter(({ labels }) => getAttachmentTaskId(labels) === undefined);
   log("info", "removing the swarm's containers", { count: taskContainers.length });
   const slots = new Semaphore(limits.workerParallelMax);
   const failures: string[] = [];
@@ -30,7 +30,7 @@ export async function removeContainers(engine: Engine, log: Log): Promise<void> 
  * second removal while the first is in progress.
  */
 async function remove(engine: Engine, id: string): Promise<void> {
-  const timeout = AbortSignal.timeout(removalMsMax);
+  const timeout = AbortSignal.timeout(removalTimeoutMs);
   for (;;) {
     try {
       return await engine.remove(id);
@@ -43,5 +43,5 @@ async function remove(engine: Engine, id: string): Promise<void> {
   }
 }
 
-const removalMsMax = 5 * 60_000;
+const removalTimeoutMs = 5 * 60_000;
 const retryMs = 1_000;

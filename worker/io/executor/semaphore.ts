@@ -4,21 +4,21 @@
  */
 export class Semaphore {
   readonly #count: number;
-  #free: number;
-  readonly #waiting: (() => void)[] = [];
+  #freeSlots: number;
+  readonly #waiters: (() => void)[] = [];
 
   constructor(count: number) {
     this.#count = count;
-    this.#free = count;
+    this.#freeSlots = count;
   }
 
   get inUse(): number {
-    return this.#count - this.#free;
+    return this.#count - this.#freeSlots;
   }
 
   async run<Result>(job: () => Promise<Result>): Promise<Result> {
-    if (this.#free > 0) this.#free -= 1;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    if (this.#freeSlots > 0) this.#freeSlots -= 1;
+    else await new Promise<void>((resolve) => this.#waiters.push(resolve));
     let isHeld = true;
     const release = (): void => {
       if (isHeld) this.#release();
@@ -34,8 +34,8 @@ export class Semaphore {
   }
 
   #release(): void {
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#free += 1;
+    const next = this.#waiters.shift();
+    if (next === undefined) this.#freeSlots += 1;
     else next(); // Passes the permit directly to the next waiting job, so that a newly arriving job cannot take it first.
   }
 }

@@ -34,7 +34,7 @@ export class TaskRecord {
    * The engine event that the worker's last action on this container is expected to cause. Cleared when the event
    * arrives.
    */
-  #expected: ContainerEvent["action"] | undefined;
+  #expectedEvent: ContainerEvent["action"] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(id: TaskId, engine: Engine, log: Log) {
@@ -55,11 +55,11 @@ export class TaskRecord {
 
   /** Awaits an engine call, and records the event that it will cause. */
   async expectEvent(event: ContainerEvent["action"], call: Promise<void>): Promise<void> {
-    this.#expected = event;
+    this.#expectedEvent = event;
     try {
       await call;
     } catch (error) {
-      this.#expected = undefined;
+      this.#expectedEvent = undefined;
       throw error;
     }
   }
@@ -69,9 +69,9 @@ export class TaskRecord {
    * inspected.
    */
   isExpected(event: ContainerEvent["action"]): boolean {
-    const isExpected = this.#expected === event;
+    const isExpected = this.#expectedEvent === event;
     // Stop expecting an event once the container has exited, because a later start event would come from a user.
-    if (isExpected || event === "die") this.#expected = undefined;
+    if (isExpected || event === "die") this.#expectedEvent = undefined;
     return isExpected;
   }
 
@@ -110,7 +110,7 @@ export class TaskRecord {
 
   wakeAfter(ms: number, wake: () => void): void {
     this.cancelTimer();
-    if (ms < timerMaxMs) this.#timer = setTimeout(wake, Math.max(0, ms));
+    if (ms < maxTimerMs) this.#timer = setTimeout(wake, Math.max(0, ms));
   }
 
   cancelTimer(): void {
@@ -173,4 +173,4 @@ export function statusFromListing(listed: ContainerListing): ContainerStatus {
  * The maximum delay of setTimeout. No timer is set for a longer wait, because another event will wake the task before
  * then.
  */
-const timerMaxMs = 2 ** 31;
+const maxTimerMs = 2 ** 31;

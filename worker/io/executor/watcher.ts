@@ -62,7 +62,7 @@ const engineDownMs = 20_000;
 /** Tracks the state of task containers through engine events and periodic full checks. */
 export class ContainerWatcher {
   readonly #options: WatcherOptions;
-  readonly #sync = new CoalescedJob(() => this.#checkAll());
+  readonly #sync = new CoalescedJob(() => this.#checkAllContainers());
   /** Limits concurrent container inspections. A hanging inspection does not block the others for long. */
   readonly #inspections = new Semaphore(limits.workerParallelMax);
   /** The number of consecutive failures. */
@@ -110,7 +110,7 @@ export class ContainerWatcher {
     const events = await this.#options.engine.events(label.managed, signal);
     await this.sync();
     this.#recordSuccess();
-    await Promise.all([this.#follow(events), this.#relist(signal), this.#pingPeriodically(signal)]);
+    await Promise.all([this.#followEvents(events), this.#relist(signal), this.#pingPeriodically(signal)]);
   }
 
   #recordSuccess(): void {
@@ -139,7 +139,7 @@ export class ContainerWatcher {
     }
   }
 
-  async #follow(events: AsyncIterable<ContainerEvent>): Promise<void> {
+  async #followEvents(events: AsyncIterable<ContainerEvent>): Promise<void> {
     const { promise: failure, reject } = Promise.withResolvers<never>();
     const read = async (): Promise<void> => {
       for await (const { containerId, action, labels } of events) {
@@ -165,26 +165,26 @@ export class ContainerWatcher {
     }
   }
 
-  async #checkAll(): Promise<void> {
+  async #checkAllContainers(): Promise<void> {
     const { engine, target } = this.#options;
-    const seen = new Set<TaskRecord>();
-    const changed = new Set<TaskRecord>();
+    const seenRecords = new Set<TaskRecord>();
+    const changedRecords = new Set<TaskRecord>();
     for (const listed of await engine.list(label.managed)) {
       const record = this.#findRecordByLabels(listed.labels);
       if (record === undefined) continue;
-      seen.add(record);
+      seenRecords.add(record);
       const { container } = record.context;
       record.containerId ??= listed.id;
       // Do not inspect a container that has not been started. Its list entry has all the needed details, and `inspect`
       // would block while a start hangs.
       if (container === undefined && listed.state === "created")
         record.update({ container: statusFromListing(listed) });
-      else if (!isUnchanged(container, listed)) changed.add(record);
+      else if (!isUnchanged(container, listed)) changedRecords.add(record);
     }
     for (const record of target.records()) {
-      if (!seen.has(record) && record.containerId !== undefined) changed.add(record);
+      if (!seenRecords.has(record) && record.containerId !== undefined) changedRecords.add(record);
     }
-    await Promise.all([...changed].map((record) => this.#inspections.run(() => record.refresh())));
+    await Promise.all([...changedRecords].map((record) => this.#inspections.run(() => record.refresh())));
     target.onSynced();
   }
 

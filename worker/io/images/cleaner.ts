@@ -60,10 +60,10 @@ export class ImageCleaner {
     const before = await usageOf(directory);
     if (before <= limit()) return;
     const failures: unknown[] = [];
-    const kept = new Set(await Promise.all([...neededImages()].map((name) => engine.imageId(name))));
+    const keptImages = new Set(await Promise.all([...neededImages()].map((name) => engine.imageId(name))));
     for (const [image, neededAt] of [...pulled].sort(([, left], [, right]) => left - right)) {
       const isNeededAgain = pulled.get(image) !== neededAt;
-      if (kept.has(image) || isNeededAgain) continue;
+      if (keptImages.has(image) || isNeededAgain) continue;
       try {
         await engine.removeImage(image);
       } catch (error) {

@@ -44,7 +44,7 @@ const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
 /**
  * The maximum number of entries in `#checks`. Evicting a service's entry only causes one extra request to the registry.
  */
-const checksMax = 1_000;
+const maxRecordedChecks = 1_000;
 
 /**
  * Ensures that task images are present on this node. A tag is pulled once for each version of a service. If that pull
@@ -71,7 +71,7 @@ export class ImageManager {
     const context = { task, signal, onStatus };
     const id = await this.#inspect(task.spec.ContainerSpec.Image);
     if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
-    if (id === undefined) await this.#pullMissing(context);
+    if (id === undefined) await this.#pullMissingImage(context);
     else if (this.#needsRefresh(task)) return await this.#refresh(context, id);
     onStatus({});
   }
@@ -98,7 +98,7 @@ export class ImageManager {
    * Pulls an image that is not on the node. Retries after rate limits and stalled pulls for as long as the task is
    * desired.
    */
-  async #pullMissing(context: PullContext): Promise<void> {
+  async #pullMissingImage(context: PullContext): Promise<void> {
     const { task, signal, onStatus } = context;
     const image = task.spec.ContainerSpec.Image;
     let retry: PullStatus = {};
@@ -115,7 +115,7 @@ export class ImageManager {
       } catch (error) {
         if (signal.aborted || isEngineError(error, "away")) throw error;
         if (isRateLimit(error)) continue;
-        if (!(error instanceof PullTimeout)) throw new EngineError("refused", describeMissing(task, error), error);
+        if (!(error instanceof PullTimeout)) throw new EngineError("refused", describeMissingImage(task, error), error);
         stalls += 1;
         retry = { warning: `restarted the pull of ${image}: ${error.message}` };
         onStatus(retry);
@@ -138,13 +138,13 @@ export class ImageManager {
     // An image name without a registry refers to Docker Hub, so a failed pull is normal for an image that was built or
     // loaded on the node.
     const isLocalBuild = digest === undefined && getRegistry(image) === "docker.io";
-    const isShort = isLocalBuild || this.#lastCheck(task) === "failed";
+    const useShortTimeout = isLocalBuild || this.#lastCheck(task) === "failed";
     try {
       const backoff = this.#puller.backoffFor(task);
       if (backoff !== undefined) throw new EngineError("refused", backoff.reason);
       await this.#puller.pull(task, id, {
         signal,
-        responseTimeoutMs: responseTimeoutMs[isShort ? "short" : "newVersion"],
+        responseTimeoutMs: responseTimeoutMs[useShortTimeout ? "short" : "newVersion"],
         stallMs: stallMs.first,
         onProgress: (progress) => onStatus({ progress }),
       });
@@ -173,13 +173,13 @@ export class ImageManager {
   #recordCheck({ serviceId, spec }: TaskItem, hasFailed: boolean): void {
     this.#checks.delete(serviceId);
     const [oldest] = this.#checks.keys();
-    if (oldest !== undefined && this.#checks.size >= checksMax) this.#checks.delete(oldest);
+    if (oldest !== undefined && this.#checks.size >= maxRecordedChecks) this.#checks.delete(oldest);
     this.#checks.set(serviceId, { spec, hasFailed });
   }
 }
 
 /** Starts with Docker's own message, which clients match on. */
-function describeMissing(task: TaskItem, error: unknown): string {
+function describeMissingImage(task: TaskItem, error: unknown): string {
   return `No such image: ${task.spec.ContainerSpec.Image} (pull: ${getErrorMessage(error)})${formatCredentialsHint(task, error)}`;
 }
 

@@ -14,7 +14,7 @@ interface PullOptions extends Waiter {
 export class Puller {
   readonly #engine: Engine;
   readonly #onNewImage: (id: string) => void;
-  readonly #running = new Map<string, { readonly pull: SharedPull; readonly spec: TaskSpec }>();
+  readonly #runningPulls = new Map<string, { readonly pull: SharedPull; readonly spec: TaskSpec }>();
   readonly #rateLimits = new RateLimits();
 
   constructor(engine: Engine, onNewImage: (id: string) => void) {
@@ -34,7 +34,7 @@ export class Puller {
   async pull(task: TaskItem, localId: string | undefined, options: PullOptions): Promise<void> {
     const image = task.spec.ContainerSpec.Image;
     const key = `${image} ${task.registryAuth ?? ""}`;
-    const found = this.#running.get(key);
+    const found = this.#runningPulls.get(key);
     const running = found === undefined || found.pull.isOver ? this.#start(key, task, localId, options) : found;
     // If the pull in progress resolved the tag for a different spec, the tag may have moved since then, so pull again
     // afterwards.
@@ -61,8 +61,8 @@ export class Puller {
       },
     });
     const running = { pull, spec };
-    const remove = (): void => void (this.#running.get(key) === running && this.#running.delete(key));
-    this.#running.set(key, running);
+    const remove = (): void => void (this.#runningPulls.get(key) === running && this.#runningPulls.delete(key));
+    this.#runningPulls.set(key, running);
     pull.done.then(remove, remove);
     return running;
   }

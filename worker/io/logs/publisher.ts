@@ -13,7 +13,7 @@ import { splitLogLines } from "./split-lines.ts";
 /** Returns the ID of the task's container, or undefined if there is none. */
 export type ContainerLookup = (task: TaskId) => string | undefined;
 
-const chunkBytesMax = 256 * 1024;
+const maxChunkBytes = 256 * 1024;
 /**
  * The size of a log line's timestamp and protobuf field headers. It is counted because it dominates the message size
  * when lines are empty.
@@ -72,13 +72,13 @@ async function* readLines(
     } catch (error) {
       if (hasStarted || signal.aborted || !isEngineError(error, "away")) throw error;
       if (await respondsToPing(engine)) timeouts += 1;
-      if (timeouts === timeoutsMax) throw error;
+      if (timeouts === maxTimeouts) throw error;
     }
     await wait(retryMs, signal);
   }
 }
 
-const timeoutsMax = 2;
+const maxTimeouts = 2;
 const retryMs = 500;
 
 function toLogRequest(request: skein.v1.LogRequest.$Properties): LogRequest {
@@ -111,7 +111,7 @@ class ChunkWriter {
   async write(line: LogLine): Promise<void> {
     this.#lines.push(line);
     this.#bytes += line.text.length + lineOverheadBytes;
-    if (this.#bytes >= chunkBytesMax) this.#send();
+    if (this.#bytes >= maxChunkBytes) this.#send();
     else this.#flush ??= setImmediate(() => this.#send());
     await this.#drained;
   }

@@ -7,14 +7,14 @@ import { type ContainerLookup, publishLog } from "./publisher.ts";
 /** Handles the leader's log requests, which the leader can cancel by ID. */
 export class LogRequestHandler implements Pick<LeaderListener, "onLogRequest" | "onLogCancel"> {
   readonly #engine: Engine;
-  readonly #containerOf: ContainerLookup;
+  readonly #lookUpContainer: ContainerLookup;
   readonly #signal: AbortSignal;
   readonly #requests = new Map<string, AbortController>();
-  readonly #running = new Set<Promise<void>>();
+  readonly #pendingUploads = new Set<Promise<void>>();
 
   constructor(engine: Engine, containerOf: ContainerLookup, signal: AbortSignal) {
     this.#engine = engine;
-    this.#containerOf = containerOf;
+    this.#lookUpContainer = containerOf;
     this.#signal = signal;
   }
 
@@ -22,12 +22,12 @@ export class LogRequestHandler implements Pick<LeaderListener, "onLogRequest" | 
     const id = request.id ?? "";
     const abortController = new AbortController();
     this.#requests.set(id, abortController);
-    const context = { client, engine: this.#engine, containerOf: this.#containerOf };
+    const context = { client, engine: this.#engine, containerOf: this.#lookUpContainer };
     const work = publishLog(context, request, AbortSignal.any([this.#signal, abortController.signal])).finally(() => {
       this.#requests.delete(id);
-      this.#running.delete(work);
+      this.#pendingUploads.delete(work);
     });
-    this.#running.add(work);
+    this.#pendingUploads.add(work);
   };
 
   readonly onLogCancel = (id: string): void => {
@@ -36,6 +36,6 @@ export class LogRequestHandler implements Pick<LeaderListener, "onLogRequest" | 
 
   /** Resolves when no log is being read. */
   async idle(): Promise<void> {
-    await Promise.all(this.#running);
+    await Promise.all(this.#pendingUploads);
   }
 }

@@ -8,30 +8,30 @@ import type { LogLine } from "../../engine/engine.ts";
  */
 export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
   /** For each stream, the leading bytes of a character that continues in the next line. */
-  const incomplete = new Map<LogLine["stream"], LogLine>();
+  const incompleteLines = new Map<LogLine["stream"], LogLine>();
   for await (const line of lines) {
-    const start = incomplete.get(line.stream)?.text;
-    incomplete.delete(line.stream);
+    const start = incompleteLines.get(line.stream)?.text;
+    incompleteLines.delete(line.stream);
     let rest = start === undefined ? line.text : Buffer.concat([start, line.text]);
     do {
       const text = withWholeCharacters(rest.subarray(0, limits.logLineBytesMax));
       if (text.length === 0 && rest.length > 0) {
-        incomplete.set(line.stream, { ...line, text: rest });
+        incompleteLines.set(line.stream, { ...line, text: rest });
         break;
       }
       yield { ...line, text };
       rest = rest.subarray(text.length);
     } while (rest.length > 0);
   }
-  yield* incomplete.values();
+  yield* incompleteLines.values();
 }
 
 /** Trims an incomplete UTF-8 character from the end. */
 function withWholeCharacters(bytes: Uint8Array): Uint8Array {
   for (let count = 1; count <= 3; count += 1) {
     // The number of leading 1 bits in a character's first byte is its length. Continuation bytes have exactly one.
-    const ones = Math.clz32(~((bytes.at(-count) ?? 0) << 24));
-    if (ones !== 1) return ones > count ? bytes.subarray(0, -count) : bytes;
+    const leadingOneBits = Math.clz32(~((bytes.at(-count) ?? 0) << 24));
+    if (leadingOneBits !== 1) return leadingOneBits > count ? bytes.subarray(0, -count) : bytes;
   }
   return bytes;
 }

@@ -29,7 +29,7 @@ export interface DataPlaneSyncOptions {
 export class DataPlaneSync {
   readonly #options: DataPlaneSyncOptions;
   #desired: { readonly version: number; readonly assignments: Assignments } | undefined;
-  #applied = 0;
+  #appliedVersion = 0;
   #since: MonotonicTime;
   #error: string | undefined;
   #loop: Promise<void> | undefined;
@@ -39,7 +39,7 @@ export class DataPlaneSync {
   readonly topics: Topics = {
     [drainTopic]: (body) => {
       const tasks = new Set((body as DrainRequest).taskIds); // The cast is safe because the leader serialized the same type.
-      return withTimeout(drainTimeoutMs, this.#options.signal, (signal) => this.#untilUnused(tasks, signal));
+      return withTimeout(drainTimeoutMs, this.#options.signal, (signal) => this.#waitUntilTasksUnused(tasks, signal));
     },
   };
 
@@ -59,7 +59,7 @@ export class DataPlaneSync {
 
   /** Reports whether the data plane has applied this version of the assignments, or a newer version. */
   getStatus(version: number): DataPlaneStatus {
-    const ready = this.#applied >= version;
+    const ready = this.#appliedVersion >= version;
     return { ready, since: this.#since, ...(!ready && this.#error !== undefined && { error: this.#error }) };
   }
 
@@ -72,11 +72,11 @@ export class DataPlaneSync {
    * Resolves when no load balancer on this node sends traffic to the tasks. The drain request may arrive before the
    * assignments that remove the tasks from the load balancers.
    */
-  async #untilUnused(tasks: ReadonlySet<TaskId>, signal: AbortSignal): Promise<void> {
+  async #waitUntilTasksUnused(tasks: ReadonlySet<TaskId>, signal: AbortSignal): Promise<void> {
     while (this.#desired === undefined || hasBackend(this.#desired.assignments, tasks))
       await abortable(this.#progress.promise, signal);
     const { version } = this.#desired;
-    while (this.#applied < version) await abortable(this.#progress.promise, signal);
+    while (this.#appliedVersion < version) await abortable(this.#progress.promise, signal);
   }
 
   #notify(): void {
@@ -88,15 +88,15 @@ export class DataPlaneSync {
     const { dataplane, signal, onChange, log, clock } = this.#options;
     while (!signal.aborted) {
       const desired = this.#desired;
-      if (desired === undefined || desired.version <= this.#applied) {
+      if (desired === undefined || desired.version <= this.#appliedVersion) {
         this.#loop = undefined; // No `set` call can be missed, because there is no `await` between the check and this line.
         return;
       }
       const progress = this.#progress.promise;
       try {
         await dataplane.apply(desired.assignments);
-        const before = this.#applied;
-        this.#applied = desired.version;
+        const before = this.#appliedVersion;
+        this.#appliedVersion = desired.version;
         this.#since = clock.monotonic();
         this.#error = undefined;
         this.#notify();
@@ -104,7 +104,7 @@ export class DataPlaneSync {
       } catch (error) {
         this.#error = getErrorMessage(error);
         log("warn", "failed to apply assignments to the data plane", { error: this.#error });
-        onChange(this.#applied);
+        onChange(this.#appliedVersion);
         // Wait until new assignments arrive or the data plane's own retry has succeeded. The wait rejects only when the
         // worker stops.
         await abortable(progress, signal).catch(() => undefined);

@@ -38,7 +38,7 @@ const fullCheckMs = 30_000;
  * How many consecutive checks must fail before the task is replaced, for each kind of fault. A single failure is not
  * enough, because the check may coincide with a change in progress.
  */
-const failuresMax = { inside: 2, outside: 4, reconnect: 3 } as const;
+const maxFailures = { inside: 2, outside: 4, reconnect: 3 } as const;
 
 /** A container's state at the last check in which all its endpoints worked. */
 interface HealthyState {
@@ -61,7 +61,7 @@ interface RunningTask {
  */
 export class EndpointMonitor {
   readonly #options: EndpointMonitorOptions;
-  readonly #verified = new WeakMap<TaskRecord, HealthyState>();
+  readonly #verifiedStates = new WeakMap<TaskRecord, HealthyState>();
   readonly #failures = new WeakMap<TaskRecord, number>();
 
   constructor(options: EndpointMonitorOptions) {
@@ -97,7 +97,7 @@ export class EndpointMonitor {
     const before = getRunningTask(record);
     if (before === undefined) return;
     const routes = readKernelFile(`${processes}/${before.pid}/net/route`);
-    const verified = this.#verified.get(record);
+    const verified = this.#verifiedStates.get(record);
     const hasChanged = verified?.routes !== routes || this.#failures.has(record);
     if (!hasChanged && clock.monotonic() - verified.at < fullCheckMs) return;
     if (hasChanged) {
@@ -108,19 +108,19 @@ export class EndpointMonitor {
     if (running === undefined) return;
     const { task, network } = running;
     const networking = dataplane.networkingOf(task, assignments());
-    const required = getRequiredNetworks(task, networking, network);
-    const connected = network.endpoints.map((endpoint) => endpoint.network);
-    const disconnected = required.filter((name) => !connected.includes(name));
+    const requiredNetworks = getRequiredNetworks(task, networking, network);
+    const connectedNetworks = network.endpoints.map((endpoint) => endpoint.network);
+    const disconnected = requiredNetworks.filter((name) => !connectedNetworks.includes(name));
     if (disconnected.length > 0) return await this.#reconnect(record, running, { networking, disconnected });
-    await actions.restoreLatePorts(task, running.id, connected);
+    await actions.restoreLatePorts(task, running.id, connectedNetworks);
 
     const managedNetworks = [
-      ...required,
+      ...requiredNetworks,
       ...networking.attachments.map((entry) => entry.network.name),
       networking.gateway?.network.name,
     ];
     const endpoints =
-      required.length === 0 ? [] : network.endpoints.filter((entry) => managedNetworks.includes(entry.network));
+      requiredNetworks.length === 0 ? [] : network.endpoints.filter((entry) => managedNetworks.includes(entry.network));
     const sandbox = endpoints.length === 0 ? undefined : await this.#options.readSandbox?.(network.namespace);
     const fault = sandbox && findInterfaceFault(endpoints, sandbox, network.isSelfManaged);
     if (fault !== undefined) return this.#recordFailure(record, fault.reason, fault.isOutside ? "outside" : "inside");
@@ -128,7 +128,11 @@ export class EndpointMonitor {
     if (sandbox?.hasDefaultRoute === false && verified?.hasDefaultRoute === true && !network.isSelfManaged)
       return this.#recordFailure(record, "the default route was deleted", "inside");
     this.#failures.delete(record);
-    this.#verified.set(record, { routes, at: clock.monotonic(), hasDefaultRoute: sandbox?.hasDefaultRoute ?? false });
+    this.#verifiedStates.set(record, {
+      routes,
+      at: clock.monotonic(),
+      hasDefaultRoute: sandbox?.hasDefaultRoute ?? false,
+    });
   }
 
   async #reconnect(
@@ -142,8 +146,8 @@ export class EndpointMonitor {
     const { actions, log } = this.#options;
     const reason = `the container was disconnected from network ${disconnected.join(", ")}`;
     const attachments = planReconnections(task, networking, disconnected);
-    if (attachments === undefined) return this.#replace(record, reason);
-    if ((this.#failures.get(record) ?? 0) >= failuresMax.reconnect) return this.#replace(record, reason);
+    if (attachments === undefined) return this.#replaceTask(record, reason);
+    if ((this.#failures.get(record) ?? 0) >= maxFailures.reconnect) return this.#replaceTask(record, reason);
     try {
       await actions.reconnect(id, attachments);
       log("warn", "reconnected a task to its networks", { task: task.id, reason });
@@ -157,16 +161,16 @@ export class EndpointMonitor {
     this.#failures.set(record, (this.#failures.get(record) ?? 0) + 1);
   }
 
-  #recordFailure(record: TaskRecord, reason: string, kind: keyof typeof failuresMax): void {
+  #recordFailure(record: TaskRecord, reason: string, kind: keyof typeof maxFailures): void {
     const failures = (this.#failures.get(record) ?? 0) + 1;
     this.#failures.set(record, failures);
-    if (failures >= failuresMax[kind]) this.#replace(record, reason);
+    if (failures >= maxFailures[kind]) this.#replaceTask(record, reason);
   }
 
   /**
    * Stops the container as if it were unhealthy, so that the replacement starts only after its volumes are released.
    */
-  #replace(record: TaskRecord, reason: string): void {
+  #replaceTask(record: TaskRecord, reason: string): void {
     const { executor, actions, clock, log } = this.#options;
     if (getRunningTask(record) === undefined) return;
     log("warn", "stopping a task that has lost a network endpoint", { task: record.id, reason });

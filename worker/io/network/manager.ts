@@ -8,7 +8,7 @@ export class NetworkManager {
   readonly #engine: Engine;
   readonly #tails = new Map<string, Promise<void>>();
   /** The networks that are known to be up to date, by name, so that `ensure` can skip them. */
-  readonly #known = new Map<string, string>();
+  readonly #knownFingerprints = new Map<string, string>();
   #bridge: Promise<boolean> | undefined;
 
   constructor(engine: Engine) {
@@ -19,9 +19,9 @@ export class NetworkManager {
     // Compare all fields, because a network that was recreated with the same name may differ only in its options.
     const fingerprint = JSON.stringify(network);
     return this.#serialize(network.name, async () => {
-      if (this.#known.get(network.name) === fingerprint) return;
+      if (this.#knownFingerprints.get(network.name) === fingerprint) return;
       await this.#engine.ensureNetwork(network, label.managed);
-      this.#known.set(network.name, fingerprint);
+      this.#knownFingerprints.set(network.name, fingerprint);
     });
   }
 
@@ -37,7 +37,7 @@ export class NetworkManager {
   /** Makes `ensure` check every network again, because the engine may have changed. */
   invalidate(): void {
     this.#bridge = undefined;
-    this.#known.clear();
+    this.#knownFingerprints.clear();
   }
 
   /**
@@ -50,7 +50,7 @@ export class NetworkManager {
       if (isNeeded(name)) continue;
       await this.#serialize(name, async () => {
         if (isNeeded(name)) return; // Checks again, because a task may have arrived while this operation was queued.
-        this.#known.delete(name);
+        this.#knownFingerprints.delete(name);
         await this.#engine.removeNetwork(name);
       }).catch((error: unknown) => {
         if (isEngineError(error, "away")) throw error;

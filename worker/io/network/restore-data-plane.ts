@@ -23,13 +23,17 @@ export async function restoreDataPlane(
   options: RestoreDataPlaneOptions,
 ): Promise<{ readonly managers: readonly string[]; readonly stop: () => Promise<void> }> {
   const { assignments, reports, managers } = await new StateStore(options.stateDir, options.nodeId).load();
-  const terminated = new Set(reports.filter((report) => isTerminal({ status: report })).map(({ taskId }) => taskId));
-  const active = [...assignments].filter(([, item]) => item.kind !== "task" || !terminated.has(item.id));
+  const terminatedTaskIds = new Set(
+    reports.filter((report) => isTerminal({ status: report })).map(({ taskId }) => taskId),
+  );
+  const activeAssignments = [...assignments].filter(
+    ([, item]) => item.kind !== "task" || !terminatedTaskIds.has(item.id),
+  );
   const abort = new AbortController();
   const sync = new DataPlaneSync({ ...options, signal: abort.signal, onChange: () => undefined });
   // Skip an empty state, which is normal after a reboot. Applying empty assignments would break containers that the
   // engine has restarted.
-  if (assignments.size > 0) sync.set(new Map(active), 1);
+  if (assignments.size > 0) sync.set(new Map(activeAssignments), 1);
   return {
     managers,
     stop: async () => {

@@ -14,16 +14,16 @@ export function digestSharedBuckets(assignments: Assignments): readonly Assignme
 
 /**
  * Returns the digests of the shared buckets, tasks, secrets and configs that this node has. The list is truncated to
- * `inventoryLengthMax` entries, and the leader resends the omitted items.
+ * `maxInventoryLength` entries, and the leader resends the omitted items.
  */
 export function buildInventory(assignments: Assignments): readonly AssignmentBucket[] {
   const dedicatedItems = [...assignments].filter(([, item]) => hasDedicatedBucket(item));
   const buckets = dedicatedItems.map(([name, item]) => ({ name, digest: digestJson(item) }));
-  return [...buckets, ...digestSharedBuckets(assignments)].slice(0, inventoryLengthMax);
+  return [...buckets, ...digestSharedBuckets(assignments)].slice(0, maxInventoryLength);
 }
 
 /** The maximum number of digests to report, which keeps the list below the size limit of a worker's message. */
-const inventoryLengthMax = 100_000;
+const maxInventoryLength = 100_000;
 
 /**
  * The digests are cached, because the worker sends the same digests to several managers while it searches for the

@@ -77,7 +77,7 @@ export class LeaderStream {
   #sender: FragmentSender | undefined;
   /** The bucket digests that did not fit into the hello message. They are sent after the welcome message. */
   #inventory: readonly AssignmentBucket[] | undefined;
-  #welcomed = false;
+  #hasReceivedWelcome = false;
   #periodMs: number | undefined;
   #missedHeartbeats = 0;
   #spreadMs = 0;
@@ -209,7 +209,7 @@ export class LeaderStream {
   #dispatch(message: ManagerMessage): void {
     const { welcome, heartbeat, assignments, reportsTaken, logRequest, logCancel, managers, tunnelRequest } = message;
     if (welcome != null) {
-      this.#welcomed = true;
+      this.#hasReceivedWelcome = true;
       this.#spreadMs = welcome.spreadMs ?? 0;
       this.#scheduleHeartbeat(welcome.heartbeatMs ?? 0);
       if (welcome.acceptsFragments) this.#startFragments();
@@ -239,10 +239,10 @@ export class LeaderStream {
 
   /** The leader chooses the heartbeat period, and may change it in every response. */
   #scheduleHeartbeat(periodMs: number): void {
-    if (!this.#welcomed) return;
+    if (!this.#hasReceivedWelcome) return;
     this.#periodMs = periodMs;
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#tick(periodMs), Math.max(periodMs, periodMsMin));
+    this.#timer = setTimeout(() => this.#tick(periodMs), Math.max(periodMs, minPeriodMs));
   }
 
   #tick(periodMs: number): void {
@@ -258,7 +258,7 @@ export class LeaderStream {
   }
 }
 
-const periodMsMin = 50;
+const minPeriodMs = 50;
 /** How long the leader has to close the call after the final message, before this worker cancels it. */
 const closeTimeoutMs = 2_000;
 

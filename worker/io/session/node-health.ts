@@ -8,19 +8,19 @@ type Dependency = "engine" | "network";
  */
 export class NodeHealth {
   readonly #session: Pick<Session, "suspend" | "resume">;
-  readonly #unavailable = new Set<Dependency>();
+  readonly #unavailableDependencies = new Set<Dependency>();
 
   constructor(session: Pick<Session, "suspend" | "resume">) {
     this.#session = session;
   }
 
   markUnavailable(dependency: Dependency, reason: string): void {
-    this.#unavailable.add(dependency);
+    this.#unavailableDependencies.add(dependency);
     this.#session.suspend(`the node cannot run tasks: ${reason}`);
   }
 
   markAvailable(dependency: Dependency): void {
-    this.#unavailable.delete(dependency);
-    if (this.#unavailable.size === 0) this.#session.resume();
+    this.#unavailableDependencies.delete(dependency);
+    if (this.#unavailableDependencies.size === 0) this.#session.resume();
   }
 }

@@ -12,7 +12,7 @@ export type Topics = Readonly<Record<string, (body: unknown) => Promise<unknown>
  * The maximum reply size. A larger message would close the session, and the leader would then repeat the request in the
  * next session.
  */
-const replyBytesMax = limits.workerMessageBytesMax - 1_024;
+const maxReplyBytes = limits.workerMessageBytesMax - 1_024;
 
 /** Never rejects. Errors are returned in the reply. */
 export async function replyTo(
@@ -25,7 +25,7 @@ export async function replyTo(
     if (handler === undefined) return { id, error: `this node does not support ${request.topic} requests` };
     const body: unknown = JSON.parse(Buffer.from(request.body ?? []).toString());
     const reply = Buffer.from(JSON.stringify((await handler(body)) ?? null));
-    if (reply.length > replyBytesMax) return { id, error: `the reply is too large: ${reply.length} bytes` };
+    if (reply.length > maxReplyBytes) return { id, error: `the reply is too large: ${reply.length} bytes` };
     return { id, body: reply };
   } catch (error) {
     return { id, error: getErrorMessage(error) };

@@ -62,7 +62,7 @@ interface Attempt {
 
 const describeMs = 20_000;
 const describeRetryMs = 500;
-const sleepMsMax = 60_000;
+const maxSleepMs = 60_000;
 /**
  * How long task reports are batched before they are sent. Each message costs a Raft entry on every manager.
  *
@@ -91,7 +91,7 @@ export class Session {
   readonly #attempts = new Map<string, Attempt>();
   /** Open connections to followers that rejected a session. They can be reused without another handshake. */
   readonly #idleClients = new Map<string, grpc.Client>();
-  #current: Attempt | undefined;
+  #currentAttempt: Attempt | undefined;
   /** The assignment reader of the current or last session. It holds the items from an incomplete transfer. */
   #reader: AssignmentReader | undefined;
   #lastDescription: { readonly description: NodeDescription; readonly at: number } | undefined;
@@ -115,7 +115,7 @@ export class Session {
 
   /** The address of the current session's leader. Undefined without a session. */
   get leader(): string | undefined {
-    return this.#current?.address;
+    return this.#currentAttempt?.address;
   }
 
   get managers(): readonly string[] {
@@ -124,12 +124,12 @@ export class Session {
 
   /** Moves the session to `leader` immediately. Called when this node's own Raft reports a new leader. */
   switchLeader(leader: string): void {
-    if (this.#current?.address === leader) return;
+    if (this.#currentAttempt?.address === leader) return;
     // Add the address to the list of managers as well. A leader hint is tried only once, and after `swarm reconnect` no
     // other manager can redirect to this address.
     this.#search.setManagers([...new Set([...this.#search.known, leader])]);
     this.#search.hint(leader);
-    this.#current?.stream.close(`${leader} is the leader`);
+    this.#currentAttempt?.stream.close(`${leader} is the leader`);
     this.#wake();
   }
 
@@ -139,11 +139,11 @@ export class Session {
    */
   suspend(reason: string): void {
     if (this.#suspension !== undefined) return;
-    this.#suspension = { reason, isReported: this.#current !== undefined };
+    this.#suspension = { reason, isReported: this.#currentAttempt !== undefined };
     this.#options.log("error", "suspending the session with the leader until this node can run tasks again", {
       reason,
     });
-    this.#current?.stream.leave(reason);
+    this.#currentAttempt?.stream.leave(reason);
     this.#cancelAttempts([...this.#attempts.values()], reason);
     this.#wake();
   }
@@ -153,8 +153,8 @@ export class Session {
    * the signal.
    */
   announceShutdown({ containersStay }: { readonly containersStay: boolean }): void {
-    if (containersStay) this.#current?.stream.leave("skeind is shutting down", { restarting: {} });
-    else this.#current?.stream.leave("the node has left the swarm");
+    if (containersStay) this.#currentAttempt?.stream.leave("skeind is shutting down", { restarting: {} });
+    else this.#currentAttempt?.stream.leave("the node has left the swarm");
   }
 
   resume(): void {
@@ -179,7 +179,7 @@ export class Session {
    * report.
    */
   report(report: TaskReport, { starting = 0 }: { readonly starting?: number } = {}): void {
-    if (this.#current === undefined) return; // Without a session the report is not queued, because every new session begins by sending the current report of every task.
+    if (this.#currentAttempt === undefined) return; // Without a session the report is not queued, because every new session begins by sending the current report of every task.
     this.#outbox.add(report);
     const isStarted = report.isStarted === true;
     if (starting > 0 && (isStarted || report.state === "running")) this.#flushSoon(starting === 1 ? "together" : "all");
@@ -190,20 +190,20 @@ export class Session {
   /** Waits until the leader has committed the task's last report. Returns immediately if there is no session. */
   async untilCommitted(id: TaskId, signal: AbortSignal): Promise<void> {
     if (this.#outbox.has(id)) this.#flush("awaited");
-    while (this.#current !== undefined && this.#outbox.has(id)) await abortable(this.#commits.promise, signal);
+    while (this.#currentAttempt !== undefined && this.#outbox.has(id)) await abortable(this.#commits.promise, signal);
   }
 
   /** Maintains the session until the signal aborts. */
   async run(): Promise<void> {
     const { signal } = this.#options;
-    const described = this.#describeFirst().then(() => this.#wake());
+    const described = this.#fetchInitialDescription().then(() => this.#wake());
     signal.addEventListener("abort", () => this.#wake(), { once: true });
-    for (let searching = false; !signal.aborted; ) {
-      const before = searching;
-      searching = this.#isSearching;
-      if (searching && !before) this.#search.begin(performance.now(), this.#spreadMs);
-      if (!searching) this.#closeIdleClients();
-      await this.#sleep(searching ? this.#dial() : never);
+    for (let isSearching = false; !signal.aborted; ) {
+      const before = isSearching;
+      isSearching = this.#isSearching;
+      if (isSearching && !before) this.#search.begin(performance.now(), this.#spreadMs);
+      if (!isSearching) this.#closeIdleClients();
+      await this.#sleep(isSearching ? this.#dial() : never);
     }
     const ended = [...this.#attempts.values()].map(({ stream }) => stream.ended);
     this.#cancelAttempts([...this.#attempts.values()], "the node is shutting down");
@@ -213,7 +213,10 @@ export class Session {
 
   get #isSearching(): boolean {
     if (this.#suspension !== undefined) return !this.#suspension.isReported;
-    return this.#lastDescription !== undefined && (this.#current === undefined || this.#current.stream.isLeaderSuspect);
+    return (
+      this.#lastDescription !== undefined &&
+      (this.#currentAttempt === undefined || this.#currentAttempt.stream.isLeaderSuspect)
+    );
   }
 
   /** Connects to every manager that is due for an attempt, and returns the time at which to check again. */
@@ -256,9 +259,9 @@ export class Session {
     if (kind === "silent") this.#search.markTimedOut(address, performance.now());
     else this.#search.markFailed(address, performance.now());
     if (leaderAddress !== undefined && leaderAddress !== address) this.#search.hint(leaderAddress);
-    const level = this.#current === attempt ? "warn" : "debug";
-    if (this.#current === attempt) {
-      this.#current = undefined;
+    const level = this.#currentAttempt === attempt ? "warn" : "debug";
+    if (this.#currentAttempt === attempt) {
+      this.#currentAttempt = undefined;
       this.#spreadMs = attempt.stream.spreadMs;
     }
     this.#options.log(level, "no session with the leader", { manager: address, reason });
@@ -271,7 +274,7 @@ export class Session {
       this.#search.markCanceled(address, performance.now());
       stream.close(reason);
     }
-    if (this.#current !== undefined && attempts.includes(this.#current)) this.#current = undefined;
+    if (this.#currentAttempt !== undefined && attempts.includes(this.#currentAttempt)) this.#currentAttempt = undefined;
   }
 
   #createListener(attempt: () => Attempt, reader: AssignmentReader): LeaderListener {
@@ -307,7 +310,7 @@ export class Session {
     }
     const others = [...this.#attempts.values()].filter((other) => other !== attempt);
     this.#cancelAttempts(others, `${address} is the leader`);
-    this.#current = attempt;
+    this.#currentAttempt = attempt;
     this.#reader = reader;
     this.#search.markConnected(performance.now());
     this.#spreadMs = 0;
@@ -328,7 +331,7 @@ export class Session {
   async #sleep(until: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#wake = resolve;
-    const timer = setTimeout(resolve, Math.max(0, Math.min(until - performance.now(), sleepMsMax)));
+    const timer = setTimeout(resolve, Math.max(0, Math.min(until - performance.now(), maxSleepMs)));
     await promise;
     clearTimeout(timer);
   }
@@ -342,7 +345,7 @@ export class Session {
    * Waits for the first node description, which a session requires. Later sessions reuse the last description, so that
    * they never wait for the engine.
    */
-  async #describeFirst(): Promise<void> {
+  async #fetchInitialDescription(): Promise<void> {
     const { signal } = this.#options;
     while (!signal.aborted && (await this.#describe()) === undefined) {
       await wait(describeRetryMs, signal).catch(() => undefined); // Rejects only when the worker stops.
@@ -362,9 +365,9 @@ export class Session {
   }
 
   #sendDescription(): void {
-    if (this.#current === undefined || this.#lastDescription === undefined) return;
+    if (this.#currentAttempt === undefined || this.#lastDescription === undefined) return;
     const text = JSON.stringify(this.#lastDescription.description);
-    if (text !== this.#sentDescription) this.#current.stream.describe(this.#lastDescription.description);
+    if (text !== this.#sentDescription) this.#currentAttempt.stream.describe(this.#lastDescription.description);
     this.#sentDescription = text;
   }
 
@@ -396,10 +399,10 @@ export class Session {
 
   #flush(kind: Flush): void {
     const isDue = kind === "all" ? (): boolean => true : isAwaited;
-    while (this.#current !== undefined) {
+    while (this.#currentAttempt !== undefined) {
       const message = this.#outbox.next(limits.reportsPerMessageMax, isDue);
       if (message === undefined) return;
-      this.#current.stream.report(message.reports, message.sequence);
+      this.#currentAttempt.stream.report(message.reports, message.sequence);
     }
   }
 }

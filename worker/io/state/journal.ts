@@ -23,7 +23,7 @@ const slackBytes = 1024 * 1024;
  */
 export class Journal {
   readonly #path: string;
-  #stored = new Map<string, StoredEntry>();
+  #storedEntries = new Map<string, StoredEntry>();
   /** The length of the file up to its last commit line. Undefined if the next save must rewrite the file. */
   #length: number | undefined;
 
@@ -53,7 +53,7 @@ export class Journal {
       if (commit >= 0 && commit + commitLine.length + 2 < content.length) this.#reset();
       break;
     }
-    return new Map([...this.#stored].map(([key, { value }]) => [key, value]));
+    return new Map([...this.#storedEntries].map(([key, { value }]) => [key, value]));
   }
 
   /** Resolves when these entries are on disk. The values must not be modified afterwards. */
@@ -61,13 +61,13 @@ export class Journal {
     const length = this.#length;
     const size = (await unlessMissing(stat(this.#path)))?.size ?? 0;
     if (length === undefined || size < length) return await this.#rewrite(entries);
-    const { lines, changes } = diffEntries(this.#stored, entries);
+    const { lines, changes } = diffEntries(this.#storedEntries, entries);
     if (lines.length === 0) return;
     const appended = await this.#append(lines, length);
     this.#apply(changes);
     this.#length = length + appended;
     let currentBytes = 0;
-    for (const { bytes } of this.#stored.values()) currentBytes += bytes;
+    for (const { bytes } of this.#storedEntries.values()) currentBytes += bytes;
     if (this.#length > 2 * currentBytes + slackBytes) await this.#rewrite(entries);
   }
 
@@ -101,13 +101,13 @@ export class Journal {
 
   #apply(changes: Changes): void {
     for (const [key, stored] of changes) {
-      if (stored === undefined) this.#stored.delete(key);
-      else this.#stored.set(key, stored);
+      if (stored === undefined) this.#storedEntries.delete(key);
+      else this.#storedEntries.set(key, stored);
     }
   }
 
   #reset(): void {
-    this.#stored = new Map();
+    this.#storedEntries = new Map();
     this.#length = undefined;
   }
 }

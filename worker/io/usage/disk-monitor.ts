@@ -27,7 +27,7 @@ export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   #engineDirectory: string | undefined;
   #checks = 0;
-  #exhausted: readonly string[] = [];
+  #exhaustedDirectories: readonly string[] = [];
 
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
@@ -35,7 +35,7 @@ export class DiskMonitor {
 
   /** The node description field that lists the exhausted disks. */
   get descriptionFields(): Pick<NodeDescription, "exhaustedDisks"> {
-    return this.#exhausted.length > 0 ? { exhaustedDisks: this.#exhausted } : {};
+    return this.#exhaustedDirectories.length > 0 ? { exhaustedDisks: this.#exhaustedDirectories } : {};
   }
 
   /** Checks the disks every few seconds until the signal aborts. */
@@ -57,8 +57,8 @@ export class DiskMonitor {
     for (const directory of new Set([this.#engineDirectory ?? stateDir, stateDir])) {
       if (await this.#isExhausted(directory)) exhausted.push(directory);
     }
-    if (exhausted.join() === this.#exhausted.join()) return;
-    this.#exhausted = exhausted;
+    if (exhausted.join() === this.#exhaustedDirectories.join()) return;
+    this.#exhaustedDirectories = exhausted;
     if (exhausted.length > 0)
       log("error", "disk full: this node will not accept new tasks", { directories: exhausted.join(", ") });
     else log("info", "disk space is available again: this node accepts new tasks", {});
@@ -68,7 +68,7 @@ export class DiskMonitor {
   async #isExhausted(directory: string): Promise<boolean> {
     const { spaceOf = getDiskSpace, log } = this.#options;
     try {
-      return isExhausted(await spaceOf(directory), this.#exhausted.includes(directory));
+      return isExhausted(await spaceOf(directory), this.#exhaustedDirectories.includes(directory));
     } catch (error) {
       // Treat a disk that cannot be measured as usable. For example, skeind may run in a container without access to
       // the engine's directory.

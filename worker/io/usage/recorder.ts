@@ -29,7 +29,7 @@ export interface RecorderOptions {
  * How often the history is saved, in minutes. A crash loses at most this much local history, and the leader still has a
  * copy of the lost part.
  */
-const saveMinutes = 30;
+const saveIntervalMinutes = 30;
 /**
  * If the time since the previous usage request is within this range, current usage is the average over that time. If
  * more time has passed, usage is measured over the next second.
@@ -68,7 +68,7 @@ export class UsageRecorder {
     const { clock, signal } = this.#options;
     while (!signal.aborted) {
       await this.sample();
-      if (this.#unsaved >= saveMinutes) await this.#save();
+      if (this.#unsaved >= saveIntervalMinutes) await this.#save();
       // Wake slightly after the minute ends, because timers drift relative to the wall clock. The wait rejects when the
       // signal aborts, which ends the loop.
       await wait(minuteMs - (clock.now() % minuteMs) + 250, signal).catch(() => undefined);

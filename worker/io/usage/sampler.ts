@@ -33,7 +33,7 @@ export interface Snapshot {
 }
 
 /** Yields to the event loop after this many tasks, so that other work such as DNS queries is not delayed. */
-const tasksAtOnce = 32;
+const taskBatchSize = 32;
 
 /** Reads the current counters of the host and its tasks. Reuses the cgroup paths from the `before` snapshot. */
 export async function takeSnapshot(
@@ -45,13 +45,15 @@ export async function takeSnapshot(
   const machine = readHostUsage(directories);
   const tasks = new Map<string, TaskReading>();
   for (const entry of running) {
-    const known = before?.tasks.get(entry.task);
+    const previousReading = before?.tasks.get(entry.task);
     const meter =
-      known?.pid === entry.pid ? known.meter : createContainerMeter(directories, entry.container, entry.pid);
+      previousReading?.pid === entry.pid
+        ? previousReading.meter
+        : createContainerMeter(directories, entry.container, entry.pid);
     const reading = meter?.read();
     if (meter === undefined || reading === undefined) continue;
     tasks.set(entry.task, { ...entry, ...reading, meter });
-    if (tasks.size % tasksAtOnce === 0) await setImmediate();
+    if (tasks.size % taskBatchSize === 0) await setImmediate();
   }
   return { uptime, machine, tasks };
 }
@@ -70,8 +72,9 @@ interface IntervalUsage {
 export function computeIntervalUsage(before: Snapshot, after: Snapshot): IntervalUsage {
   const seconds = after.uptime - before.uptime;
   const tasks = [...after.tasks.values()].flatMap((task) => {
-    const known = before.tasks.get(task.task);
-    if (known?.pid === task.pid) return { ...task, usage: computeUsage(known.counters, task, seconds) };
+    const previousReading = before.tasks.get(task.task);
+    if (previousReading?.pid === task.pid)
+      return { ...task, usage: computeUsage(previousReading.counters, task, seconds) };
     // A new container may have started before the previous snapshot, because it runs briefly before the worker detects
     // it.
     const age = after.uptime - task.meter.startedAt;

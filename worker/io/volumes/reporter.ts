@@ -3,10 +3,10 @@ import { isEngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
 import {
+  maxVolumesPerNode,
   type ReportedVolume,
   type VolumeInventory,
   type VolumeUsage,
-  volumesPerNodeMax,
 } from "../../../model/cluster/volume.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Log } from "../log.ts";
@@ -20,7 +20,7 @@ interface VolumeReporterOptions {
 
 const retryMs = 1_000;
 /** The timeout for measuring all volumes in one request. */
-const measureMs = 8_000;
+const measureTimeoutMs = 8_000;
 
 /**
  * Responds to the leader's requests about volumes. `volumes` is a long poll: the reply is sent as soon as the inventory
@@ -59,18 +59,18 @@ export class VolumeReporter {
 
   async #watch(): Promise<void> {
     const { engine, log, signal } = this.#options;
-    let logged: string | undefined;
+    let lastLoggedReason: string | undefined;
     while (!signal.aborted) {
       try {
         for await (const volumes of engine.volumeStore.watch(signal)) {
           this.#update(buildInventory(await engine.volumeStore.id(), volumes));
-          logged = undefined;
+          lastLoggedReason = undefined;
         }
       } catch (error) {
         const reason = getErrorMessage(error);
-        const isNew = !signal.aborted && !isEngineError(error, "away") && reason !== logged;
+        const isNew = !signal.aborted && !isEngineError(error, "away") && reason !== lastLoggedReason;
         if (isNew) log("warn", "failed to list volumes", { reason });
-        logged = reason;
+        lastLoggedReason = reason;
       }
       this.#inventory = undefined;
       await wait(retryMs, signal).catch(() => undefined); // Rejects only when the worker stops, which ends the loop.
@@ -80,7 +80,7 @@ export class VolumeReporter {
   #update(inventory: VolumeInventory): void {
     if (isDeepStrictEqual(inventory, this.#inventory)) return;
     if (inventory.isPartial === true && this.#inventory?.isPartial !== true) {
-      this.#options.log("warn", "too many named volumes: some are not reported", { limit: `${volumesPerNodeMax}` });
+      this.#options.log("warn", "too many named volumes: some are not reported", { limit: `${maxVolumesPerNode}` });
     }
     this.#inventory = inventory;
     this.#version += 1;
@@ -94,7 +94,7 @@ export class VolumeReporter {
 
   async #measure({ names, withContainers }: UsageRequest): Promise<readonly VolumeUsage[]> {
     const { engine } = this.#options;
-    const signal = AbortSignal.any([this.#options.signal, AbortSignal.timeout(measureMs)]);
+    const signal = AbortSignal.any([this.#options.signal, AbortSignal.timeout(measureTimeoutMs)]);
     const usage: VolumeUsage[] = [];
     const pending = names.values();
     // Measures several volumes in parallel, so that one huge volume does not use up the whole timeout.
@@ -119,7 +119,7 @@ interface UsageRequest {
 function buildInventory(storeId: string, all: readonly ReportedVolume[]): VolumeInventory {
   const rank = ({ content }: ReportedVolume): number => Number(content === "empty" || content === "remote");
   const byName = all.toSorted((left, right) => (left.name < right.name ? -1 : 1));
-  if (all.length <= volumesPerNodeMax) return { storeId, volumes: byName };
-  const volumes = byName.sort((left, right) => rank(left) - rank(right)).slice(0, volumesPerNodeMax);
+  if (all.length <= maxVolumesPerNode) return { storeId, volumes: byName };
+  const volumes = byName.sort((left, right) => rank(left) - rank(right)).slice(0, maxVolumesPerNode);
   return { storeId, volumes, isPartial: true };
 }
