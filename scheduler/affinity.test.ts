@@ -1,25 +1,25 @@
 import { expect, test } from "vitest";
 import { asId } from "../base/id.ts";
-import { countUnmetPreferences, reservedShare } from "./affinity.ts";
+import { countUnmetPreferences, getReservedShare } from "./affinity.ts";
 import { Host } from "./host.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
 
 test("computes a node's reserved share as the larger of its reserved CPU and memory fractions", () => {
   const host = new Host(sampleNode("w1", {}, { nanoCpus: 4e9, memoryBytes: 8e9 }));
-  expect(reservedShare(host)).toBe(0);
+  expect(getReservedShare(host)).toBe(0);
   const reserve = (NanoCPUs: number, MemoryBytes: number) =>
     sampleTask("t", { node: "w1", spec: sampleSpec({ Resources: { Reservations: { NanoCPUs, MemoryBytes } } }) });
   host.load.add(reserve(1e9, 1e9));
-  expect(reservedShare(host)).toBe(1 / 4);
+  expect(getReservedShare(host)).toBe(1 / 4);
   host.load.add(reserve(0, 3e9));
-  expect(reservedShare(host)).toBe(1 / 2);
+  expect(getReservedShare(host)).toBe(1 / 2);
 });
 
 test("treats a node with no resources as full once anything is reserved", () => {
   const host = new Host(sampleNode("w1", {}, { nanoCpus: 0, memoryBytes: 0 }));
   const spec = sampleSpec({ Resources: { Reservations: { NanoCPUs: 1e9 } } });
   host.load.add(sampleTask("t", { node: "w1", spec }));
-  expect(reservedShare(host)).toBeGreaterThanOrEqual(1);
+  expect(getReservedShare(host)).toBeGreaterThanOrEqual(1);
 });
 
 test("counts the affinity preferences that a node does not satisfy", () => {

@@ -12,9 +12,9 @@ export function getRemainingCapacity(requirements: Requirements, host: Host): nu
   const free = getFreeResources(host);
   const max = spec.Placement?.MaxReplicas ?? 0;
   const capacities = [
-    countFitting(free.nanoCpus, demand.nanoCpus),
-    countFitting(free.memoryBytes, demand.memoryBytes),
-    ...[...demand.generic].map(([kind, requested]) => countFitting(free.generic(kind), requested)),
+    countFittingTasks(free.nanoCpus, demand.nanoCpus),
+    countFittingTasks(free.memoryBytes, demand.memoryBytes),
+    ...[...demand.generic].map(([kind, requested]) => countFittingTasks(free.generic(kind), requested)),
     // Each named resource exists only once per node.
     ...demand.names.map((name) => (free.named(name) === "free" ? 1 : 0)),
     // Two tasks with the same host port cannot share a node.
@@ -26,7 +26,7 @@ export function getRemainingCapacity(requirements: Requirements, host: Host): nu
   return max === 0 ? capacity : Math.min(capacity, max - requirements.ofService(node.id));
 }
 
-function countFitting(free: number, requested: number): number {
+function countFittingTasks(free: number, requested: number): number {
   return requested <= 0 ? Number.POSITIVE_INFINITY : Math.floor(free / requested);
 }
 

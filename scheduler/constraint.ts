@@ -31,14 +31,14 @@ export function parseConstraints(expressions: readonly string[]): readonly Const
 /** Returns a task spec's parsed constraints. Specs are immutable, so the result is cached. */
 export function getConstraints({ Placement }: TaskSpec): readonly Constraint[] {
   const expressions = Placement?.Constraints;
-  if (expressions === undefined || expressions.length === 0) return none;
-  const known = parsed.get(expressions) ?? parseConstraints(expressions);
-  parsed.set(expressions, known);
+  if (expressions === undefined || expressions.length === 0) return noConstraints;
+  const known = constraintCache.get(expressions) ?? parseConstraints(expressions);
+  constraintCache.set(expressions, known);
   return known;
 }
 
-const none: readonly Constraint[] = [];
-const parsed = new WeakMap<readonly string[], readonly Constraint[]>();
+const noConstraints: readonly Constraint[] = [];
+const constraintCache = new WeakMap<readonly string[], readonly Constraint[]>();
 
 /**
  * Whether a node satisfies all constraints. An unknown key never matches. A quarantined node always matches: it gets no
@@ -84,8 +84,8 @@ type AttributeReader = (node: Node) => string;
 /** Returns undefined for an unknown key. */
 export function getAttributeReader(key: string): AttributeReader | undefined {
   const lower = key.toLowerCase();
-  const simple = readers.get(lower);
-  if (simple !== undefined) return simple;
+  const builtinReader = readers.get(lower);
+  if (builtinReader !== undefined) return builtinReader;
   if (lower === nodeLabel || lower === engineLabel) return undefined;
   if (lower.startsWith(nodeLabel)) {
     const label = key.slice(nodeLabel.length);

@@ -33,12 +33,12 @@ function assignTargets(bin: Bin, total: number, targets: Map<Bin, number>): void
 /** Water-filling: fills all bins to the same level, up to their capacity, and then distributes the remainder. */
 function splitTotal({ bins }: Bin, total: number): ReadonlyMap<Bin, number> {
   const level = findFillLevel(bins, total);
-  const even = new Map(bins.map((bin) => [bin, Math.min(bin.cap, level)] as const));
-  const left = total - [...even.values()].reduce((sum, amount) => sum + amount, 0);
+  const evenTargets = new Map(bins.map((bin) => [bin, Math.min(bin.cap, level)] as const));
+  const left = total - [...evenTargets.values()].reduce((sum, amount) => sum + amount, 0);
   const open = bins.filter((bin) => bin.cap > level).map((bin) => ({ bin, gain: getGain(bin, level) }));
   open.sort((first, second) => second.gain - first.gain || first.bin.rank - second.bin.rank);
-  for (const { bin } of open.slice(0, left)) even.set(bin, level + 1);
-  return even;
+  for (const { bin } of open.slice(0, left)) evenTargets.set(bin, level + 1);
+  return evenTargets;
 }
 
 /**
@@ -58,10 +58,10 @@ function findFillLevel(bins: readonly Bin[], total: number): number {
 
 /** Returns 1 if giving this bin one more task lets an existing task stay in place. */
 function getGain(bin: Bin, level: number): number {
-  return countKept(bin, level + 1) - countKept(bin, level);
+  return countKeptTasks(bin, level + 1) - countKeptTasks(bin, level);
 }
 
-function countKept(bin: Bin, total: number): number {
+function countKeptTasks(bin: Bin, total: number): number {
   if (bin.bins.length === 0) return Math.min(bin.count, total);
-  return [...splitTotal(bin, total)].reduce((sum, [part, amount]) => sum + countKept(part, amount), 0);
+  return [...splitTotal(bin, total)].reduce((sum, [part, amount]) => sum + countKeptTasks(part, amount), 0);
 }

@@ -186,7 +186,7 @@ const antiAffinityFilter: Filter = {
   name: "apart",
   dependsOnLoad: true,
   appliesTo: ({ neighbours }) => (neighbours?.apart.length ?? 0) > 0 || neighbours?.isApartFromItself === true,
-  admits: (requirements, { node }) => isApart(requirements, node.id),
+  admits: (requirements, { node }) => satisfiesAntiAffinity(requirements, node.id),
   explain: (nodes) => `anti-affinity rule not satisfied on ${formatNodeCount(nodes)}`,
   reasons: (requirements, host) =>
     antiAffinityFilter.admits(requirements, host)
@@ -194,7 +194,7 @@ const antiAffinityFilter: Filter = {
       : ["anti-affinity rule not satisfied: a conflicting task runs on this node"],
 };
 
-function isApart({ neighbours, ofService }: Requirements, node: NodeId): boolean {
+function satisfiesAntiAffinity({ neighbours, ofService }: Requirements, node: NodeId): boolean {
   if (neighbours?.isApartFromItself === true && ofService(node) > 0) return false;
   return neighbours?.apart.some((other) => other.placedOn(node) > 0) !== true;
 }
@@ -288,13 +288,13 @@ export interface Explanation {
  * first, and then in filter order.
  */
 export function explain(rejections: ReadonlyMap<Filter, number>): Explanation {
-  const worstFirst = [...rejections].sort(
+  const sortedRejections = [...rejections].sort(
     ([filter, nodes], [other, otherNodes]) => otherNodes - nodes || filters.indexOf(filter) - filters.indexOf(other),
   );
-  const reasons = worstFirst.map(([filter, nodes]) => filter.explain(nodes)).join("; ");
+  const reasons = sortedRejections.map(([filter, nodes]) => filter.explain(nodes)).join("; ");
   return {
     text: reasons === "" ? "no suitable node" : `no suitable node (${reasons})`,
-    filters: worstFirst.map(([filter]) => filter.name),
+    filters: sortedRejections.map(([filter]) => filter.name),
   };
 }
 

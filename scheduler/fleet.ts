@@ -43,9 +43,9 @@ export class Fleet {
    * predicate.
    */
   getEligibleHosts(key: string, isEligible: (host: Host) => boolean): readonly Host[] {
-    const known = this.#eligibleCache.get(key);
-    if (known !== undefined) return known;
-    if (this.#eligibleCache.size === eligibleCacheMax) this.#eligibleCache.clear();
+    const cached = this.#eligibleCache.get(key);
+    if (cached !== undefined) return cached;
+    if (this.#eligibleCache.size === maxEligibleCacheEntries) this.#eligibleCache.clear();
     const hosts = [...this.#hosts.values()].filter(isEligible);
     this.#eligibleCache.set(key, hosts);
     return hosts;
@@ -59,8 +59,8 @@ export class Fleet {
       host.node = node;
       return false;
     }
-    if (node !== undefined) this.#join(node);
-    if (node === undefined) this.#leave(id);
+    if (node !== undefined) this.#addHost(node);
+    if (node === undefined) this.#removeHost(id);
     return true;
   }
 
@@ -95,7 +95,7 @@ export class Fleet {
     return this.#ranking.fewestFirst();
   }
 
-  #join(node: Node): void {
+  #addHost(node: Node): void {
     const record = this.#getRecord(node.id);
     const host = new Host(node, record.load, this.#nextHostNumber);
     this.#nextHostNumber += 1;
@@ -103,7 +103,7 @@ export class Fleet {
     record.entry = this.#ranking.add(host);
   }
 
-  #leave(id: NodeId): void {
+  #removeHost(id: NodeId): void {
     const record = this.#getRecord(id);
     this.#hosts.delete(id);
     if (record.entry !== undefined) this.#ranking.remove(record.entry);
@@ -112,8 +112,8 @@ export class Fleet {
   }
 
   #getRecord(id: NodeId): NodeRecord {
-    const known = this.#records.get(id);
-    if (known !== undefined) return known;
+    const cached = this.#records.get(id);
+    if (cached !== undefined) return cached;
     const record: NodeRecord = { load: new Load(), entry: undefined };
     this.#records.set(id, record);
     return record;
@@ -127,7 +127,7 @@ export class Fleet {
 }
 
 /** The cache is small because each entry may list all hosts. */
-const eligibleCacheMax = 50;
+const maxEligibleCacheEntries = 50;
 
 /** A node's load and, while the node is in the swarm, its entry in the heap. */
 interface NodeRecord {
@@ -209,9 +209,9 @@ class Ranking {
 
   #siftUp(entry: HeapEntry): void {
     while (entry.at > 0) {
-      const above = this.#entries[(entry.at - 1) >> 1];
-      if (above === undefined || !isBefore(entry, above)) return;
-      this.#swap(entry, above);
+      const parent = this.#entries[(entry.at - 1) >> 1];
+      if (parent === undefined || !isBefore(entry, parent)) return;
+      this.#swap(entry, parent);
     }
   }
 

@@ -6,7 +6,7 @@ import { findRejectingFilter, getRejectionReasons } from "./filter.ts";
 import { getFreeResources, isPortTaken } from "./free-resources.ts";
 import { Host } from "./host.ts";
 import { getDemand, getExcessDemand } from "./load.ts";
-import { activeFilters, buildRequirements } from "./place.ts";
+import { buildRequirements, getActiveFilters } from "./place.ts";
 import { ServiceLoad } from "./service-load.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
 
@@ -50,7 +50,7 @@ test("admits a successor to a full node only if its predecessor runs there", () 
   const rejections = (predecessor?: typeof old) => {
     const requirements = buildRequirements(predecessor === undefined ? group : { ...group, predecessor }, serviceLoad);
     return [
-      findRejectingFilter(activeFilters(requirements), requirements, hostWith(old)) === undefined,
+      findRejectingFilter(getActiveFilters(requirements), requirements, hostWith(old)) === undefined,
       getRejectionReasons(requirements, hostWith(old)),
     ];
   };
@@ -96,7 +96,7 @@ test("assigns a named resource once per node, and passes it from a task to its s
       new ServiceLoad([holder]),
     );
     const reasons = getRejectionReasons(requirements, host);
-    expect(findRejectingFilter(activeFilters(requirements), requirements, host) === undefined).toBe(
+    expect(findRejectingFilter(getActiveFilters(requirements), requirements, host) === undefined).toBe(
       reasons.length === 0,
     );
     if (predecessor === undefined) expect(getRemainingCapacity(requirements, host)).toBe(Number(reasons.length === 0));

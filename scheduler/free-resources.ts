@@ -1,5 +1,5 @@
 import type { NodeId } from "../base/id.ts";
-import { countGeneric, getNames } from "./generic-resources.ts";
+import { countGenericResources, getNames } from "./generic-resources.ts";
 import type { Host } from "./host.ts";
 import type { Demand } from "./load.ts";
 
@@ -29,7 +29,7 @@ export function getFreeResources({ node, load }: Host, released?: ReleasedResour
     nanoCpus: nanoCpus - load.nanoCpus + (releasedDemand?.nanoCpus ?? 0),
     memoryBytes: memoryBytes - load.memoryBytes + (releasedDemand?.memoryBytes ?? 0),
     generic: (kind) => {
-      const offered = countGeneric(genericResources).get(kind) ?? 0;
+      const offered = countGenericResources(genericResources).get(kind) ?? 0;
       return offered - (load.generic.get(kind) ?? 0) + (releasedDemand?.generic.get(kind) ?? 0);
     },
     named: (name) => {

@@ -2,7 +2,7 @@ import { addToCount } from "../base/collections.ts";
 import type { GenericResource } from "../model/service/spec.ts";
 
 /** Counts the resources of each kind. A named resource counts as one. */
-export function countGeneric(resources: readonly GenericResource[]): ReadonlyMap<string, number> {
+export function countGenericResources(resources: readonly GenericResource[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const { NamedResourceSpec: named, DiscreteResourceSpec: discrete } of resources) {
     if (named !== undefined) addToCount(counts, named.Kind, 1);
@@ -22,7 +22,7 @@ export interface GenericDemand {
  * Assigns a node's generic resources to a task. For a named kind, it takes the requested names and then the first free
  * names. For a discrete kind, it takes the requested count.
  */
-export function claimGeneric(
+export function claimGenericResources(
   { generic, names }: GenericDemand,
   offered: readonly GenericResource[],
   isTaken: (name: string) => boolean,

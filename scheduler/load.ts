@@ -1,7 +1,7 @@
 import { addToCount } from "../base/collections.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../model/service/spec.ts";
 import { isLive, isTerminal, type Task } from "../model/task/task.ts";
-import { countGeneric, type GenericDemand, getNames } from "./generic-resources.ts";
+import { countGenericResources, type GenericDemand, getNames } from "./generic-resources.ts";
 
 /** The resources that a task takes from its node. Only reservations count, not limits. */
 export interface Demand extends GenericDemand {
@@ -26,12 +26,12 @@ export class Load {
   readonly ports = new Map<string, number>();
 
   add(task: Task): void {
-    this.#count(task, 1);
+    this.#countTask(task, 1);
   }
 
   /** Must be called with the same row that was added. */
   remove(task: Task): void {
-    this.#count(task, -1);
+    this.#countTask(task, -1);
   }
 
   /**
@@ -46,7 +46,7 @@ export class Load {
     this.#reserve(getExcessDemand(demand, getDemand(predecessor.spec, [])), by);
   }
 
-  #count(task: Task, by: 1 | -1): void {
+  #countTask(task: Task, by: 1 | -1): void {
     if (isLive(task)) this.wanted += by;
     if (isTerminal(task)) return;
     this.held += by;
@@ -99,7 +99,7 @@ export function getDemand(spec: TaskSpec, ports: readonly PortConfig[]): Demand 
 }
 
 function getGenericDemand(resources: readonly GenericResource[]): GenericDemand {
-  return { generic: countGeneric(resources), names: getNames(resources) };
+  return { generic: countGenericResources(resources), names: getNames(resources) };
 }
 
 const noGeneric: GenericDemand = { generic: new Map(), names: [] };

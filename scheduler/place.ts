@@ -53,7 +53,7 @@ export interface HostSelector {
 export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now: Instant): HostSelector {
   const requirements = buildRequirements(group, serviceLoad);
   const { neighbours } = group;
-  const active = activeFilters(requirements);
+  const active = getActiveFilters(requirements);
   const labels = getLabels(group.spec.Placement?.Preferences ?? []);
   const failures = serviceLoad.recentFailures(group.specVersion, now);
   const toCandidate = (host: Host): Candidate => {
@@ -95,9 +95,13 @@ export function place(group: Group, fleet: Fleet, serviceLoad: ServiceLoad, now:
  * Checks a task that is already tied to a node, such as a global task. Returns why the task cannot run on that node, or
  * undefined if it can.
  */
-export function confirm(group: Group, host: Host, ofService: (node: NodeId) => number): Explanation | undefined {
+export function confirmPlacement(
+  group: Group,
+  host: Host,
+  ofService: (node: NodeId) => number,
+): Explanation | undefined {
   const requirements = { ...buildRequirements(group, emptyServiceLoad), ofService };
-  const rejectingFilter = findRejectingFilter(activeFilters(requirements), requirements, host);
+  const rejectingFilter = findRejectingFilter(getActiveFilters(requirements), requirements, host);
   return rejectingFilter === undefined ? undefined : explain(new Map([[rejectingFilter, 1]]));
 }
 
@@ -121,7 +125,7 @@ export function buildRequirements(group: Group, serviceLoad: Pick<ServiceLoad, "
 }
 
 /** Returns the filters that can reject a host for this group. All other filters are skipped. */
-export function activeFilters(requirements: Requirements): readonly Filter[] {
+export function getActiveFilters(requirements: Requirements): readonly Filter[] {
   return filters.filter((filter) => filter.appliesTo(requirements));
 }
 

@@ -1,7 +1,7 @@
 import { type Explanation, explain, type Filter, filters, findRejectingFilter, type Requirements } from "./filter.ts";
 import type { Fleet } from "./fleet.ts";
 import type { Host } from "./host.ts";
-import { activeFilters } from "./place.ts";
+import { getActiveFilters } from "./place.ts";
 
 /**
  * For a group of unschedulable tasks, records which filter rejected each host. When one host changes, only that host
@@ -9,13 +9,13 @@ import { activeFilters } from "./place.ts";
  */
 export class PlacementFailure {
   readonly #requirements: Requirements;
-  readonly #active: readonly Filter[];
+  readonly #activeFilters: readonly Filter[];
   /** The 1-based position of the rejecting filter, indexed by host number. */
   readonly #rejections: Uint8Array;
 
   constructor(requirements: Requirements, fleet: Fleet) {
     this.#requirements = requirements;
-    this.#active = activeFilters(requirements);
+    this.#activeFilters = getActiveFilters(requirements);
     this.#rejections = new Uint8Array(fleet.numbersEnd);
     for (const host of fleet.all()) this.#rejections[host.number] = this.#evaluate(host);
   }
@@ -47,7 +47,7 @@ export class PlacementFailure {
   }
 
   #evaluate(host: Host): number {
-    const rejection = findRejectingFilter(this.#active, this.#requirements, host);
+    const rejection = findRejectingFilter(this.#activeFilters, this.#requirements, host);
     return rejection === undefined ? 0 : filters.indexOf(rejection) + 1;
   }
 }

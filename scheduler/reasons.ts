@@ -66,7 +66,7 @@ function formatShortage(
   unit: number,
   name: string,
 ) {
-  const up = Math.ceil((requested / unit) * 1000) / 1000;
-  const down = Math.floor((Math.max(0, free) / unit) * 1000) / 1000;
-  return `${up}${name}, ${down} free`;
+  const requestedRoundedUp = Math.ceil((requested / unit) * 1000) / 1000;
+  const freeRoundedDown = Math.floor((Math.max(0, free) / unit) * 1000) / 1000;
+  return `${requestedRoundedUp}${name}, ${freeRoundedDown} free`;
 }

@@ -8,7 +8,7 @@ import type { Task } from "../model/task/task.ts";
 import { getRemainingCapacity } from "./capacity.ts";
 import { findRejectingFilter } from "./filter.ts";
 import { Fleet } from "./fleet.ts";
-import { activeFilters, buildRequirements, place } from "./place.ts";
+import { buildRequirements, getActiveFilters, place } from "./place.ts";
 import { rebalance } from "./rebalance.ts";
 import { ServiceLoad } from "./service-load.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
@@ -180,7 +180,7 @@ describe("for any cluster", () => {
           const serviceLoad = new ServiceLoad(tasks);
           const host = fleet.get(to);
           const requirements = buildRequirements(groupFor(given.spec), serviceLoad);
-          expect(host && findRejectingFilter(activeFilters(requirements), requirements, host)).toBeUndefined();
+          expect(host && findRejectingFilter(getActiveFilters(requirements), requirements, host)).toBeUndefined();
           const moved = { ...task, nodeId: to };
           fleet.add(to, moved);
           fleet.remove(from, task);
@@ -199,7 +199,7 @@ describe("for any cluster", () => {
         const serviceLoad = new ServiceLoad(tasks);
         const fleet = getFleet(given, tasks);
         const requirements = buildRequirements(groupFor(given.spec), serviceLoad);
-        const moving = activeFilters(requirements).filter((filter) => filter.dependsOnLoad);
+        const moving = getActiveFilters(requirements).filter((filter) => filter.dependsOnLoad);
         for (const host of fleet.all()) {
           const room = getRemainingCapacity(requirements, host);
           let admitted = 0;

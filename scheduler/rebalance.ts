@@ -7,7 +7,7 @@ import { getAttributeReader } from "./constraint.ts";
 import { type Bin, buildGroup, distributeEvenly } from "./distribute.ts";
 import { findRejectingFilter, type Requirements } from "./filter.ts";
 import type { Host } from "./host.ts";
-import { activeFilters, buildRequirements, type Group } from "./place.ts";
+import { buildRequirements, type Group, getActiveFilters } from "./place.ts";
 import { getLabels } from "./spread.ts";
 
 /**
@@ -35,9 +35,11 @@ export function rebalance(input: {
   const sources = changes.filter(({ by }) => by < 0).sort((left, right) => right.place.count - left.place.count);
   const sinks = changes.filter(({ by }) => by > 0).sort((left, right) => left.place.count - right.place.count);
   const byNode = Map.groupBy(tasks, ({ nodeId }) => nodeId);
-  const leaving = sources.flatMap(({ place, by }) => newestFirst(byNode.get(place.host.node.id) ?? []).slice(0, -by));
+  const tasksToMove = sources.flatMap(({ place, by }) =>
+    sortNewestFirst(byNode.get(place.host.node.id) ?? []).slice(0, -by),
+  );
   const destinations = sinks.flatMap(({ place, by }) => Array.from({ length: by }, () => place.host.node.id));
-  return leaving.flatMap((task, index) => {
+  return tasksToMove.flatMap((task, index) => {
     const [from, to] = [task.nodeId, destinations[index]];
     return from === undefined || to === undefined ? [] : [{ task, from, to }];
   });
@@ -48,7 +50,7 @@ interface HostBin extends Bin {
 }
 
 function* filterEligibleHosts(requirements: Requirements, hosts: Iterable<Host>): Generator<Host> {
-  const staticFilters = activeFilters(requirements).filter((filter) => !filter.dependsOnLoad);
+  const staticFilters = getActiveFilters(requirements).filter((filter) => !filter.dependsOnLoad);
   for (const host of hosts) if (findRejectingFilter(staticFilters, requirements, host) === undefined) yield host;
 }
 
@@ -87,7 +89,7 @@ function buildTree(labels: readonly string[], hostBins: readonly HostBin[], rank
   );
 }
 
-function newestFirst(tasks: readonly Task[]): readonly Task[] {
+function sortNewestFirst(tasks: readonly Task[]): readonly Task[] {
   const running = tasks.filter((task) => task.status.state === "running");
   return running.sort((left, right) => right.meta.createdAt - left.meta.createdAt || (left.id < right.id ? 1 : -1));
 }

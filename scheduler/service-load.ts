@@ -13,8 +13,8 @@ export interface SuccessorPair {
 export class ServiceLoad {
   readonly #counts = new Map<NodeId, TaskCounts>();
   #nodesCount = 0;
-  readonly #failed = new Map<TaskId, Task>();
-  #available = 0;
+  readonly #failedTasks = new Map<TaskId, Task>();
+  #availableCount = 0;
 
   constructor(tasks: Iterable<Task> = []) {
     for (const task of tasks) this.add(task);
@@ -22,19 +22,19 @@ export class ServiceLoad {
 
   add(task: Task): void {
     this.#countTask(task, 1);
-    if (hasFailed(task)) this.#failed.set(task.id, task);
-    if (isAvailable(task)) this.#available += 1;
+    if (hasFailed(task)) this.#failedTasks.set(task.id, task);
+    if (isAvailable(task)) this.#availableCount += 1;
   }
 
   remove(task: Task): void {
     this.#countTask(task, -1);
-    this.#failed.delete(task.id);
-    if (isAvailable(task)) this.#available -= 1;
+    this.#failedTasks.delete(task.id);
+    if (isAvailable(task)) this.#availableCount -= 1;
   }
 
   /** The number of running tasks that are not being stopped. */
   get available(): number {
-    return this.#available;
+    return this.#availableCount;
   }
 
   /**
@@ -85,21 +85,21 @@ export class ServiceLoad {
   #adjustCounts(node: NodeId, by: Readonly<TaskCounts>): void {
     const known = this.#counts.get(node);
     const counts = known ?? { live: 0, staying: 0, placed: 0 };
-    const hadSome = counts.staying > 0;
+    const hadTasks = counts.staying > 0;
     counts.live += by.live;
     counts.staying += by.staying;
     counts.placed += by.placed;
-    this.#nodesCount += Number(counts.staying > 0) - Number(hadSome);
+    this.#nodesCount += Number(counts.staying > 0) - Number(hadTasks);
     if (counts.live === 0 && counts.staying === 0 && counts.placed === 0) this.#counts.delete(node);
     else if (known === undefined) this.#counts.set(node, counts);
   }
 
   /** Counts recent failures of this spec per node. Nodes below the failure threshold are omitted. */
   recentFailures(specVersion: number, now: Instant): ReadonlyMap<NodeId, number> {
-    if (this.#failed.size === 0) return none;
+    if (this.#failedTasks.size === 0) return noFailures;
     const failures = new Map<NodeId, number>();
-    for (const task of this.#failed.values()) {
-      if (now - task.status.timestamp > failureMemoryMs) this.#failed.delete(task.id);
+    for (const task of this.#failedTasks.values()) {
+      if (now - task.status.timestamp > failureWindowMs) this.#failedTasks.delete(task.id);
       else if (task.specVersion === specVersion && task.nodeId !== undefined) addToCount(failures, task.nodeId, 1);
     }
     for (const [node, count] of failures) if (count < failureThreshold) failures.delete(node);
@@ -116,9 +116,9 @@ interface TaskCounts {
   placed: number;
 }
 
-const none: ReadonlyMap<NodeId, number> = new Map();
+const noFailures: ReadonlyMap<NodeId, number> = new Map();
 const failureThreshold = 5;
-const failureMemoryMs = 5 * 60_000;
+const failureWindowMs = 5 * 60_000;
 
 function hasFailed({ status }: Task): boolean {
   return status.state === "failed" || status.state === "rejected";

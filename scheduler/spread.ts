@@ -1,5 +1,5 @@
 import { Heap } from "../base/heap.ts";
-import { reservedShare } from "./affinity.ts";
+import { getReservedShare } from "./affinity.ts";
 import { getAttributeReader } from "./constraint.ts";
 import type { Host } from "./host.ts";
 
@@ -51,27 +51,27 @@ interface Branch {
 }
 
 class Branches implements Spread {
-  readonly #open: Heap<Branch>;
+  readonly #openBranches: Heap<Branch>;
 
   constructor(branches: readonly Branch[]) {
-    this.#open = new Heap(hasFewerTasks, branches);
+    this.#openBranches = new Heap(hasFewerTasks, branches);
   }
 
   best(): Candidate | undefined {
-    for (let branch = this.#open.first(); branch !== undefined; branch = this.#open.first()) {
+    for (let branch = this.#openBranches.first(); branch !== undefined; branch = this.#openBranches.first()) {
       const best = branch.spread.best();
       if (best !== undefined) return best;
-      this.#open.pop();
+      this.#openBranches.pop();
     }
     return undefined;
   }
 
   settle(full: boolean): void {
-    const branch = this.#open.first();
+    const branch = this.#openBranches.first();
     if (branch === undefined) return;
     branch.tasks += 1;
     branch.spread.settle(full);
-    this.#open.reorderFirst();
+    this.#openBranches.reorderFirst();
   }
 }
 
@@ -105,7 +105,7 @@ function isBetter(left: Candidate, right: Candidate): boolean {
     left.failures - right.failures ||
     (left.unmet ?? 0) - (right.unmet ?? 0) ||
     left.ofService - right.ofService ||
-    (left.byReserved === true ? reservedShare(left.host) - reservedShare(right.host) : 0) ||
+    (left.byReserved === true ? getReservedShare(left.host) - getReservedShare(right.host) : 0) ||
     left.host.load.wanted - right.host.load.wanted;
   return order === 0 ? left.host.node.id < right.host.node.id : order < 0;
 }

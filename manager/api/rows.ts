@@ -14,8 +14,8 @@ import { findByIdOrName } from "./find.ts";
  */
 
 export function findService(view: View, key: string): Service {
-  const direct = view.service(asId(key)) ?? view.serviceByName(key);
-  if (direct !== undefined && isVisibleService(direct)) return direct;
+  const exactMatch = view.service(asId(key)) ?? view.serviceByName(key);
+  if (exactMatch !== undefined && isVisibleService(exactMatch)) return exactMatch;
   return findByIdOrName(key, {
     kind: "service",
     rows: listVisibleServices(view),
@@ -46,8 +46,8 @@ export function findTask(view: View, key: string): Task {
  */
 export function findContainer(view: View, key: string): Task {
   const [, owner = "", last = ""] = /^(.+)\.([^.]+)$/.exec(key) ?? [];
-  const named = view.task(asId(last));
-  if (named?.status.containerId !== undefined && getFullTaskName(named) === key) return named;
+  const taskById = view.task(asId(last));
+  if (taskById?.status.containerId !== undefined && getFullTaskName(taskById) === key) return taskById;
   const service = view.serviceByName(owner);
   const candidates = [...(service === undefined ? [] : view.tasksOfService(service.id))].filter(
     (task) => task.status.containerId !== undefined && getFullTaskName(task) === `${key}.${task.id}`,
@@ -72,32 +72,32 @@ function isRunning({ status }: Task): boolean {
 
 /** Finds a node by ID or hostname. If a host has left and joined again, its hostname refers to the newer node. */
 export function findNode(view: View, key: string): Node {
-  const direct = view.node(asId(key));
-  if (direct !== undefined) return direct;
-  const named = findCurrentEntries(view.nodes(), key);
-  const rows = named.length > 0 ? named : view.nodes();
+  const exactMatch = view.node(asId(key));
+  if (exactMatch !== undefined) return exactMatch;
+  const taskById = findCurrentEntries(view.nodes(), key);
+  const rows = taskById.length > 0 ? taskById : view.nodes();
   return findByIdOrName(key, { kind: "node", rows, id: (row) => row.id, name: getHostname });
 }
 
 export function findNetwork(view: View, key: string): Network {
-  const direct = view.network(asId(key));
-  if (direct !== undefined && direct.removedAt === undefined) return direct;
+  const exactMatch = view.network(asId(key));
+  if (exactMatch !== undefined && exactMatch.removedAt === undefined) return exactMatch;
   const rows = [...view.networks()].filter((network) => network.removedAt === undefined);
   return findByIdOrName(key, { kind: "network", rows, id: (row) => row.id, name: (row) => row.spec.Name });
 }
 
 export function findSecret(view: View, key: string): Secret {
-  const direct = view.secret(asId(key));
+  const exactMatch = view.secret(asId(key));
   return (
-    direct ??
+    exactMatch ??
     findByIdOrName(key, { kind: "secret", rows: view.secrets(), id: (row) => row.id, name: (row) => row.spec.Name })
   );
 }
 
 export function findConfig(view: View, key: string): Config {
-  const direct = view.config(asId(key));
+  const exactMatch = view.config(asId(key));
   return (
-    direct ??
+    exactMatch ??
     findByIdOrName(key, { kind: "config", rows: view.configs(), id: (row) => row.id, name: (row) => row.spec.Name })
   );
 }

@@ -13,7 +13,7 @@ import type { IndexedView } from "../store/reads.ts";
 import type { AppliedChange } from "../store/state.ts";
 import type { FaultGuard } from "./fault-guard.ts";
 import { hasSameAssignment } from "./node-items.ts";
-import { peerEncryption } from "./peer-encryption.ts";
+import { getPeerEncryption } from "./peer-encryption.ts";
 import { getPublishOptions, ingressPorts, isBackend } from "./shared-items.ts";
 
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
@@ -75,7 +75,7 @@ export class AssignmentChanges {
   }
 
   #collectKeyChange(row: Node | undefined, before: Node | undefined): void {
-    const [now, previous] = [row && peerEncryption(row), before && peerEncryption(before)];
+    const [now, previous] = [row && getPeerEncryption(row), before && getPeerEncryption(before)];
     if (row !== undefined && !isSame(now, previous)) this.peers.add(row.id);
     if (now && previous && now.publicKey !== previous.publicKey) this.hasNewKey = true;
   }

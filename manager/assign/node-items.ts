@@ -16,8 +16,8 @@ import {
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
-import { peerEncryption } from "./peer-encryption.ts";
-import { directIpv6 } from "./port-ipv6.ts";
+import { getPeerEncryption } from "./peer-encryption.ts";
+import { getDirectIpv6 } from "./port-ipv6.ts";
 import { getPublishOptions, isBackend, toBackends } from "./shared-items.ts";
 
 /** Caches items by row, so that callers get the same object until the row changes. */
@@ -104,7 +104,7 @@ function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
   const hostname = getHostname(node);
   const wantedRole = guard.make(node, () => node.spec.Role) ?? role;
   const imageLimit = guard.make(node, () => parsePercentage(node.spec.Labels[imageLimitLabel] ?? ""));
-  const translatedTo = guard.make(node, () => peerEncryption(node)?.translatedTo);
+  const translatedTo = guard.make(node, () => getPeerEncryption(node)?.translatedTo);
   return {
     kind: "self",
     nodeId: id,
@@ -166,7 +166,7 @@ function getHostPorts(view: IndexedView, task: Task): readonly PortItem[] {
     mode: "host",
     serviceId: task.serviceId,
     ipv6: "relay", // Matches `docker run -p`, whose proxy also listens on IPv6.
-    ...directIpv6(view, view.service(task.serviceId), [task]),
+    ...getDirectIpv6(view, view.service(task.serviceId), [task]),
     ...getPublishOptions(view.service(task.serviceId)),
     ...(port.HostIps && { on: port.HostIps.map((address) => wildcardSubnets.get(address) ?? address) }),
     backends: isBackend(task) ? toBackends(view, task, port.TargetPort) : [],

@@ -3,7 +3,7 @@ import type { Node } from "../../model/node/node.ts";
 import { connectsThroughNat } from "../../model/node/reachability.ts";
 
 /** Returns the WireGuard settings that peers need to reach the node, or undefined if the node has no key yet. */
-export function peerEncryption(node: Node): PeerEncryption | undefined {
+export function getPeerEncryption(node: Node): PeerEncryption | undefined {
   const { publicKey, generation = 0 } = node.description?.encryption ?? {};
   if (publicKey === undefined) return undefined;
   const { state, address } = node.status;

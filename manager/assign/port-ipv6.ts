@@ -17,7 +17,11 @@ export function hasIpv6(view: View, { attachments }: Task): boolean {
  * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. Checks the spec as well as
  * the tasks, so that nodes keep routing open connections while no task is ready.
  */
-export function directIpv6(view: View, service: Service | undefined, tasks: readonly Task[]): Pick<PortItem, "ipv6"> {
+export function getDirectIpv6(
+  view: View,
+  service: Service | undefined,
+  tasks: readonly Task[],
+): Pick<PortItem, "ipv6"> {
   const isRequested =
     service !== undefined &&
     isRouted(

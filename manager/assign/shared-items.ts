@@ -19,8 +19,8 @@ import type {
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import { getNetworks } from "../store/index.ts";
-import { peerEncryption } from "./peer-encryption.ts";
-import { directIpv6, hasIpv6 } from "./port-ipv6.ts";
+import { getPeerEncryption } from "./peer-encryption.ts";
+import { getDirectIpv6, hasIpv6 } from "./port-ipv6.ts";
 
 /**
  * Whether the task receives load-balanced traffic. Job tasks can be backends too. Tasks on a down node are excluded
@@ -36,7 +36,7 @@ export function isBackend(task: Task): boolean {
 /** Builds the item that gives other nodes this node's address. */
 export function peerItem(peer: Node): PeerItem | undefined {
   if (peer.dataPathAddress === "") return undefined;
-  const wireguard = peerEncryption(peer);
+  const wireguard = getPeerEncryption(peer);
   const pathMtu = getPathMtu(peer);
   const sourceAddresses = getNatSourceAddresses(peer);
   return {
@@ -129,7 +129,7 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
   if (ports.length === 0) return [];
   const tasks = [...view.tasksOfService(service.id)].filter(isBackend);
   // Computed once, because a service can have thousands of ports.
-  const options = { ...directIpv6(view, service, tasks), ...getPublishOptions(service) };
+  const options = { ...getDirectIpv6(view, service, tasks), ...getPublishOptions(service) };
   const backends = tasks.flatMap((task) => toBackends(view, task, 0)).sort(byAddress);
   return ports.map((port) => ({
     kind: "port",

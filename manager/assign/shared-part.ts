@@ -10,7 +10,7 @@ export interface SharedItem {
 const encoder = new TextEncoder();
 
 /** The length of the change history. A node that is further behind needs a full resync. */
-const changesMax = 10_000;
+const maxTrackedChanges = 10_000;
 
 /**
  * A set of assignments that many nodes share. It keeps a change history, so that each node can be sent only a delta.
@@ -18,7 +18,7 @@ const changesMax = 10_000;
 export class SharedPart {
   readonly #items = new Map<string, SharedItem>();
   /** The most recently written keys. Each write increments the version. */
-  #changed: string[] = [];
+  #changedKeys: string[] = [];
   #version = 0;
 
   get version(): number {
@@ -48,12 +48,15 @@ export class SharedPart {
   /** Returns the keys written or deleted since the given version, or undefined if the version is too old. */
   changedSince(version: number): ReadonlySet<string> | undefined {
     const count = this.#version - version;
-    return count > this.#changed.length ? undefined : new Set(this.#changed.slice(this.#changed.length - count));
+    return count > this.#changedKeys.length
+      ? undefined
+      : new Set(this.#changedKeys.slice(this.#changedKeys.length - count));
   }
 
   #recordChange(key: string): void {
     this.#version += 1;
-    this.#changed.push(key);
-    if (this.#changed.length > 2 * changesMax) this.#changed = this.#changed.slice(-changesMax);
+    this.#changedKeys.push(key);
+    if (this.#changedKeys.length > 2 * maxTrackedChanges)
+      this.#changedKeys = this.#changedKeys.slice(-maxTrackedChanges);
   }
 }

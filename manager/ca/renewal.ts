@@ -4,10 +4,10 @@ import type { Instant } from "../../base/clock.ts";
 export const dayMs = 24 * 3_600_000;
 /** Certificates are backdated by an hour, for nodes whose clock is behind. */
 const backdateMs = 3_600_000;
-const rootValidMs = 20 * 365 * dayMs;
-const nodeValidMs = 90 * dayMs;
-const firstRetryMs = 5_000;
-const lastRetryMs = 3_600_000;
+const rootValidityMs = 20 * 365 * dayMs;
+const nodeValidityMs = 90 * dayMs;
+const firstRetryDelayMs = 5_000;
+const maxRetryDelayMs = 3_600_000;
 
 export interface Validity {
   readonly notBefore: Instant;
@@ -24,12 +24,12 @@ export function getRenewalTime({ notBefore, notAfter }: Validity, fraction: numb
 
 /** Returns the backoff delay after a failed renewal. `failures` is 0 after the first failure. */
 export function renewalRetryMs(failures: number): number {
-  return backoffDelay({ first: firstRetryMs, max: lastRetryMs }, failures);
+  return backoffDelay({ first: firstRetryDelayMs, max: maxRetryDelayMs }, failures);
 }
 
 /** The validity of a node's certificate that is signed now. `expiryNanos` is the cluster's setting; 0 means the default. */
 export function getNodeValidity(now: Instant, expiryNanos: number): Validity {
-  const lengthMs = expiryNanos > 0 ? expiryNanos / 1_000_000 : nodeValidMs;
+  const lengthMs = expiryNanos > 0 ? expiryNanos / 1_000_000 : nodeValidityMs;
   return { notBefore: now - backdateMs, notAfter: now + lengthMs };
 }
 
@@ -45,5 +45,5 @@ export function getSigningTime(notBefore: Instant): Instant {
 
 /** The validity of a root certificate that is created now. */
 export function getRootValidity(now: Instant): Validity {
-  return { notBefore: now - backdateMs, notAfter: now + rootValidMs };
+  return { notBefore: now - backdateMs, notAfter: now + rootValidityMs };
 }

@@ -43,13 +43,13 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   const task = draft.task(report.taskId);
   if (task === undefined || task.nodeId !== nodeId) return;
   const { away, ...present } = task; // A report about the task means that its node is back, so `away` is cleared.
-  if (isForward(task, report)) {
+  if (isForwardTransition(task, report)) {
     const status = withPullStatus(withReportedNames(buildStatus(task, report, now), report), report);
     // A task that exited while its node was down keeps `away`, because the node was at fault rather than the task.
     draft.put("task", isTerminal({ status }) ? { ...task, status } : { ...present, status });
   } else if (report.state === task.status.state) {
-    const named = withPullStatus(withReportedNames(task.status, report), report);
-    const status = hasNewError(task, report) ? { ...named, error: report.error } : named;
+    const statusWithNames = withPullStatus(withReportedNames(task.status, report), report);
+    const status = hasNewError(task, report) ? { ...statusWithNames, error: report.error } : statusWithNames;
     if (away !== undefined || status !== task.status) draft.put("task", { ...present, status });
   }
   observeStandalone(draft, task, report);
@@ -64,7 +64,7 @@ function hasNewError(task: Task, report: TaskReport): report is TaskReport & { r
  * Whether the report advances the task's state. Workers may report only the states from `accepted` to `rejected`. All
  * other states are set by managers.
  */
-function isForward(task: Task, { state }: TaskReport): boolean {
+function isForwardTransition(task: Task, { state }: TaskReport): boolean {
   if (compareStates(state, "accepted") < 0 || compareStates(state, "rejected") > 0) return false;
   return compareStates(state, task.status.state) > 0;
 }
@@ -77,7 +77,7 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
   const { state, message, error, containerId, pid, exitCode, hostPorts = [] } = report;
   const { error: _, ...kept } = task.status;
   // Accept at most one host port for each port in the task's spec, so that a node cannot inflate the stored task.
-  const bound = hostPorts.slice(0, task.ports.length);
+  const boundPorts = hostPorts.slice(0, task.ports.length);
   return {
     ...kept,
     state,
@@ -87,7 +87,7 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
     ...(containerId === undefined ? {} : { containerId }),
     ...(pid === undefined ? {} : { pid }),
     ...(exitCode === undefined ? {} : { exitCode }),
-    ...(bound.length === 0 ? {} : { hostPorts: bound }),
+    ...(boundPorts.length === 0 ? {} : { hostPorts: boundPorts }),
     ...(state === "running" ? { runningAt: now } : {}),
   };
 }

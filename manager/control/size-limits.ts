@@ -27,7 +27,7 @@ export function enforceSizeLimits(draft: Draft, command: Command): void {
     if (table === "service") enforceServiceLimits(draft, row, draft.before(table, id));
     if (table !== "network" && table !== "node" && table !== "cluster") continue;
     const [bytes, stored] = [jsonBytes(row.spec), jsonBytes(draft.before(table, id)?.spec)];
-    if (newlyExceeds(limits.specBytesMax, bytes, stored))
+    if (newlyExceedsLimit(limits.specBytesMax, bytes, stored))
       throw tooLargeError(
         `${table === "cluster" ? "swarm" : table} spec`,
         bytes,
@@ -80,10 +80,10 @@ const serviceLimits: readonly ServiceLimit[] = [
 ];
 
 function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service | undefined): void {
-  for (const { subject, bytesMax, fix, measure } of serviceLimits) {
+  for (const { subject, bytesMax: maxBytes, fix, measure } of serviceLimits) {
     const bytes = measure(spec, draft);
-    if (bytes > bytesMax && newlyExceeds(bytesMax, bytes, stored === undefined ? 0 : measure(stored.spec, draft)))
-      throw tooLargeError(subject, bytes, bytesMax, fix);
+    if (bytes > maxBytes && newlyExceedsLimit(maxBytes, bytes, stored === undefined ? 0 : measure(stored.spec, draft)))
+      throw tooLargeError(subject, bytes, maxBytes, fix);
   }
   requireDynamicPorts(draft, spec, stored);
 }
@@ -92,8 +92,8 @@ function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service |
  * Whether this change takes the object over the limit. If an older version stored an object that already exceeds the
  * limit, the object can still be changed, for example scaled down or drained.
  */
-function newlyExceeds(bytesMax: number, bytes: number, storedBytes: number): boolean {
-  return bytes > bytesMax && storedBytes <= bytesMax;
+function newlyExceedsLimit(maxBytes: number, bytes: number, storedBytes: number): boolean {
+  return bytes > maxBytes && storedBytes <= maxBytes;
 }
 
 /** A node writes one file for each reference, even if several references name the same secret or config. */
@@ -147,8 +147,8 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0);
 }
 
-function tooLargeError(subject: string, bytes: number, bytesMax: number, fix?: string): Error {
+function tooLargeError(subject: string, bytes: number, maxBytes: number, fix?: string): Error {
   return invalid(
-    `${subject} exceeds the limit of ${bytesMax} bytes (${bytes} bytes)${fix === undefined ? "" : `: ${fix}`}`,
+    `${subject} exceeds the limit of ${maxBytes} bytes (${bytes} bytes)${fix === undefined ? "" : `: ${fix}`}`,
   );
 }

@@ -18,7 +18,7 @@ import { isSame } from "../../model/service/spec-equality.ts";
 import { isDesiredAlive, type Task } from "../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import type { Draft } from "../store/draft.ts";
-import { createUserLookup, followsVolumes, isDetached, listCopies, tasksMounting } from "../volume/copies.ts";
+import { createUserLookup, findMountingTasks, followsVolumes, isDetached, listCopies } from "../volume/copies.ts";
 import { VolumeLocator } from "../volume/locator.ts";
 import { done, precondition, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
@@ -38,36 +38,36 @@ export function reportVolumes(
   const { storeId, isPartial = false } = summary;
   const report = { id: node.id, meta: draft.volumeReport(node.id)?.meta ?? newMeta(now), ...summary };
   if (!isSame(report, draft.volumeReport(node.id))) draft.put("volumeReport", report);
-  const reported = new Set(volumes.map(({ name }) => name));
+  const reportedNames = new Set(volumes.map(({ name }) => name));
   for (const copy of draft.find("volume", "node", node.id)) {
-    if (reported.has(copy.name) || copy.isChosen === true) continue;
+    if (reportedNames.has(copy.name) || copy.isChosen === true) continue;
     // An unreported volume may still have its data if the node now uses a different volume store, or if the list is
     // incomplete.
-    const isUnknown = isOfOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
+    const isUnknown = belongsToOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
     if (!isUnknown || !holdsData(copy)) draft.drop("volume", copy.id);
   }
   let capacity = 2 * maxVolumesPerNode - draft.find("volume", "node", node.id).length;
   for (const volume of volumes) {
     const before = draft.volume(volumeId(node.id, volume.name));
     if (before === undefined && --capacity < 0) continue;
-    const after = mergeReported(before, volume, { node, storeId, now });
+    const after = mergeReportedVolume(before, volume, { node, storeId, now });
     if (!isSame(after, before)) draft.put("volume", after);
   }
   return done;
 }
 
-function isOfOtherStore(copy: Volume, storeId: string): boolean {
+function belongsToOtherStore(copy: Volume, storeId: string): boolean {
   return copy.storeId !== undefined && copy.storeId !== storeId;
 }
 
-function mergeReported(
+function mergeReportedVolume(
   before: Volume | undefined,
   volume: ReportedVolume,
   { node, storeId, now }: { readonly node: Node; readonly storeId: string; readonly now: Instant },
 ): Volume {
   const place = { id: volumeId(node.id, volume.name), nodeId: node.id, hostname: getHostname(node), storeId };
   if (before === undefined) return { ...volume, ...place, meta: newMeta(now) };
-  if (!isOfOtherStore(before, storeId)) return { ...omit(before, ["stack"]), ...volume, ...place };
+  if (!belongsToOtherStore(before, storeId)) return { ...omit(before, ["stack"]), ...volume, ...place };
   // An empty volume in a new store does not replace the data in the previous store.
   const isEmpty = volume.content === "empty" || volume.content === "mounted";
   return isEmpty && holdsData(before) ? before : { ...omit(before, ["stack"]), ...volume, ...place };
@@ -80,8 +80,8 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
   const hostname = getHostname(node);
   const copies = requireCopies(draft, name, now);
   const nodeCopy = copies.find(({ nodeId }) => nodeId === node.id);
-  const present = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
-  if (!allowEmpty && (present === undefined || present.content === "empty")) {
+  const existingCopy = nodeCopy === undefined || isDetached(draft, nodeCopy) ? undefined : nodeCopy;
+  if (!allowEmpty && (existingCopy === undefined || existingCopy.content === "empty")) {
     const fix = "copy the data there first, or add --empty to start without it";
     throw precondition(`volume ${name} has no data on ${hostname}: ${fix}`);
   }
@@ -90,14 +90,18 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     const service = draft.service(task.serviceId);
     return service !== undefined && !satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node);
   };
-  const otherCopies = copies.filter((copy) => copy !== nodeCopy && !tasksMounting(draft, copy).some(isSeparate));
+  const otherCopies = copies.filter((copy) => copy !== nodeCopy && !findMountingTasks(draft, copy).some(isSeparate));
   const warnings = otherCopies.flatMap((copy) => abandonCopy(draft, copy, now));
   const storeId = draft.volumeReport(node.id)?.storeId;
   const created = { id: volumeId(node.id, name), meta: newMeta(now), name, nodeId: node.id, hostname };
-  const chosen: Volume = present ?? { ...created, content: "empty", ...(storeId !== undefined && { storeId }) };
-  const isAwaited = tasksMounting(draft, chosen).every(({ status }) => status.state !== "running");
-  draft.put("volume", { ...omit(chosen, ["isStale"]), ...(isAwaited && { isChosen: true }) });
-  return { id: chosen.id, warnings };
+  const chosenCopy: Volume = existingCopy ?? {
+    ...created,
+    content: "empty",
+    ...(storeId !== undefined && { storeId }),
+  };
+  const isAwaited = findMountingTasks(draft, chosenCopy).every(({ status }) => status.state !== "running");
+  draft.put("volume", { ...omit(chosenCopy, ["isStale"]), ...(isAwaited && { isChosen: true }) });
+  return { id: chosenCopy.id, warnings };
 }
 
 /** Abandons the copy of a volume on one node, so that no task waits for it. */
@@ -121,7 +125,7 @@ function requireCopies(draft: Draft, name: string, now: Instant): readonly Volum
 /** Abandons a volume copy, without deleting anything on the node. Returns a warning if the copy has data. */
 function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[] {
   const { name, hostname } = copy;
-  for (const task of tasksMounting(draft, copy).filter(isDesiredAlive)) {
+  for (const task of findMountingTasks(draft, copy).filter(isDesiredAlive)) {
     const service = draft.service(task.serviceId);
     if (service === undefined || !followsVolumes(service)) continue;
     if (draft.node(copy.nodeId)?.status.state !== "down" && !isDetached(draft, copy)) {
@@ -153,12 +157,12 @@ export function rejectRemovalWithData(
   const node = draft.node(id);
   if (force || node?.status.state !== "down" || node.spec.Role === "manager") return;
   const findUsers = createUserLookup(draft);
-  const needed = listCopies(draft, now).filter(
+  const neededCopies = listCopies(draft, now).filter(
     (copy) => copy.nodeId === id && holdsData(copy) && findUsers(copy).some(followsVolumes),
   );
-  if (needed.length === 0) return;
-  const names = needed.slice(0, 10).map(({ name }) => name);
-  const cause = `it has the data of volume ${names.join(", ")}${needed.length > names.length ? " and more" : ""}`;
+  if (neededCopies.length === 0) return;
+  const names = neededCopies.slice(0, 10).map(({ name }) => name);
+  const cause = `it has the data of volume ${names.join(", ")}${neededCopies.length > names.length ? " and more" : ""}`;
   const fix = `with --force, tasks that need the data wait until the host joins again or "skein volume forget" abandons the data`;
   throw precondition(`node ${getHostname(node) || id} can't be removed without --force: ${cause}; ${fix}`);
 }

@@ -64,7 +64,7 @@ export interface ManagerOptions {
  * The minimum time that a request waits for a leader, even if there has been none for a long time. An election takes a
  * second or two and may have just started.
  */
-const leaderTimeoutMsMin = 5_000;
+const minLeaderTimeoutMs = 5_000;
 const transferTimeoutMs = 2_000;
 
 /**
@@ -93,7 +93,7 @@ export class Manager {
     const current: { manager?: Manager } = {};
     const { clusterId, clock } = options;
     const hasCompleteState = (): boolean => current.manager?.presumedLeader() !== undefined;
-    const serverFor = (kind: CallerKind): grpc.Server => {
+    const createServerForCaller = (kind: CallerKind): grpc.Server => {
       const server = new grpc.Server({
         ...channelOptions,
         interceptors: [createAccessInterceptor({ clusterId, view: () => store.state, hasCompleteState, clock })],
@@ -117,7 +117,7 @@ export class Manager {
       random,
       credentials: () => trust.credentials,
     });
-    const listener = await ManagerListener.open(options.listenAddress, trust, serverFor, (socket) =>
+    const listener = await ManagerListener.open(options.listenAddress, trust, createServerForCaller, (socket) =>
       relays.handle(socket),
     );
     try {
@@ -380,7 +380,7 @@ export class Manager {
   #remainingTimeoutMs(): number {
     const since = Math.max(this.#leaderlessSince ?? Number.POSITIVE_INFINITY, this.#startedAt);
     const now = this.#options.clock.monotonic();
-    return Math.max(leaderTimeoutMsMin, Math.floor(leaderTimeoutMs - Math.max(0, now - since)));
+    return Math.max(minLeaderTimeoutMs, Math.floor(leaderTimeoutMs - Math.max(0, now - since)));
   }
 
   #noLeaderError(signal: AbortSignal): unknown {

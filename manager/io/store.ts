@@ -19,11 +19,11 @@ export class Store implements StateMachine {
   #state: State = createState();
   #latestEvents: readonly SwarmEvent[] = [];
   readonly #listeners = new Set<CommitListener>();
-  readonly #waiting: ((outcome: ProposalOutcome) => void)[] = [];
-  #proposed: Proposal | undefined;
+  readonly #outcomeWaiters: ((outcome: ProposalOutcome) => void)[] = [];
+  #pendingProposal: Proposal | undefined;
   #lastOutcome: ProposalOutcome = "unknown";
   /** The rows of the snapshot that Raft is writing. Raft takes one snapshot at a time. */
-  #unverified: CapturedSnapshot | undefined;
+  #unverifiedSnapshot: CapturedSnapshot | undefined;
 
   #snapshotBytes = 0;
 
@@ -58,7 +58,7 @@ export class Store implements StateMachine {
     // If a proposal from an earlier term is still pending, it was lost, because a re-elected leader has already applied
     // all earlier entries.
     this.#settle("lost");
-    this.#proposed = entry;
+    this.#pendingProposal = entry;
   }
 
   /**
@@ -66,8 +66,8 @@ export class Store implements StateMachine {
    * proposal, or another leader's entry that replaced it.
    */
   proposalOutcome(): Promise<ProposalOutcome> {
-    if (this.#proposed === undefined) return Promise.resolve(this.#lastOutcome);
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    if (this.#pendingProposal === undefined) return Promise.resolve(this.#lastOutcome);
+    return new Promise((resolve) => this.#outcomeWaiters.push(resolve));
   }
 
   /** Call when no further entries will be applied. */
@@ -77,40 +77,40 @@ export class Store implements StateMachine {
 
   apply(entries: readonly AppliedEntry[]): void {
     for (const { index, data } of entries) {
-      const own = this.#proposed;
-      const isOwn = own !== undefined && Buffer.compare(own.bytes, data) === 0;
-      const { nowMs, changes } = isOwn ? own : decodeEntry(data);
+      const proposal = this.#pendingProposal;
+      const isOwnProposal = proposal !== undefined && Buffer.compare(proposal.bytes, data) === 0;
+      const { nowMs, changes } = isOwnProposal ? proposal : decodeEntry(data);
       this.#notify(apply(this.#state, { index, nowMs, changes }));
-      this.#settle(isOwn ? "committed" : "lost");
+      this.#settle(isOwnProposal ? "committed" : "lost");
     }
   }
 
   async *snapshot(): AsyncGenerator<Uint8Array> {
     // Rows are immutable, so the captured references remain a consistent snapshot however long the reader takes.
-    this.#unverified = captureSnapshot(this.#state);
-    yield* this.#unverified;
+    this.#unverifiedSnapshot = captureSnapshot(this.#state);
+    yield* this.#unverifiedSnapshot;
   }
 
   async verifySnapshot(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const verifier = assertPresent(this.#unverified, "the snapshot to verify").verifier();
-    this.#unverified = undefined;
+    const verifier = assertPresent(this.#unverifiedSnapshot, "the snapshot to verify").verifier();
+    this.#unverifiedSnapshot = undefined;
     this.#snapshotBytes = await pushAll(chunks, verifier);
     verifier.finish();
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, index: number): Promise<void> {
-    const restoring = restoreSnapshot();
-    this.#snapshotBytes = await pushAll(chunks, restoring);
-    this.#state = restoring.finish(index);
+    const restoreSink = restoreSnapshot();
+    this.#snapshotBytes = await pushAll(chunks, restoreSink);
+    this.#state = restoreSink.finish(index);
     this.#settle("unknown"); // The outcome is unknown because the snapshot may or may not contain the proposed entry.
     this.#notify([]);
   }
 
   #settle(outcome: ProposalOutcome): void {
-    if (this.#proposed === undefined) return;
-    this.#proposed = undefined;
+    if (this.#pendingProposal === undefined) return;
+    this.#pendingProposal = undefined;
     this.#lastOutcome = outcome;
-    for (const resolve of this.#waiting.splice(0)) resolve(outcome);
+    for (const resolve of this.#outcomeWaiters.splice(0)) resolve(outcome);
   }
 
   #notify(changes: readonly CommittedChange[]): void {

@@ -22,7 +22,7 @@ import { SlotVolumeLocator } from "./place/volume-affinity.ts";
 import { type Action, isLaterState, type StartAction } from "./reconcile/action.ts";
 import { isFenced } from "./reconcile/down-node.ts";
 import { getTaskSpec } from "./reconcile/outdated.ts";
-import { getPresumedStopTime, isStopping, waitsForAll } from "./reconcile/stopping.ts";
+import { getPresumedStopTime, isStopping, waitsForAllTasks } from "./reconcile/stopping.ts";
 
 /**
  * Writes a reconciler's actions to `draft`, the uncommitted changes of this planning cycle. Returns false if the
@@ -152,7 +152,7 @@ function findStoppingPredecessor(
   { now, places }: ActionContext,
 ): TaskId | undefined {
   // A task created as `ready` needs no check here, because `promote` checks it before it starts.
-  if (desired === "ready" || isFenced(service) || !waitsForAll(service)) return undefined;
+  if (desired === "ready" || isFenced(service) || !waitsForAllTasks(service)) return undefined;
   const { kind } = getMode(service.spec.Mode);
   const isByNode = kind === "global" || kind === "global-job";
   const context = { service, view: draft };

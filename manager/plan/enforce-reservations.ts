@@ -4,7 +4,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import { isAssigned, isLive, isRunning, isSuccessor, type Task } from "../../model/task/task.ts";
-import { countGeneric } from "../../scheduler/generic-resources.ts";
+import { countGenericResources } from "../../scheduler/generic-resources.ts";
 import { type Amounts, type Demand, getDemand, getExcessDemand } from "../../scheduler/load.ts";
 import type { Draft } from "../store/draft.ts";
 import { withDesiredState } from "./apply-actions.ts";
@@ -21,15 +21,18 @@ export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanCon
     return never;
   const host = cycle.clusterIndex.fleet.get(nodeId);
   // The node's load also includes tasks that are stopping. If even that load fits, the live tasks certainly fit.
-  const isEnough = host !== undefined && new NodeCapacity(node.description).fits(host.load);
-  if (isEnough && !cycle.clusterIndex.overcommitted.has(nodeId)) return never;
-  const live = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));
+  const hasEnoughCapacity = host !== undefined && new NodeCapacity(node.description).fits(host.load);
+  if (hasEnoughCapacity && !cycle.clusterIndex.overcommitted.has(nodeId)) return never;
+  const liveTasks = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));
   const capacity = new NodeCapacity(node.description);
-  const kept = new Map<TaskId, Demand>();
-  for (const task of isEnough ? live.filter(({ crowded: isCrowded }) => isCrowded) : live.toSorted(byAge)) {
+  const keptDemands = new Map<TaskId, Demand>();
+  for (const task of hasEnoughCapacity
+    ? liveTasks.filter(({ crowded: isCrowded }) => isCrowded)
+    : liveTasks.toSorted(byAge)) {
     // A running task stays `crowded` until all tasks fit on the node.
-    const isKept = isEnough || (task.crowded === true && isRunning(task)) || tryReserve(task, capacity, kept);
-    const next = isEnough ? clearOvercommitted(task) : isKept ? task : crowded(draft, task, cycle.now);
+    const isKept =
+      hasEnoughCapacity || (task.crowded === true && isRunning(task)) || tryReserve(task, capacity, keptDemands);
+    const next = hasEnoughCapacity ? clearOvercommitted(task) : isKept ? task : crowded(draft, task, cycle.now);
     if (next === task) continue;
     if (!cycle.budget.spend(task)) return cycle.now;
     draft.put("task", next);
@@ -42,14 +45,14 @@ function clearOvercommitted(task: Task): Task {
   return rest;
 }
 
-function tryReserve(task: Task, capacity: NodeCapacity, kept: Map<TaskId, Demand>): boolean {
+function tryReserve(task: Task, capacity: NodeCapacity, keptDemands: Map<TaskId, Demand>): boolean {
   const demand = getDemand(task.spec, []);
   // A successor on the same node inherits its predecessor's reservation.
-  const before = isSuccessor(task) ? kept.get(task.startAfterTask) : undefined;
-  const more = before === undefined ? demand : getExcessDemand(demand, before);
-  if (!capacity.fits(more)) return false;
-  capacity.take(more);
-  kept.set(task.id, demand);
+  const before = isSuccessor(task) ? keptDemands.get(task.startAfterTask) : undefined;
+  const extraDemand = before === undefined ? demand : getExcessDemand(demand, before);
+  if (!capacity.fits(extraDemand)) return false;
+  capacity.take(extraDemand);
+  keptDemands.set(task.id, demand);
   return true;
 }
 
@@ -71,7 +74,7 @@ class NodeCapacity {
   constructor({ nanoCpus, memoryBytes, genericResources = [] }: NodeDescription) {
     this.#nanoCpus = nanoCpus;
     this.#memoryBytes = memoryBytes;
-    this.#generic = new Map(countGeneric(genericResources));
+    this.#generic = new Map(countGenericResources(genericResources));
   }
 
   fits({ nanoCpus, memoryBytes, generic }: Amounts): boolean {

@@ -16,7 +16,7 @@ import { plan } from "./plan.ts";
 import { Quarantine } from "./quarantine/quarantine.ts";
 
 /** The maximum number of simulated planning cycles. Each cycle processes thousands of tasks. */
-const cyclesMax = 20;
+const maxCycles = 20;
 
 /**
  * Predicts where a node's tasks would be rescheduled if it failed or were drained, by planning on a throwaway draft.
@@ -72,23 +72,23 @@ function planWithoutNode(view: IndexedView, node: Node, now: Instant): Draft {
   for (;;) {
     const draft = createDraft(view);
     draft.put("node", node);
-    const masked = quarantine.mask(draft);
+    const maskedDraft = quarantine.mask(draft);
     try {
-      planUntilConverged(masked, now);
+      planUntilConverged(maskedDraft, now);
       return draft;
     } catch (error) {
-      if (quarantine.add(findFaultyRows(error, masked).faultyRows, view, now) === undefined) throw error;
+      if (quarantine.add(findFaultyRows(error, maskedDraft).faultyRows, view, now) === undefined) throw error;
     }
   }
 }
 
 function planUntilConverged(draft: Draft, now: Instant): void {
-  let minted = 0;
+  let nextIdNumber = 0;
   const mint = <Kind extends string>(): Id<Kind> => {
-    minted += 1;
-    return asId(`outage${minted}`);
+    nextIdNumber += 1;
+    return asId(`outage${nextIdNumber}`);
   };
-  for (let cycle = 0; cycle < cyclesMax; cycle += 1) {
+  for (let cycle = 0; cycle < maxCycles; cycle += 1) {
     if (plan(draft, { now, mint, dirty: "everything" }).wakeAt > now) return;
   }
 }

@@ -17,7 +17,7 @@ import type { PlanContext } from "./index/plan-context.ts";
 import { getSlot, type SlotKey } from "./index/slot-index.ts";
 import { allocateEndpoint } from "./place/allocate.ts";
 import { placeWaiting } from "./place/place.ts";
-import { relocateWaiting } from "./place/volume-affinity.ts";
+import { relocateWaitingTasks } from "./place/volume-affinity.ts";
 import { orphanTasks, reapNetworks, reapService } from "./reap.ts";
 import { type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
 import { reconcileAttachment } from "./reconcile/attachment.ts";
@@ -114,9 +114,9 @@ function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
  * The maximum number of reconciliation passes per service in one planning cycle. A pass may leave work for the next
  * pass, such as a rollback or starting a prepared task. A few passes cover all known cases.
  */
-const passesMax = 6;
+const maxPasses = 6;
 /** A service that fails to converge for more consecutive cycles than this indicates a bug. */
-const unconvergedCyclesMax = 20;
+const maxUnconvergedCycles = 20;
 
 /** The result of reconciling one service in this cycle. */
 interface ServiceResult {
@@ -137,13 +137,13 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
   // Check before reading any rows. Otherwise a cycle with an exhausted budget would still read every service that it
   // defers.
   if (!cycle.budget.mayVisit()) return { ...unfinishedResult, isSeen: false };
-  for (let pass = 0; pass < passesMax; pass += 1) {
+  for (let pass = 0; pass < maxPasses; pass += 1) {
     const row = draft.service(id);
     if (row === undefined) return { wakeAt: never, isSeen: true, rest: [] };
     const service = row.removedAt === undefined ? allocateEndpoint(draft, row) : row;
     const dirty = getDirtySlots(draft, cycle.clusterIndex, service);
     if (pass === 0) cycle.budget.visited(dirty.tasks.length);
-    const relocated = relocateWaiting(draft, service, dirty.tasks, cycle);
+    const relocated = relocateWaitingTasks(draft, service, dirty.tasks, cycle);
     if (relocated === undefined) return unfinishedResult;
     if (relocated > 0) continue;
     const disruptionBudget = createDisruptionBudget(service, () => cycle.clusterIndex.serviceLoad(draft, id).available);
@@ -159,7 +159,7 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
   }
   addToCount(cycle.clusterIndex.unconvergedCycles, id, 1);
   assert(
-    (cycle.clusterIndex.unconvergedCycles.get(id) ?? 0) <= unconvergedCyclesMax,
+    (cycle.clusterIndex.unconvergedCycles.get(id) ?? 0) <= maxUnconvergedCycles,
     "reconciling a service converges",
   );
   return unfinishedResult;
@@ -239,7 +239,7 @@ function getScope(
   clusterIndex: ClusterIndex,
 ): Scope {
   const changes = draft.changes();
-  if (dirty === "everything" || changes.some((change) => affectsAllServices(draft, change))) return fullScope(draft);
+  if (dirty === "everything" || changes.some((change) => affectsAllServices(draft, change))) return getFullScope(draft);
   const services = new Set<ServiceId>(dirty.services);
   const nodes = new Set<NodeId>(dirty.nodes);
   for (const id of due.service) services.add(asId(id));
@@ -273,7 +273,7 @@ function affectsAllServices(draft: Draft, change: Change): boolean {
   return JSON.stringify(change.row?.spec) !== JSON.stringify(before?.spec);
 }
 
-function fullScope(draft: Draft): Scope {
+function getFullScope(draft: Draft): Scope {
   return {
     services: [...draft.services()].map(({ id }) => id).sort(),
     nodes: [...draft.nodes()].map(({ id }) => id).sort(),

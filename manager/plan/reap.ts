@@ -20,13 +20,13 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
   const ended = tasks.filter((task) => task.desiredState === "remove" && canBeDeleted(draft, task));
   const due = [...ended, ...findExcessHistory(draft, service, tasks)];
-  const gone = due.slice(0, limits.taskDeletionsPerCycleMax);
-  const homes = getHomesToSave(gone, { view: draft, service, tasks });
+  const deletedTasks = due.slice(0, limits.taskDeletionsPerCycleMax);
+  const homes = getHomesToSave(deletedTasks, { view: draft, service, tasks });
   if (homes !== undefined && !cycle.budget.spendService(service)) return false;
-  for (const task of gone) draft.drop("task", task.id);
+  for (const task of deletedTasks) draft.drop("task", task.id);
   if (homes !== undefined) draft.put("service", { ...service, homes });
   if (service.removedAt !== undefined && !draft.has("task", "service", service.id)) draft.drop("service", service.id);
-  return gone.length === due.length;
+  return deletedTasks.length === due.length;
 }
 
 /**
@@ -84,8 +84,8 @@ export function orphanTasks(
 }
 
 function canBeDeleted(draft: Draft, task: Task): boolean {
-  const unplaced = !isAssigned(task);
-  return unplaced || isTerminal(task) || task.nodeId === undefined || draft.node(task.nodeId) === undefined;
+  const isUnplaced = !isAssigned(task);
+  return isUnplaced || isTerminal(task) || task.nodeId === undefined || draft.node(task.nodeId) === undefined;
 }
 
 function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[]): readonly Task[] {
@@ -93,17 +93,17 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   const attempts = service.spec.TaskTemplate.RestartPolicy?.MaxAttempts ?? 0;
   const limit = attempts > 0 ? attempts + 1 : retention;
   if (limit < 0) return [];
-  const dead = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
-  if (dead.length <= limit) return [];
+  const stoppedTasks = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
+  if (stoppedTasks.length <= limit) return [];
   const getTaskSlot = (task: Task) => getSlotKey(service, task);
-  const filled = new Set(tasks.filter(isDesiredAlive).map(getTaskSlot));
-  return [...Map.groupBy(dead, getTaskSlot)].flatMap(([slot, history]) => {
-    const spare = history.sort(byAge).slice(0, Math.max(0, history.length - limit));
+  const filledSlots = new Set(tasks.filter(isDesiredAlive).map(getTaskSlot));
+  return [...Map.groupBy(stoppedTasks, getTaskSlot)].flatMap(([slot, history]) => {
+    const excessTasks = history.sort(byAge).slice(0, Math.max(0, history.length - limit));
     const required = findRequiredTask(service, history);
     // If the slot has no task that should be running, keep its last terminated task as evidence that the slot has
     // already run.
-    const last = filled.has(slot) ? undefined : history.at(-1);
-    return spare.filter((task) => task !== required && task !== last);
+    const last = filledSlots.has(slot) ? undefined : history.at(-1);
+    return excessTasks.filter((task) => task !== required && task !== last);
   });
 }
 

@@ -10,15 +10,15 @@ import type { Service } from "../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import {
-  assumeCopies,
-  assumeUnreportedCopies,
   createUserLookup,
+  findMountingTasks,
   followsVolumes,
   getTemplateNode,
   getVolumeNames,
   getVolumeStoreBinding,
+  inferCopies,
+  inferUnreportedCopies,
   isDetached,
-  tasksMounting,
 } from "../volume/copies.ts";
 import type { PlanErrors } from "./fault/plan-errors.ts";
 
@@ -29,7 +29,7 @@ import type { PlanErrors } from "./fault/plan-errors.ts";
 export function trackVolumes(draft: Draft, now: Instant, errors: PlanErrors): void {
   for (const change of draft.changes()) {
     try {
-      trackChange(draft, change, now);
+      updateCopiesForChange(draft, change, now);
     } catch (error) {
       if (change.table === "task") errors.add("service", change.row?.serviceId ?? "", error);
       else if (change.table === "service") errors.add("service", change.id, error);
@@ -38,23 +38,23 @@ export function trackVolumes(draft: Draft, now: Instant, errors: PlanErrors): vo
   }
 }
 
-function trackChange(draft: Draft, change: Change, now: Instant): void {
-  if (change.table === "task" && change.row !== undefined) trackTask(draft, change.row, now);
+function updateCopiesForChange(draft: Draft, change: Change, now: Instant): void {
+  if (change.table === "task" && change.row !== undefined) updateCopiesForTask(draft, change.row, now);
   else if (change.table === "service" && change.row?.removedAt !== undefined)
     storeInferredCopies(draft, [change.row], now);
   else if (change.table === "volume" && change.row !== undefined) trackCopy(draft, change.row, now);
-  else if (change.table === "volumeReport") trackReport(draft, asId(change.id), now);
-  else if (change.table === "node") trackNode(draft, asId(change.id), now);
+  else if (change.table === "volumeReport") updateCopiesForReport(draft, asId(change.id), now);
+  else if (change.table === "node") updateCopiesForNode(draft, asId(change.id), now);
 }
 
 /** A running task has created its volumes, so record them now in case the node fails before it reports them. */
-function trackTask(draft: Draft, task: Task, now: Instant): void {
+function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
   if (task.status.runningAt === undefined || !hasNodeVolumes(task.spec)) return;
   if (draft.before("task", task.id)?.status.runningAt !== undefined) return;
   const service = draft.service(task.serviceId);
   const node = task.nodeId === undefined ? undefined : draft.node(task.nodeId);
   if (service === undefined || node === undefined || !followsVolumes(service)) return;
-  for (const copy of assumeCopies(draft, task, { node, now })) draft.put("volume", copy);
+  for (const copy of inferCopies(draft, task, { node, now })) draft.put("volume", copy);
   if (task.desiredState === "shutdown" || task.desiredState === "remove") return;
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
@@ -71,11 +71,11 @@ function trackTask(draft: Draft, task: Task, now: Instant): void {
 function storeInferredCopies(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
   const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
   for (const service of services) {
-    for (const copy of assumeUnreportedCopies(draft, service, { now, findNode })) draft.put("volume", copy);
+    for (const copy of inferUnreportedCopies(draft, service, { now, findNode })) draft.put("volume", copy);
   }
 }
 
-function trackNode(draft: Draft, id: NodeId, now: Instant): void {
+function updateCopiesForNode(draft: Draft, id: NodeId, now: Instant): void {
   const [before, node] = [draft.before("node", id), draft.node(id)];
   if (before === undefined) return;
   if (node === undefined && draft.volumeReport(id) === undefined)
@@ -85,10 +85,10 @@ function trackNode(draft: Draft, id: NodeId, now: Instant): void {
   if (node === undefined) dropUnneededCopies(draft, id);
 }
 
-function trackReport(draft: Draft, id: NodeId, now: Instant): void {
+function updateCopiesForReport(draft: Draft, id: NodeId, now: Instant): void {
   const node = draft.node(id);
   if (node === undefined) return;
-  bindTasks(draft, id);
+  bindTasksToVolumeStore(draft, id);
   // The same host may have been in the swarm before, under another node ID and with a version that did not report
   // volumes.
   for (const previous of [...draft.nodes()]) {
@@ -99,7 +99,7 @@ function trackReport(draft: Draft, id: NodeId, now: Instant): void {
 }
 
 function trackCopy(draft: Draft, copy: Volume, now: Instant): void {
-  // If the node's report row was also written in this cycle, `trackReport` handles all of its volumes together.
+  // If the node's report row was also written in this cycle, `updateCopiesForReport` handles all of its volumes together.
   if (draft.before("volume", copy.id) === undefined && !draft.touched("volumeReport", copy.nodeId)) {
     mergeRejoinedCopies(draft, copy, now);
   }
@@ -119,7 +119,7 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
       .find("volume", "host", `${hostname}/${name}`)
       .find((copy) => !hasLeft(copy) && copy.storeId !== undefined && isSameCopy(previous, copy));
     if (current === undefined) continue;
-    for (const task of tasksMounting(draft, previous)) {
+    for (const task of findMountingTasks(draft, previous)) {
       const message = "the node rejoined the swarm with a new ID";
       draft.put("task", { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } });
     }
@@ -127,13 +127,13 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
     draft.drop("volume", previous.id);
     draft.put("volume", {
       ...current,
-      formerNodeIds: [...new Set(formerNodeIds)].slice(0, formerNodeIdsMax),
+      formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxFormerNodeIds),
       ...(previous.isStale === true && { isStale: true }),
     });
   }
 }
 
-const formerNodeIdsMax = 8;
+const maxFormerNodeIds = 8;
 
 /**
  * Whether two rows with the same volume name and hostname describe the same copy. Without a store ID, the presence of
@@ -157,7 +157,7 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
 }
 
 /** Binds the tasks that were placed before the node's first report to the node's volume store. */
-function bindTasks(draft: Draft, nodeId: NodeId): void {
+function bindTasksToVolumeStore(draft: Draft, nodeId: NodeId): void {
   for (const task of draft.tasksOfNode(nodeId)) {
     if (!isAssigned(task) || !isLive(task) || task.volumeStoreId !== undefined) continue;
     const store = getVolumeStoreBinding(draft, task, nodeId);

@@ -51,7 +51,7 @@ export class Packer {
     const bytes = id.length + row.length + headerBytes + (part.position === undefined ? part.text.length : 0);
     if (this.#bytes + bytes > bytesMax && !this.isEmpty) return false;
     this.#bytes += bytes;
-    this.#changes.push({ table, id, row, shared: part.position ?? this.#share(part) });
+    this.#changes.push({ table, id, row, shared: part.position ?? this.#addSharedPart(part) });
     return true;
   }
 
@@ -61,15 +61,15 @@ export class Packer {
 
   /** Returns the task's shared fields, with their position if they are already in the entry. */
   #getPart({ spec, serviceLabels }: Task): Part {
-    const known = this.#parts.get(spec);
-    if (known?.position !== undefined && known.labels === serviceLabels) return known;
+    const cached = this.#parts.get(spec);
+    if (cached?.position !== undefined && cached.labels === serviceLabels) return cached;
     const text = JSON.stringify({ spec, serviceLabels } satisfies SharedTaskFields);
     const part: Part = { text, labels: serviceLabels, position: this.#positionsByText.get(text) };
     this.#parts.set(spec, part);
     return part;
   }
 
-  #share(part: Part): number {
+  #addSharedPart(part: Part): number {
     part.position = this.#shared.push(encoder.encode(part.text));
     this.#positionsByText.set(part.text, part.position);
     return part.position;
@@ -118,8 +118,8 @@ export function decodeShared(bytes: Uint8Array): SharedTaskFields {
 
 export function decodeChange({ table, id, row, shared }: WireChange, parts: readonly SharedTaskFields[]): Change {
   if (row === undefined || row === null || row.length === 0) return { table, id } as Change; // The cast is safe because Skein encoded these bytes.
-  const own = JSON.parse(decoder.decode(row)) as object; // The cast is safe because Skein encoded these bytes.
+  const ownFields = JSON.parse(decoder.decode(row)) as object; // The cast is safe because Skein encoded these bytes.
   const part = shared ? assertPresent(parts[shared - 1], "the shared part that a row refers to") : undefined;
   // The cast is safe because Skein encoded these bytes.
-  return { table, id, row: part === undefined ? own : Object.assign(own, part) } as Change;
+  return { table, id, row: part === undefined ? ownFields : Object.assign(ownFields, part) } as Change;
 }

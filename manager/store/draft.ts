@@ -48,8 +48,8 @@ export function createDraft(base: IndexedView): Draft {
 }
 
 /** Copies the changes of the nested draft `sub` into its parent `draft`. */
-export function mergeDraft(draft: Draft, sub: Draft): void {
-  for (const change of sub.changes()) {
+export function mergeDraft(draft: Draft, subDraft: Draft): void {
+  for (const change of subDraft.changes()) {
     if (change.row === undefined) draft.drop(change.table, change.id);
     else put(draft, change.table, change.row);
   }
@@ -99,7 +99,7 @@ class Overlay extends BaseView implements Draft {
     if (before === undefined) return;
     this.#changes = undefined;
     this.#written[table].drop(id);
-    if (this.base.get(table, id) !== undefined) this.#hide(table, id);
+    if (this.base.get(table, id) !== undefined) this.#markDropped(table, id);
     this.#listener?.({ table, id, before, after: undefined } as Write); // The signature guarantees that the row belongs to the table.
   }
 
@@ -111,18 +111,18 @@ class Overlay extends BaseView implements Draft {
     this.#listener = listener;
   }
 
-  #hide(table: TableName, id: string): void {
+  #markDropped(table: TableName, id: string): void {
     const dropped = this.#dropped.get(table);
     if (dropped === undefined) this.#dropped.set(table, new Set([id]));
     else dropped.add(id);
   }
 
   changes(): readonly Change[] {
-    this.#changes ??= this.#collect();
+    this.#changes ??= this.#collectChanges();
     return this.#changes;
   }
 
-  #collect(): readonly Change[] {
+  #collectChanges(): readonly Change[] {
     const changes: Change[] = [];
     for (const table of tableNames) {
       for (const id of this.#dropped.get(table) ?? []) changes.push({ table, id });
@@ -150,12 +150,12 @@ class Overlay extends BaseView implements Draft {
 
   override all<Name extends TableName>(table: Name): Iterable<Rows[Name]> {
     const found = this.base.all(table);
-    return this.#isUntouched(table) ? found : this.#merged(table, found, this.#written[table].all());
+    return this.#isUntouched(table) ? found : this.#mergeRows(table, found, this.#written[table].all());
   }
 
   override find<Name extends TableName>(table: Name, index: IndexName<Name>, key: string): readonly Rows[Name][] {
     const found = this.base.find(table, index, key);
-    return this.#isUntouched(table) ? found : this.#merged(table, found, this.#written[table].find(index, key));
+    return this.#isUntouched(table) ? found : this.#mergeRows(table, found, this.#written[table].find(index, key));
   }
 
   override has<Name extends TableName>(
@@ -177,7 +177,7 @@ class Overlay extends BaseView implements Draft {
     return this.#written[table].size === 0 && !this.#dropped.get(table)?.size;
   }
 
-  #merged<Name extends TableName>(table: Name, base: Iterable<Rows[Name]>, own: Iterable<Rows[Name]>): Rows[Name][] {
+  #mergeRows<Name extends TableName>(table: Name, base: Iterable<Rows[Name]>, own: Iterable<Rows[Name]>): Rows[Name][] {
     const written = this.#written[table];
     const dropped = this.#dropped.get(table);
     const rows: Rows[Name][] = [];

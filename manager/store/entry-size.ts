@@ -42,13 +42,13 @@ export class EntrySize {
   }
 }
 
-const measured = new WeakMap<object, number>();
+const sizeCache = new WeakMap<object, number>();
 
 /** Returns the JSON size of an immutable value in bytes. The result is cached per object. */
 export function jsonBytes(value: object | undefined): number {
   if (typeof value !== "object" || value === null) return 0;
-  const bytes = measured.get(value) ?? Buffer.byteLength(JSON.stringify(value));
-  measured.set(value, bytes);
+  const bytes = sizeCache.get(value) ?? Buffer.byteLength(JSON.stringify(value));
+  sizeCache.set(value, bytes);
   return bytes;
 }
 

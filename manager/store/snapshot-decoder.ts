@@ -17,11 +17,11 @@ const sharedTag = 0x1a;
 export class SnapshotDecoder {
   readonly #onRow: (change: Change) => void;
   /** The beginning of an incomplete field. The pieces are joined only once `#neededBytes` have arrived. */
-  #buffered: Uint8Array[] = [];
+  #bufferedChunks: Uint8Array[] = [];
   #bufferedBytes = 0;
   #neededBytes = 0;
   /** Changes that cannot be decoded before the shared parts of their message have arrived. */
-  #waiting: WireChange[] = [];
+  #pendingChanges: WireChange[] = [];
   #parts: SharedTaskFields[] = [];
 
   constructor(onRow: (change: Change) => void) {
@@ -30,17 +30,17 @@ export class SnapshotDecoder {
 
   /** The caller may reuse `piece` afterwards. Throws if the bytes are not a snapshot. */
   push(piece: Uint8Array): void {
-    this.#buffered.push(new Uint8Array(piece));
+    this.#bufferedChunks.push(new Uint8Array(piece));
     this.#bufferedBytes += piece.length;
     if (this.#bufferedBytes < this.#neededBytes) return;
-    const bytes = concatBytes(this.#buffered, this.#bufferedBytes);
+    const bytes = concatBytes(this.#bufferedChunks, this.#bufferedBytes);
     let at = 0;
     let field = readFieldHeader(bytes, at);
     for (; field !== undefined && field.end <= bytes.length; field = readFieldHeader(bytes, at)) {
       this.#decodeField(field.tag, bytes.subarray(field.start, field.end));
       at = field.end;
     }
-    this.#buffered = [bytes.subarray(at)];
+    this.#bufferedChunks = [bytes.subarray(at)];
     this.#bufferedBytes = bytes.length - at;
     this.#neededBytes = field === undefined ? 0 : field.end - at;
   }
@@ -58,13 +58,13 @@ export class SnapshotDecoder {
     }
     if (this.#parts.length > 0) this.#endMessage();
     const wire = v1.Change.decode(bytes);
-    if (wire.shared === 0 && this.#waiting.length === 0) this.#onRow(decodeChange(wire, []));
-    else this.#waiting.push(wire);
+    if (wire.shared === 0 && this.#pendingChanges.length === 0) this.#onRow(decodeChange(wire, []));
+    else this.#pendingChanges.push(wire);
   }
 
   #endMessage(): void {
-    for (const wire of this.#waiting) this.#onRow(decodeChange(wire, this.#parts));
-    this.#waiting = [];
+    for (const wire of this.#pendingChanges) this.#onRow(decodeChange(wire, this.#parts));
+    this.#pendingChanges = [];
     this.#parts = [];
   }
 }
@@ -82,16 +82,16 @@ function readFieldHeader(bytes: Uint8Array, at: number): Field | undefined {
   if (tag === undefined) return undefined;
   if (tag !== changeTag && tag !== sharedTag) throw new Error(`the snapshot contains the unknown field tag ${tag}`);
   let length = 0;
-  for (const [place, byte] of bytes.subarray(at + 1, at + 1 + lengthBytesMax).entries()) {
+  for (const [place, byte] of bytes.subarray(at + 1, at + 1 + maxVarintBytes).entries()) {
     length += (byte & 0x7f) * 2 ** (7 * place);
     if (byte < 0x80) return { tag, start: at + 2 + place, end: at + 2 + place + length };
   }
-  if (at + lengthBytesMax < bytes.length) throw new Error("the snapshot contains an invalid field length");
+  if (at + maxVarintBytes < bytes.length) throw new Error("the snapshot contains an invalid field length");
   return undefined;
 }
 
 /** A protobuf length is a varint of at most 32 bits. */
-const lengthBytesMax = 5;
+const maxVarintBytes = 5;
 
 function concatBytes(pieces: readonly Uint8Array[], length: number): Uint8Array {
   const bytes = new Uint8Array(length);

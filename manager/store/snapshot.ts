@@ -6,7 +6,7 @@ import type { IndexedView } from "./reads.ts";
 import { SnapshotDecoder } from "./snapshot-decoder.ts";
 import { restoreState, type State } from "./state.ts";
 
-const chunkBytesMax = 1_000_000;
+const maxChunkBytes = 1_000_000;
 
 /** Consumes the bytes of a snapshot in order. The chunks may be split at any point. */
 export interface SnapshotSink {
@@ -26,8 +26,8 @@ export interface CapturedSnapshot extends Iterable<Uint8Array> {
  * references is enough, and encoding can proceed while new entries are applied.
  */
 export function captureSnapshot(state: State): CapturedSnapshot {
-  const captured = state.tableNames.flatMap((table) => getChanges(state, table));
-  return { [Symbol.iterator]: () => chunks(captured), verifier: () => createVerifier(captured) };
+  const capturedRows = state.tableNames.flatMap((table) => getChanges(state, table));
+  return { [Symbol.iterator]: () => encodeChunks(capturedRows), verifier: () => createVerifier(capturedRows) };
 }
 
 /** Rebuilds the state from a snapshot. `index` is the Raft index at which the snapshot was taken. */
@@ -48,7 +48,7 @@ export function restoreSnapshot(): SnapshotSink & { finish(index: number): State
 }
 
 /** Compares row by row, so that the verification never holds a second copy of the state. */
-function createVerifier(captured: readonly Change[]): SnapshotSink & { finish(): void } {
+function createVerifier(capturedRows: readonly Change[]): SnapshotSink & { finish(): void } {
   let count = 0;
   const equalParts = new WeakMap<object, object>();
   const isSamePart = (decoded: object | undefined, original: object | undefined): boolean => {
@@ -66,7 +66,7 @@ function createVerifier(captured: readonly Change[]): SnapshotSink & { finish():
     return isSamePart(left.spec, right.spec) && isSamePart(left.serviceLabels, right.serviceLabels);
   };
   const decoder = new SnapshotDecoder((change) => {
-    if (!isSame(change, captured[count]))
+    if (!isSame(change, capturedRows[count]))
       throw new Error(`${change.table} ${change.id} differs from the cluster state`);
     count += 1;
   });
@@ -74,7 +74,8 @@ function createVerifier(captured: readonly Change[]): SnapshotSink & { finish():
     push: (bytes) => decoder.push(bytes),
     finish() {
       decoder.finish();
-      if (count < captured.length) throw new Error(`the snapshot contains ${count} of ${captured.length} objects`);
+      if (count < capturedRows.length)
+        throw new Error(`the snapshot contains ${count} of ${capturedRows.length} objects`);
     },
   };
 }
@@ -84,10 +85,10 @@ function getChanges(state: IndexedView, table: TableName): Change[] {
   return rows.map((row) => ({ table, id: row.id, row }) as Change); // The cast is safe because the row comes from this table.
 }
 
-function* chunks(captured: readonly Change[]): Generator<Uint8Array> {
+function* encodeChunks(capturedRows: readonly Change[]): Generator<Uint8Array> {
   let packer = new Packer();
-  for (const change of captured) {
-    if (packer.add(change, chunkBytesMax)) continue;
+  for (const change of capturedRows) {
+    if (packer.add(change, maxChunkBytes)) continue;
     yield packer.finish(0);
     packer = new Packer();
     packer.add(change);

@@ -18,7 +18,7 @@ export function isReleasable(draft: Draft, task: Task): boolean {
 }
 
 /** Returns the stopped containers whose addresses may be released, oldest first. */
-export function findReleasable(draft: Draft, tasks: Iterable<Task>): readonly Task[] {
+export function findReleasableTasks(draft: Draft, tasks: Iterable<Task>): readonly Task[] {
   return [...tasks]
     .filter((task) => isReleasable(draft, task))
     .sort((left, right) => left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1));
@@ -34,8 +34,10 @@ export function releaseContainer(draft: Draft, task: Task): void {
  * Frees one address on a full network by detaching the oldest stopped container, except for the task `spared`. Returns
  * false if there is no such container.
  */
-export function releaseAddress(draft: Draft, networkId: NetworkId, spared?: Task): boolean {
-  const oldest = findReleasable(draft, draft.find("task", "network", networkId)).find(({ id }) => id !== spared?.id);
+export function releaseAddress(draft: Draft, networkId: NetworkId, excludedTask?: Task): boolean {
+  const oldest = findReleasableTasks(draft, draft.find("task", "network", networkId)).find(
+    ({ id }) => id !== excludedTask?.id,
+  );
   if (oldest !== undefined) releaseContainer(draft, oldest);
   return oldest !== undefined;
 }

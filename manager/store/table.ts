@@ -33,7 +33,7 @@ export class Table<Row extends { readonly id: string }> {
 
   constructor(definitions: Readonly<Record<string, Keys<Row>>>, indexed: IndexingMode) {
     this.#definitions = definitions;
-    if (indexed === "always") for (const name of Object.keys(definitions)) this.#index(name);
+    if (indexed === "always") for (const name of Object.keys(definitions)) this.#getIndex(name);
   }
 
   get size(): number {
@@ -78,14 +78,14 @@ export class Table<Row extends { readonly id: string }> {
 
   /** Returns a copy of the rows under `key`, so the caller may write to the table while iterating. */
   find(name: string, key: string): Row[] {
-    const found = this.#index(name)?.found.get(key);
+    const found = this.#getIndex(name)?.found.get(key);
     if (found === undefined) return [];
     return found instanceof Set ? getRows(found) : [found.row];
   }
 
   /** Whether the index has a row under `key`, ignoring rows for which `isHidden` returns true. */
   has(name: string, key: string, isHidden?: (row: Row) => boolean): boolean {
-    const found = this.#index(name)?.found.get(key);
+    const found = this.#getIndex(name)?.found.get(key);
     if (found === undefined || isHidden === undefined) return found !== undefined;
     for (const { row } of found instanceof Set ? found : [found]) if (!isHidden(row)) return true;
     return false;
@@ -100,7 +100,7 @@ export class Table<Row extends { readonly id: string }> {
   }
 
   /** Returns the named index. It is built on first use and maintained from then on. */
-  #index(name: string): Index<Row> | undefined {
+  #getIndex(name: string): Index<Row> | undefined {
     for (const index of this.#indexes) if (index.name === name) return index;
     const keys = this.#definitions[name];
     if (keys === undefined) return undefined;
@@ -114,11 +114,11 @@ export class Table<Row extends { readonly id: string }> {
 }
 
 function toKeyList(keys: ReturnType<Keys<never>>): readonly string[] {
-  if (keys === undefined) return none;
+  if (keys === undefined) return noKeys;
   return typeof keys === "string" ? [keys] : keys;
 }
 
-const none: readonly string[] = [];
+const noKeys: readonly string[] = [];
 
 function getRows<Row>(cells: ReadonlySet<Cell<Row>>): Row[] {
   const rows: Row[] = [];

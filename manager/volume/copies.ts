@@ -56,7 +56,7 @@ function mountsCopy(view: View, task: Task, copy: Volume): boolean {
 }
 
 /** Returns the assigned, non-terminated tasks that mount this copy of a volume. */
-export function tasksMounting(view: View, copy: Volume): readonly Task[] {
+export function findMountingTasks(view: View, copy: Volume): readonly Task[] {
   const tasks = [...view.tasksOfNode(copy.nodeId)];
   return tasks.filter((task) => isAssigned(task) && !isTerminal(task) && mountsCopy(view, task, copy));
 }
@@ -68,8 +68,8 @@ export function tasksMounting(view: View, copy: Volume): readonly Task[] {
 export function createUserLookup(view: View): (copy: Volume) => readonly Service[] {
   const mounts = [...view.services()].flatMap((service) => {
     const { Mounts = [] } = service.spec.TaskTemplate.ContainerSpec;
-    const named = service.removedAt === undefined ? Mounts.filter(({ Type }) => Type === "volume") : [];
-    return named.map(({ Source = "" }) => ({ source: Source, service }));
+    const namedMounts = service.removedAt === undefined ? Mounts.filter(({ Type }) => Type === "volume") : [];
+    return namedMounts.map(({ Source = "" }) => ({ source: Source, service }));
   });
   const bySource = Map.groupBy(mounts, ({ source }) => source);
   return (copy) => {
@@ -107,7 +107,7 @@ export function isDetached(view: View, copy: Volume): boolean {
  * Returns new rows for this task's volumes on this node that have no row yet. Docker Engine must have created these
  * volumes for the task.
  */
-export function assumeCopies(
+export function inferCopies(
   view: View,
   task: TemplateTask & Pick<Task, "spec">,
   { node, now }: { readonly node: Node; readonly now: Instant },
@@ -133,7 +133,7 @@ export function assumeCopies(
  * It uses the service's tasks and `homes` (the node on which each slot last ran). `findNode` may also return a node
  * that is being removed.
  */
-export function assumeUnreportedCopies(
+export function inferUnreportedCopies(
   view: View,
   service: Service,
   { now, findNode }: { readonly now: Instant; readonly findNode: (id: NodeId) => Node | undefined },
@@ -147,7 +147,7 @@ export function assumeUnreportedCopies(
   }
   return [...homes].flatMap(([slot, nodeId]) => {
     const node = view.volumeReport(nodeId) === undefined ? findNode(nodeId) : undefined;
-    return node === undefined ? [] : assumeCopies(view, getNextTask(service, slot), { node, now });
+    return node === undefined ? [] : inferCopies(view, getNextTask(service, slot), { node, now });
   });
 }
 
@@ -164,15 +164,17 @@ export function getNextTask({ id, spec }: Service, slot: number): TemplateTask &
   };
 }
 
-/** Returns all copies: the stored rows plus the copies inferred by `assumeUnreportedCopies`. */
+/** Returns all copies: the stored rows plus the copies inferred by `inferUnreportedCopies`. */
 export function listCopies(view: View, now: Instant): readonly Volume[] {
   const findNode = (id: NodeId) => view.node(id);
-  const assumed = [...view.services()].flatMap((service) => assumeUnreportedCopies(view, service, { now, findNode }));
-  return [...view.volumes(), ...new Map(assumed.map((copy) => [copy.id, copy])).values()];
+  const inferredCopies = [...view.services()].flatMap((service) =>
+    inferUnreportedCopies(view, service, { now, findNode }),
+  );
+  return [...view.volumes(), ...new Map(inferredCopies.map((copy) => [copy.id, copy])).values()];
 }
 
 /** Returns the hint shown for a task that is waiting for volume data that may never become available. */
-export function abandonHint(names: readonly string[], hostname: string): string {
+export function formatAbandonHint(names: readonly string[], hostname: string): string {
   return `to abandon the data and start empty, run "skein volume forget ${names.join(" ")} --node ${hostname}"`;
 }
 

@@ -9,15 +9,15 @@ import type { TaskSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import {
-  abandonHint,
   expandVolumeName,
+  findMountingTasks,
   followsVolumes,
+  formatAbandonHint,
   getAvailability,
   getNextTask,
   getTemplateNode,
   getVolumeNames,
   isDetached,
-  tasksMounting,
 } from "./copies.ts";
 
 /** Where a slot's next task has to run because of its volumes. */
@@ -55,13 +55,13 @@ export class VolumeLocator {
   readonly #service: Service;
   readonly #spec: TaskSpec;
   readonly #slotCount: number;
-  readonly #mounted = new Map<string, MountedVolume>();
-  #unreported: readonly string[] | undefined;
+  readonly #mountedVolumes = new Map<string, MountedVolume>();
+  #unreportedHosts: readonly string[] | undefined;
   /**
    * Used when all replicas mount the same volume name, each on its own node. Lists the copies that no slot has claimed
    * yet, one per node, best first.
    */
-  #unclaimed: Volume[] | undefined;
+  #unclaimedCopies: Volume[] | undefined;
 
   constructor(view: View, service: Service, spec: TaskSpec) {
     this.#view = view;
@@ -74,15 +74,15 @@ export class VolumeLocator {
 
   /** Returns where the slot's next task must run. `lastNodeId` is the node on which the slot last ran. */
   locate(slot: number, lastNodeId: NodeId | undefined): VolumeLocation {
-    const volumes = getNodeVolumeSources(this.#spec).map((source) => this.#mountedVolume(source, slot));
+    const volumes = getNodeVolumeSources(this.#spec).map((source) => this.#getMountedVolume(source, slot));
     if (volumes.length === 0) return anywhere;
     const onLastNode = lastNodeId === undefined ? undefined : this.#locateOnLastNode(volumes, slot, lastNodeId);
     if (onLastNode !== undefined) return onLastNode;
     const unreported = this.#awaitReports();
     if (unreported !== undefined) return unreported;
     const exclusive = volumes.filter(({ isExclusive, withData }) => isExclusive && withData.length > 0);
-    if (exclusive.length > 0) return this.#locateExclusive(exclusive);
-    if (this.#slotCount <= 1) return this.#locateNew(volumes);
+    if (exclusive.length > 0) return this.#locateExclusiveVolumes(exclusive);
+    if (this.#slotCount <= 1) return this.#locateNewVolumes(volumes);
     return this.#claimCopy(volumes, slot);
   }
 
@@ -98,18 +98,18 @@ export class VolumeLocator {
       copy.nodeId === lastNodeId || copy.formerNodeIds?.includes(lastNodeId) === true;
     const found = volumes.flatMap(({ copies }) => copies.filter(isOnLastNode));
     if (found.length === 0)
-      return this.#mayHoldUnreported(lastNodeId, slot) ? { kind: "node", nodeId: lastNodeId } : undefined;
+      return this.#mayHoldUnreportedVolume(lastNodeId, slot) ? { kind: "node", nodeId: lastNodeId } : undefined;
     const isElsewhere = ({ isExclusive, copies, withData }: MountedVolume): boolean => {
       if (!isExclusive || withData.length === 0) return false;
       const copy = copies.find(isOnLastNode);
-      if (copy === undefined) return !this.#mayHoldUnreported(lastNodeId, slot);
+      if (copy === undefined) return !this.#mayHoldUnreportedVolume(lastNodeId, slot);
       return copy.content === "empty" && !holdsData(copy) && withData.some((other) => this.#isAllowed(other.nodeId));
     };
     return volumes.some(isElsewhere) ? undefined : this.#locateCopies(found);
   }
 
   /** Whether the node may have the slot's volumes even though it has not reported them. */
-  #mayHoldUnreported(nodeId: NodeId, slot: number): boolean {
+  #mayHoldUnreportedVolume(nodeId: NodeId, slot: number): boolean {
     const node = this.#view.node(nodeId);
     if (node === undefined) return false;
     const task = { ...getNextTask(this.#service, slot), spec: this.#spec };
@@ -124,18 +124,18 @@ export class VolumeLocator {
    * Waits for nodes that have not reported their volumes yet, because a node that has just joined may hold the data.
    */
   #awaitReports(): VolumeLocation | undefined {
-    this.#unreported ??= [...this.#view.nodes()]
+    this.#unreportedHosts ??= [...this.#view.nodes()]
       .filter((node) => {
         const storeId = getVolumeStoreId(node);
         if (storeId === undefined || node.status.state === "down" || node.spec.Availability === "drain") return false;
         return this.#view.volumeReport(node.id)?.storeId !== storeId;
       })
       .map((node) => getHostname(node) || node.id);
-    return this.#unreported.length === 0 ? undefined : waitForReports(this.#unreported);
+    return this.#unreportedHosts.length === 0 ? undefined : waitForReports(this.#unreportedHosts);
   }
 
   /** The task needs a node that has every one of these volumes. */
-  #locateExclusive(volumes: readonly MountedVolume[]): VolumeLocation {
+  #locateExclusiveVolumes(volumes: readonly MountedVolume[]): VolumeLocation {
     const copies = volumes.flatMap(({ withData }) => withData);
     const complete = [...Map.groupBy(copies, ({ nodeId }) => nodeId).values()].filter(
       (onNode) => onNode.length === volumes.length,
@@ -164,7 +164,7 @@ export class VolumeLocator {
    * Handles volumes that have no data yet. If a task of another service is about to create one of these volumes, this
    * task is placed on the same node.
    */
-  #locateNew(volumes: readonly MountedVolume[]): VolumeLocation {
+  #locateNewVolumes(volumes: readonly MountedVolume[]): VolumeLocation {
     const sources = volumes.map(({ source }) => source).filter((source) => !source.includes("{{"));
     const otherServices = sources
       .flatMap((source) => [...this.#view.servicesMounting(source)])
@@ -187,16 +187,16 @@ export class VolumeLocator {
   #claimCopy(volumes: readonly MountedVolume[], slot: number): VolumeLocation {
     const copies = volumes.flatMap(({ withData }) => withData);
     if (copies.length === 0) return anywhere;
-    this.#unclaimed ??= this.#findUnclaimed(copies, slot);
-    const claimed = this.#unclaimed.shift();
+    this.#unclaimedCopies ??= this.#findUnclaimedCopies(copies, slot);
+    const claimed = this.#unclaimedCopies.shift();
     if (claimed !== undefined) return this.#locateCopies(copies.filter(({ nodeId }) => nodeId === claimed.nodeId));
     const [first] = copies;
     if (first === undefined || copies.some(({ nodeId }) => this.#isAllowed(nodeId))) return anywhere;
     const reason = `volume ${first.name} has data only on nodes that the constraints exclude (${this.#formatHosts(copies)})`;
-    return { kind: "wait", reason: `${reason}; ${abandonHint([first.name], "NODE")}` };
+    return { kind: "wait", reason: `${reason}; ${formatAbandonHint([first.name], "NODE")}` };
   }
 
-  #findUnclaimed(copies: readonly Volume[], slot: number): Volume[] {
+  #findUnclaimedCopies(copies: readonly Volume[], slot: number): Volume[] {
     const isOtherSlot = (number: number): boolean => number !== slot && number <= this.#slotCount;
     const homes = Object.entries(this.#service.homes ?? {}).filter(([number]) => isOtherSlot(Number(number)));
     const tasks = [...this.#view.tasksOfService(this.#service.id)].filter((task) => task.slot !== slot);
@@ -230,7 +230,7 @@ export class VolumeLocator {
       getAvailability(this.#view, copy) === "removed"
         ? `is on ${hostname}, which was removed from the swarm; join that host again`
         : `was on ${hostname}, but that node now has a different host or Docker data directory; restore the volume`;
-    return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; or ${abandonHint(names, hostname)}` };
+    return { kind: "wait", reason: `volume ${names.join(", ")} ${cause}; or ${formatAbandonHint(names, hostname)}` };
   }
 
   /**
@@ -240,7 +240,7 @@ export class VolumeLocator {
   #awaitRemovedService(copies: readonly Volume[]): VolumeLocation | undefined {
     for (const copy of copies) {
       if (this.#view.node(copy.nodeId)?.status.state === "down") continue;
-      const task = tasksMounting(this.#view, copy).find(({ serviceId }) => {
+      const task = findMountingTasks(this.#view, copy).find(({ serviceId }) => {
         return serviceId !== this.#service.id && this.#view.service(serviceId)?.removedAt !== undefined;
       });
       if (task === undefined) continue;
@@ -250,23 +250,23 @@ export class VolumeLocator {
     return undefined;
   }
 
-  #mountedVolume(source: string, slot: number): MountedVolume {
+  #getMountedVolume(source: string, slot: number): MountedVolume {
     const getNameForSlot = (number: number) =>
       expandVolumeName(source, getNextTask(this.#service, number), getTemplateNode(placeholderNodeId, undefined));
     const isPerSlot = source.includes("{{") && getNameForSlot(slot) !== getNameForSlot(slot + 1);
-    const known = isPerSlot ? undefined : this.#mounted.get(source);
+    const known = isPerSlot ? undefined : this.#mountedVolumes.get(source);
     if (known !== undefined) return known;
     const copies = this.#getCopies(source, slot)
       .filter((copy) => copy.isStale !== true && !this.#isForeign(copy))
       .sort((left, right) => (left.id < right.id ? -1 : 1));
     const isExclusive = isPerSlot || this.#slotCount <= 1;
-    const mounted = { source, isExclusive, copies, withData: this.#selectWithData(copies, isExclusive) };
-    if (!isPerSlot) this.#mounted.set(source, mounted);
+    const mounted = { source, isExclusive, copies, withData: this.#selectCopiesWithData(copies, isExclusive) };
+    if (!isPerSlot) this.#mountedVolumes.set(source, mounted);
     return mounted;
   }
 
-  #selectWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
-    const possible = copies.filter(holdsData);
+  #selectCopiesWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
+    const copiesWithData = copies.filter(holdsData);
     // A mounted copy on a reachable node is treated as empty, because the node would have reported any files in the
     // copy. A global backup agent, for example, mounts such an empty copy on every node.
     const isUnwritten = (copy: Volume): boolean =>
@@ -274,9 +274,9 @@ export class VolumeLocator {
       copy.isChosen !== true &&
       copy.storeId !== undefined &&
       getAvailability(this.#view, copy) === "available";
-    const written = isExclusive ? possible.filter((copy) => !isUnwritten(copy)) : possible;
-    if (written.length > 0) return written;
-    return possible.length > 0 ? possible : copies.filter(({ content }) => content === "remote");
+    const writtenCopies = isExclusive ? copiesWithData.filter((copy) => !isUnwritten(copy)) : copiesWithData;
+    if (writtenCopies.length > 0) return writtenCopies;
+    return copiesWithData.length > 0 ? copiesWithData : copies.filter(({ content }) => content === "remote");
   }
 
   #getCopies(source: string, slot: number): Volume[] {
@@ -299,7 +299,7 @@ export class VolumeLocator {
   #isForeign(copy: Volume): boolean {
     const stack = this.#service.spec.Labels[stackLabel];
     if (stack === undefined || this.#isAllowed(copy.nodeId)) return false;
-    return tasksMounting(this.#view, copy).some(
+    return findMountingTasks(this.#view, copy).some(
       (task) => task.serviceId !== this.#service.id && isLive(task) && task.serviceLabels[stackLabel] === stack,
     );
   }

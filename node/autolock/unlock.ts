@@ -3,7 +3,7 @@ import { type ErrorCode, getErrorMessage, SkeinError } from "../../base/error.ts
 import { wait } from "../../base/io/wait.ts";
 import { createProof, fingerprintUnlockKey, unseal } from "../../manager/ca/io/seal.ts";
 import { callOnce } from "../../manager/io/rpc/calls.ts";
-import { anonymousChannel } from "../../manager/io/rpc/trust.ts";
+import { createAnonymousChannel } from "../../manager/io/rpc/trust.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { fromServiceError } from "../../proto/grpc-error.ts";
 import { authority } from "../../proto/rpc.ts";
@@ -71,7 +71,7 @@ async function fetchPreviousKey(
   unlockKey: string,
   { managers, log, signal }: UnlockOptions,
 ): Promise<readonly PreviousKeyResponse[]> {
-  const credentials = anonymousChannel(identity.root);
+  const credentials = createAnonymousChannel(identity.root);
   const { nodeId, locked, advertiseAddress } = identity;
   const query = async (address: string): Promise<PreviousKeyResponse> => {
     const request = buildPreviousKeyRequest(nodeId, locked.by, unlockKey);
@@ -107,7 +107,7 @@ async function fetchPreviousKey(
 export async function waitForManagersToLock(identity: Identity, unlockKey: string, log: Logger): Promise<void> {
   const { nodeId, root, managers, advertiseAddress } = identity;
   const settings = {
-    credentials: anonymousChannel(root),
+    credentials: createAnonymousChannel(root),
     signal: AbortSignal.timeout(responseTimeoutMs),
     timeoutMs: responseTimeoutMs,
   };

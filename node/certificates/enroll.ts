@@ -6,7 +6,7 @@ import { generateKey } from "../../manager/ca/io/key.ts";
 import { hashRoot, parseJoinToken } from "../../manager/ca/join-token.ts";
 import { JoinConnection } from "../../manager/io/certificates/join-connection.ts";
 import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc/calls.ts";
-import { anonymousChannel, type Credentials, channelToManagers, type Trust } from "../../manager/io/rpc/trust.ts";
+import { type Credentials, channelToManagers, createAnonymousChannel, type Trust } from "../../manager/io/rpc/trust.ts";
 import type { Availability, NodeDescription, Role } from "../../model/node/node.ts";
 import { parseDescription } from "../../model/parse/node-message.ts";
 import { fromServiceError, getRedirect } from "../../proto/grpc-error.ts";
@@ -101,7 +101,7 @@ async function requestCertificate(
     const cause = fromServiceError(error);
     const shouldTryLeader = redirect !== undefined || (cause instanceof SkeinError && cause.code === "UNAVAILABLE");
     if (!shouldTryLeader) throw cause;
-    const channel = anonymousChannel(root);
+    const channel = createAnonymousChannel(root);
     const leader = redirect?.leaderAddress;
     const addresses = leader === undefined || leader === remote ? [remote] : [leader, remote];
     const settings = { addresses, credentials: () => channel, signal, patienceMs: deadline - performance.now() };
@@ -151,7 +151,7 @@ async function reissueExpired(
   callSettings: Omit<LeaderCallSettings, "credentials">,
 ): Promise<IssuedIdentity> {
   const { createRequest } = await import("../../manager/ca/io/request.ts");
-  const channel = anonymousChannel(root);
+  const channel = createAnonymousChannel(root);
   const request = { request: createRequest(key), expiredCertificate: certificate };
   return validateIssuedCertificate(
     await callLeader(authority.issue, request, { ...callSettings, credentials: () => channel }),

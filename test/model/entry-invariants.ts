@@ -21,7 +21,7 @@ import {
 } from "../../model/task/task.ts";
 import { parseConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { matchesPlatform } from "../../scheduler/filter.ts";
-import { countGeneric, getName } from "../../scheduler/generic-resources.ts";
+import { countGenericResources, getName } from "../../scheduler/generic-resources.ts";
 import { getDemand, getHostPorts, Load } from "../../scheduler/load.ts";
 import { assertDistinct, assertInvariant } from "./invariant.ts";
 
@@ -118,7 +118,7 @@ function checkPlacement(state: State, task: Task): void {
   const demand = getDemand(task.spec, []);
   const { nanoCpus = 0, genericResources = [] } = node.description ?? {};
   assertInvariant(demand.nanoCpus === 0 || load.nanoCpus <= nanoCpus, `${node.id} has no CPU left for ${task.id}`);
-  const offered = countGeneric(genericResources);
+  const offered = countGenericResources(genericResources);
   for (const kind of demand.generic.keys()) {
     assertInvariant(
       (load.generic.get(kind) ?? 0) <= (offered.get(kind) ?? 0),

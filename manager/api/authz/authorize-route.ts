@@ -50,12 +50,16 @@ function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
  * publishes a port. Such names can appear because the leader validates against the full cluster state. All other errors
  * are left unchanged, because a rewritten error would reveal that something is hidden.
  */
-async function withRedactedErrors<Result>(caller: Caller, all: View, work: () => Promise<Result>): Promise<Result> {
+async function withRedactedErrors<Result>(
+  caller: Caller,
+  unrestrictedView: View,
+  work: () => Promise<Result>,
+): Promise<Result> {
   try {
     return await work();
   } catch (error) {
     if (!(error instanceof SkeinError) || caller.stacks === undefined) throw error;
-    const redacted = createNameRedactor(caller, all)(error.message);
+    const redacted = createNameRedactor(caller, unrestrictedView)(error.message);
     throw redacted === error.message
       ? error
       : new SkeinError(errorCodesByStatus[error.http] ?? "PRECONDITION", { reason: redacted });
@@ -72,14 +76,14 @@ const errorCodesByStatus: Readonly<Record<number, ErrorCode & ("FORBIDDEN" | "CO
   };
 
 function restrictReads(caller: Caller, rows: ReadBackend): ReadBackend {
-  const all = rows.view();
+  const unrestrictedView = rows.view();
   return {
     view: () => new VisibleView(caller, rows.view()),
     now: () => rows.now(),
     managerStates: () => rows.managerStates(),
     // These functions compare specs, so they need the unredacted rows.
-    isUpToDate: (task) => rows.isUpToDate(all.task(task.id) ?? task),
-    wasLastUpdateNoOp: (service) => rows.wasLastUpdateNoOp(all.service(service.id) ?? service),
+    isUpToDate: (task) => rows.isUpToDate(unrestrictedView.task(task.id) ?? task),
+    wasLastUpdateNoOp: (service) => rows.wasLastUpdateNoOp(unrestrictedView.service(service.id) ?? service),
   };
 }
 
@@ -101,9 +105,9 @@ function restrictManager(caller: Caller, manager: ManagerBackend): ManagerBacken
     ...restrictReads(caller, manager),
     recordNoOpUpdate: (service) => manager.recordNoOpUpdate(manager.view().service(service.id) ?? service),
     explain: (service) => {
-      const hide = createNameRedactor(caller, manager.view());
+      const redactNames = createNameRedactor(caller, manager.view());
       const results = manager.explain(manager.view().service(service.id) ?? service);
-      return results.map((nodeResult) => ({ ...nodeResult, reasons: nodeResult.reasons.map(hide) }));
+      return results.map((nodeResult) => ({ ...nodeResult, reasons: nodeResult.reasons.map(redactNames) }));
     },
     watch: (signal) => filterChanges(caller, manager.watch(signal)),
     latestEvents: () =>
@@ -124,9 +128,9 @@ async function* filterChanges(
     // An object that moves between stacks appears as removed in the old stack and as created in the new stack.
     const { row, ...removed } = change;
     const author = by === undefined ? {} : { by: getVisibleAuthor(caller, by) };
-    const shown = { change: isShown(row) ? change : removed, at, ...author };
-    if (isShown(before)) yield { ...shown, ...(before !== undefined && { before }) };
-    else if (isShown(row)) yield shown;
+    const visibleChange = { change: isShown(row) ? change : removed, at, ...author };
+    if (isShown(before)) yield { ...visibleChange, ...(before !== undefined && { before }) };
+    else if (isShown(row)) yield visibleChange;
   }
 }
 

@@ -22,12 +22,12 @@ export const deniedRequestsRoute: ClusterRoute = {
 
 const flushIntervalMs = 5_000;
 /**
- * The limits of one batch. Each caller gets its own audit entry for up to `kindsMax` distinct requests. Further
- * requests are merged into one entry per reason, up to `linesMax` entries in total.
+ * The limits of one batch. Each caller gets its own audit entry for up to `maxKindsPerCaller` distinct requests. Further
+ * requests are merged into one entry per reason, up to `maxLinesPerCaller` entries in total.
  */
-const callersMax = 20;
-const kindsMax = 5;
-const linesMax = 25;
+const maxCallers = 20;
+const maxKindsPerCaller = 5;
+const maxLinesPerCaller = 25;
 
 type Line = Pick<DeniedRequest, "asked" | "reason">;
 
@@ -40,9 +40,9 @@ function getKey({ asked: requested, reason }: Line): string {
  * different request.
  */
 function selectLine(lines: ReadonlyMap<string, unknown>, line: Line): Line {
-  if (lines.has(getKey(line)) || lines.size < kindsMax) return line;
+  if (lines.has(getKey(line)) || lines.size < maxKindsPerCaller) return line;
   const byReason = { asked: "other requests", reason: line.reason };
-  if (lines.has(getKey(byReason)) || lines.size < linesMax) return byReason;
+  if (lines.has(getKey(byReason)) || lines.size < maxLinesPerCaller) return byReason;
   return { asked: "other requests", reason: "too many different denials to list their reasons" };
 }
 
@@ -70,7 +70,7 @@ export class DeniedRequestRecorder {
   /** Records the request if it failed with a permission error. */
   record({ name, from }: Caller, { method, url = "/" }: Request, error: unknown): void {
     if (!(error instanceof PermissionDeniedError)) return;
-    const by = this.#pending.has(name) || this.#pending.size < callersMax ? name : "other callers";
+    const by = this.#pending.has(name) || this.#pending.size < maxCallers ? name : "other callers";
     const kinds = this.#pending.get(by) ?? new Map<string, DeniedRequest>();
     // Omit the query string, because some clients put the whole request content in it.
     const route = `${method} ${splitVersion(splitUrl(url).path).path}`.slice(0, limits.auditedTextMax);
@@ -83,18 +83,18 @@ export class DeniedRequestRecorder {
 
   close(): void {
     this.#closed.abort();
-    this.#logUnrecorded(this.#take(), "skeind is shutting down");
+    this.#logUnrecorded(this.#takePending(), "skeind is shutting down");
   }
 
   async #flush(): Promise<void> {
-    const requests = this.#take();
+    const requests = this.#takePending();
     this.#isThrottled = requests.length > 0;
     if (!this.#isThrottled) return;
     await this.#send(requests).catch((error: unknown) => this.#logUnrecorded(requests, getErrorMessage(error)));
     setTimeout(() => void this.#flush(), flushIntervalMs).unref();
   }
 
-  #take(): readonly DeniedRequest[] {
+  #takePending(): readonly DeniedRequest[] {
     const requests = [...this.#pending.values()].flatMap((kinds) => [...kinds.values()]);
     this.#pending.clear();
     return requests;

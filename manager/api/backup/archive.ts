@@ -10,7 +10,7 @@ import type { BackupHeader } from "../../../model/cluster/backup.ts";
  */
 
 export const backupFormat = 1;
-const headerBytesMax = 4_096;
+const maxHeaderBytes = 4_096;
 const ageMagic = "age-encryption.org/v1\n";
 
 /** Returns a function that encrypts one backup. Throws BAD_REQUEST unless every recipient is an age public key. */
@@ -47,7 +47,7 @@ export interface OpenedBackup {
 /** Throws BAD_REQUEST if the file is not a backup that this version can decrypt with one of the keys. */
 export async function openBackup(file: AsyncIterable<Uint8Array>, keys: readonly string[]): Promise<OpenedBackup> {
   const plaintext = decompress(await decrypt(file, keys));
-  const start = await readAtLeast(plaintext, headerBytesMax);
+  const start = await readAtLeast(plaintext, maxHeaderBytes);
   const end = start.indexOf("\n");
   return { header: parseHeader(start.subarray(0, end)), snapshot: prependChunk(start.subarray(end + 1), plaintext) };
 }

@@ -8,10 +8,10 @@ import type { ContainerSpec, ServiceSpec, TaskSpec } from "../../../model/servic
  */
 export function adjustSpec(spec: ServiceSpec, minor: number): ServiceSpec {
   const steps = [
-    { before: 40, apply: withoutVersion40 },
-    { before: 41, apply: withoutVersion41 },
-    { before: 44, apply: withoutVersion44 },
-    { before: 46, apply: withoutVersion46 },
+    { before: 40, apply: withoutApi140Fields },
+    { before: 41, apply: withoutApi141Fields },
+    { before: 44, apply: withoutApi144Fields },
+    { before: 46, apply: withoutApi146Fields },
   ];
   return steps
     .filter((step) => minor < step.before)
@@ -23,11 +23,11 @@ export function adjustSpec(spec: ServiceSpec, minor: number): ServiceSpec {
  * own networks take precedence.
  */
 export function withTaskNetworks({ Networks, ...spec }: ServiceSpec): ServiceSpec {
-  const hasOwn = (spec.TaskTemplate.Networks ?? []).length > 0;
-  return Networks === undefined || hasOwn ? spec : mapTaskSpec(spec, (task) => ({ ...task, Networks }));
+  const hasTaskNetworks = (spec.TaskTemplate.Networks ?? []).length > 0;
+  return Networks === undefined || hasTaskNetworks ? spec : mapTaskSpec(spec, (task) => ({ ...task, Networks }));
 }
 
-function withoutVersion40(spec: ServiceSpec): ServiceSpec {
+function withoutApi140Fields(spec: ServiceSpec): ServiceSpec {
   const { Placement: placement } = spec.TaskTemplate;
   const adjusted = mapContainerSpec(spec, (container) => {
     const { CredentialSpec: credentials, ...privileges } = container.Privileges ?? {};
@@ -43,7 +43,7 @@ function withoutVersion40(spec: ServiceSpec): ServiceSpec {
     : mapTaskSpec(adjusted, (task) => ({ ...task, Placement: omit(placement, ["MaxReplicas"]) }));
 }
 
-function withoutVersion41(spec: ServiceSpec): ServiceSpec {
+function withoutApi141Fields(spec: ServiceSpec): ServiceSpec {
   const { Resources: resources } = spec.TaskTemplate;
   const modern = mapContainerSpec(spec, (container) => omit(container, ["CapabilityAdd", "CapabilityDrop", "Ulimits"]));
   const adjusted = { ...modern, Mode: withModeDefaults(omit(spec.Mode, ["ReplicatedJob", "GlobalJob"])) };
@@ -52,7 +52,7 @@ function withoutVersion41(spec: ServiceSpec): ServiceSpec {
   return mapTaskSpec(adjusted, (task) => ({ ...task, Resources: { ...resources, Limits } }));
 }
 
-function withoutVersion44(spec: ServiceSpec): ServiceSpec {
+function withoutApi144Fields(spec: ServiceSpec): ServiceSpec {
   return mapContainerSpec(spec, (container) => ({
     ...container,
     ...(container.Privileges && {
@@ -62,7 +62,7 @@ function withoutVersion44(spec: ServiceSpec): ServiceSpec {
   }));
 }
 
-function withoutVersion46(spec: ServiceSpec): ServiceSpec {
+function withoutApi146Fields(spec: ServiceSpec): ServiceSpec {
   return mapContainerSpec(spec, (container) => ({
     ...omit(container, ["OomScoreAdj"]),
     ...(container.Mounts && {

@@ -21,17 +21,17 @@ export interface ServiceOptions {
 
 /** Converts a service to Docker's API format. */
 export function convertService(service: Service, options: ServiceOptions = {}): answer.Service {
-  const show = (spec: ServiceSpec): ServiceSpec => {
+  const formatSpec = (spec: ServiceSpec): ServiceSpec => {
     const moved = withTaskNetworks(spec);
-    const shown = { ...moved, TaskTemplate: convertTaskSpec(moved.TaskTemplate) };
-    return options.insertDefaults ? withDefaults(shown) : shown;
+    const formattedSpec = { ...moved, TaskTemplate: convertTaskSpec(moved.TaskTemplate) };
+    return options.insertDefaults ? withDefaults(formattedSpec) : formattedSpec;
   };
   const { endpoint } = service;
   const previous = options.wasLastUpdateNoOp ? service.spec : service.previousSpec;
   return buildResponse<answer.Service>({
     ...convertMeta(service.id, service.meta),
-    Spec: show(service.spec),
-    PreviousSpec: previous && show(previous),
+    Spec: formatSpec(service.spec),
+    PreviousSpec: previous && formatSpec(previous),
     Endpoint: buildResponse<answer.Service["Endpoint"]>({
       Spec: service.spec.EndpointSpec ?? {},
       Ports: endpoint.ports.length === 0 ? undefined : endpoint.ports,
@@ -96,8 +96,8 @@ function getNextExecution({ spec, runs }: Service): string | undefined {
 export function countTasks(service: Service, tasks: Iterable<Task>): answer.TaskCounts {
   const mode = getMode(service.spec.Mode);
   const isJob = mode.kind === "replicated-job" || mode.kind === "global-job";
-  const counted = [...tasks].filter((task) => !isJob || task.jobIteration === service.jobIteration);
-  const count = (accepts: (task: Task) => boolean): number => counted.filter(accepts).length;
+  const countedTasks = [...tasks].filter((task) => !isJob || task.jobIteration === service.jobIteration);
+  const count = (accepts: (task: Task) => boolean): number => countedTasks.filter(accepts).length;
   const desired = (): number => {
     switch (mode.kind) {
       case "replicated":
@@ -114,7 +114,7 @@ export function countTasks(service: Service, tasks: Iterable<Task>): answer.Task
   };
   // Count each slot or node only once, because a task on a failed node and its replacement may both have completed.
   const completed = (): number => {
-    const complete = isJob ? counted.filter((task) => task.status.state === "complete") : [];
+    const complete = isJob ? countedTasks.filter((task) => task.status.state === "complete") : [];
     return new Set(complete.map((task) => getCompletionKey(mode.kind, task))).size;
   };
   return {
@@ -129,7 +129,7 @@ function getCompletionKey(kind: Mode["kind"], task: Task): string | number | und
   return kind === "replicated-job" ? task.slot : task.nodeId;
 }
 
-const second = 1_000_000_000;
+const nanosPerSecond = 1_000_000_000;
 
 function withDefaults(spec: ServiceSpec): ServiceSpec {
   const { TaskTemplate: task } = spec;
@@ -137,7 +137,7 @@ function withDefaults(spec: ServiceSpec): ServiceSpec {
   const update: UpdateConfig = {
     Parallelism: 1,
     FailureAction: "pause",
-    Monitor: 5 * second,
+    Monitor: 5 * nanosPerSecond,
     MaxFailureRatio: 0,
     Order: "stop-first",
   };
@@ -145,11 +145,11 @@ function withDefaults(spec: ServiceSpec): ServiceSpec {
     ...spec,
     TaskTemplate: {
       ...task,
-      ContainerSpec: { StopGracePeriod: 10 * second, DNSConfig: {}, ...task.ContainerSpec },
+      ContainerSpec: { StopGracePeriod: 10 * nanosPerSecond, DNSConfig: {}, ...task.ContainerSpec },
       Resources: { Limits: {}, Reservations: {}, ...task.Resources },
       RestartPolicy: {
         Condition: isJob ? "on-failure" : "any",
-        Delay: 5 * second,
+        Delay: 5 * nanosPerSecond,
         MaxAttempts: 0,
         ...task.RestartPolicy,
       },

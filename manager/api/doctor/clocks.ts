@@ -21,9 +21,9 @@ export function checkClocks(readings: readonly ClockReading[], report: Report): 
   const [median] = middle.sort((left, right) => Math.abs(left.aheadMs) - Math.abs(right.aheadMs));
   if (median === undefined) return;
   for (const { node, aheadMs, errorMs } of readings) {
-    const apartMs = Math.abs(aheadMs - median.aheadMs);
+    const skewMs = Math.abs(aheadMs - median.aheadMs);
     const side = aheadMs > median.aheadMs ? "ahead of" : "behind";
-    const cause = `its clock is ${formatWaitTime(Math.round(apartMs / 1_000) * 1_000)} ${side} ${getNodeName(median.node)}'s`;
-    report.add("clock", [node], apartMs > toleranceMs + errorMs + median.errorMs ? { cause, fix } : undefined);
+    const cause = `its clock is ${formatWaitTime(Math.round(skewMs / 1_000) * 1_000)} ${side} ${getNodeName(median.node)}'s`;
+    report.add("clock", [node], skewMs > toleranceMs + errorMs + median.errorMs ? { cause, fix } : undefined);
   }
 }

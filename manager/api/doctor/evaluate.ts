@@ -54,11 +54,11 @@ function evaluatePair(
   const reversed: Pair = [pair[1], pair[0]];
   const findResult = (kind: ProbeKind, [from, to]: Pair = pair): ProbeResult | undefined =>
     results.get(from)?.find((result) => result.kind === kind && result.peer === to.id);
-  const portProblem = (port: "Data" | "Encrypted", [from, to]: Pair): Problem | undefined =>
+  const findPortProblem = (port: "Data" | "Encrypted", [from, to]: Pair): Problem | undefined =>
     describeProbeFailure(findResult(`send${port}`, [from, to]), getNodeName(to)) ??
     describeProbeFailure(findResult(`receive${port}`, [to, from]), getNodeName(to));
 
-  const data = portProblem("Data", pair);
+  const data = findPortProblem("Data", pair);
   if (needsDataPort && findResult("sendData") !== undefined) {
     const limited = data && {
       ...data,
@@ -70,14 +70,15 @@ function evaluatePair(
   // WireGuard works as long as one of the two peers is reachable, so the port is checked only to explain a WireGuard
   // failure.
   const wireguard = findResult("wireguard");
-  const broken = describeProbeFailure(wireguard, getNodeName(pair[1]));
-  const closed = broken && portProblem("Encrypted", pair);
-  const isPeerFault = broken && !closed && portProblem("Encrypted", reversed);
-  if (wireguard !== undefined && !isPeerFault) report.add("encryption-port", pair, closed ?? broken);
+  const tunnelProblem = describeProbeFailure(wireguard, getNodeName(pair[1]));
+  const encryptedPortProblem = tunnelProblem && findPortProblem("Encrypted", pair);
+  const isPeerFault = tunnelProblem && !encryptedPortProblem && findPortProblem("Encrypted", reversed);
+  if (wireguard !== undefined && !isPeerFault)
+    report.add("encryption-port", pair, encryptedPortProblem ?? tunnelProblem);
 
   const isTunnelWorking = isMeshUnencrypted
-    ? !data && !portProblem("Data", reversed)
-    : wireguard !== undefined && !broken;
+    ? !data && !findPortProblem("Data", reversed)
+    : wireguard !== undefined && !tunnelProblem;
   if (!isTunnelWorking) return;
   for (const result of [findResult("mesh"), findResult("fullPacket")]) {
     if (result !== undefined)

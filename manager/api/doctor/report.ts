@@ -14,7 +14,7 @@ export interface Problem {
  * The maximum number of findings for each check and severity, so that a fault affecting every pair of nodes does not
  * displace other findings.
  */
-const findingsMax = 200;
+const maxFindings = 200;
 
 export function getNodeName(node: Node): string {
   return getHostname(node) || node.id;
@@ -24,7 +24,7 @@ export function getNodeName(node: Node): string {
 export class Report {
   readonly #counts = new Map<`${DoctorCheck} ${Finding["Severity"] | "passed"}`, number>();
   readonly #findings: Finding[] = [];
-  #omitted = 0;
+  #omittedCount = 0;
 
   /** Records one test of a node or a pair of nodes. The test passed if `problem` is undefined. */
   add(Check: DoctorCheck, [from, to]: readonly [Node, (Node | undefined)?], problem: Problem | undefined): void {
@@ -33,7 +33,7 @@ export class Report {
     addToCount(this.#counts, key, 1);
     if (problem === undefined) return;
     const nodes = { Node: getNodeName(from), ...(to && { To: getNodeName(to) }) };
-    if ((this.#counts.get(key) ?? 0) > findingsMax) this.#omitted += 1;
+    if ((this.#counts.get(key) ?? 0) > maxFindings) this.#omittedCount += 1;
     else this.#findings.push({ Check, Severity, ...nodes, Cause: problem.cause, Remedy: problem.fix });
   }
 
@@ -47,6 +47,12 @@ export class Report {
     const getSortKey = (candidate: Finding): string =>
       [candidate.Severity, doctorChecks.indexOf(candidate.Check), candidate.Node, candidate.To].join(" ");
     const Findings = this.#findings.toSorted((left, right) => (getSortKey(left) < getSortKey(right) ? -1 : 1));
-    return { Healthy: Checks.every(({ Errors }) => Errors === 0), ...size, Checks, Findings, Omitted: this.#omitted };
+    return {
+      Healthy: Checks.every(({ Errors }) => Errors === 0),
+      ...size,
+      Checks,
+      Findings,
+      Omitted: this.#omittedCount,
+    };
   }
 }

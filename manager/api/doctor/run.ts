@@ -29,7 +29,7 @@ export interface DoctorOptions {
   readonly signal: AbortSignal;
 }
 
-const concurrentGroupsMax = 16;
+const maxConcurrentGroups = 16;
 const stepTimeoutsMs = { clock: 5_000, prepare: 15_000, probe: 30_000, finish: 15_000 } as const;
 
 const shortString = boundedString(1_000);
@@ -51,11 +51,11 @@ export async function runDoctor(nodes: readonly Node[], options: DoctorOptions):
     nodes.filter((node) => run.canTest(node)),
     options.random,
   );
-  const waiting = groups.values();
+  const pendingGroups = groups.values();
   const work = async (): Promise<void> => {
-    for (const group of waiting) if (!options.signal.aborted) await run.test(group);
+    for (const group of pendingGroups) if (!options.signal.aborted) await run.test(group);
   };
-  await Promise.all(Array.from({ length: concurrentGroupsMax }, work));
+  await Promise.all(Array.from({ length: maxConcurrentGroups }, work));
   options.signal.throwIfAborted();
   checkClocks(run.clocks, run.report);
   return run.report.build({ Nodes: nodes.length, Groups: groups.length });
@@ -128,10 +128,10 @@ class DoctorRun {
       };
       await Promise.all([...results].map(runOnNode));
     };
-    await runOnAll((node) => this.#readClock(node).then(() => this.#step(node, { step: "prepare" })));
+    await runOnAll((node) => this.#readClock(node).then(() => this.#runStep(node, { step: "prepare" })));
     const nodes = [...results.keys()].map(({ id }) => id);
     await runOnAll((node) =>
-      this.#step(node, {
+      this.#runStep(node, {
         step: "probe",
         nodes,
         managers: this.#managers,
@@ -140,7 +140,7 @@ class DoctorRun {
         ...(egress && { egress }),
       }),
     );
-    await runOnAll((node) => this.#step(node, { step: "finish" }));
+    await runOnAll((node) => this.#runStep(node, { step: "finish" }));
     for (const node of results.keys()) this.report.add("node", [node], undefined);
     evaluateProbes(results, manager.view(), this.report);
   }
@@ -153,7 +153,7 @@ class DoctorRun {
     this.clocks.push({ node, aheadMs: now - before - errorMs, errorMs });
   }
 
-  async #step(node: Node, step: DoctorStep): Promise<readonly ProbeResult[]> {
+  async #runStep(node: Node, step: DoctorStep): Promise<readonly ProbeResult[]> {
     return readDocument(reply, await this.#request(node, "doctor", step, stepTimeoutsMs[step.step])).results;
   }
 

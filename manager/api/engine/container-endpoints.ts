@@ -25,8 +25,8 @@ export function getRequestedEndpoints(body: Document): readonly Endpoint[] {
   const mode = asString(getField(body["HostConfig"], "NetworkMode"));
   if (/^(host|none|container:.*)$/.test(mode)) return [];
   const endpoints = asObject(getField(body["NetworkingConfig"], "EndpointsConfig"));
-  const isNamed = mode !== "" && mode !== "default";
-  const names = new Set([...(isNamed ? [mode] : []), ...Object.keys(endpoints)]);
+  const isNamedNetwork = mode !== "" && mode !== "default";
+  const names = new Set([...(isNamedNetwork ? [mode] : []), ...Object.keys(endpoints)]);
   if (names.size > limits.networksMax)
     throw badRequest(`a container can be connected to at most ${limits.networksMax} networks`);
   return [...names].map((network) => ({ network, endpoint: asObject(endpoints[network]) }));
@@ -92,20 +92,20 @@ export function buildEndpoints(
   networking: ContainerNetworking,
   isSwarmNetwork: (connection: Endpoint) => boolean,
 ): readonly Endpoint[] {
-  const allocated = networking.attachments.map((attachment) =>
+  const allocatedEndpoints = networking.attachments.map((attachment) =>
     toEndpointWithUserSettings(attachment, requested.filter(isSwarmNetwork)),
   );
-  if (requested.every(isSwarmNetwork)) return allocated;
+  if (requested.every(isSwarmNetwork)) return allocatedEndpoints;
   // An engine network already provides the default route and publishes the ports, so Skein's networks must not set a
   // default route.
-  const secondary = allocated.map(({ network, endpoint }): Endpoint => {
+  const secondaryEndpoints = allocatedEndpoints.map(({ network, endpoint }): Endpoint => {
     const DriverOpts = { ...asObject(endpoint["DriverOpts"]), [defaultRouteOption]: "false" };
     return { network, endpoint: { ...endpoint, DriverOpts } };
   });
   const endpoints = requested.map((connection) =>
-    isSwarmNetwork(connection) ? (secondary.shift() ?? connection) : connection,
+    isSwarmNetwork(connection) ? (secondaryEndpoints.shift() ?? connection) : connection,
   );
-  return [...endpoints, ...secondary]; // The remaining endpoint, if any, is on the gateway network.
+  return [...endpoints, ...secondaryEndpoints]; // The remaining endpoint, if any, is on the gateway network.
 }
 
 /**

@@ -8,7 +8,7 @@ import {
 import type { Duplex } from "node:stream";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { ApiResponse, Call } from "../call.ts";
-import { minorMax } from "../http/api-version.ts";
+import { maxApiMinor } from "../http/api-version.ts";
 import { translateForNewerEngine } from "./newer-engine.ts";
 import { translateForOlderEngine } from "./older-engine.ts";
 
@@ -58,7 +58,7 @@ export function createEngine(connect: () => Duplex): Engine {
     const reply = await send({ method: "GET", path: "/version", headers: {}, signal: AbortSignal.timeout(10_000) });
     const response: unknown = JSON.parse(await readText(reply));
     return {
-      newest: parseMinor(getStringField(response, "ApiVersion")) ?? minorMax,
+      newest: parseMinor(getStringField(response, "ApiVersion")) ?? maxApiMinor,
       oldest: parseMinor(getStringField(response, "MinAPIVersion")) ?? 0,
     };
   };
@@ -77,7 +77,7 @@ export function createEngine(connect: () => Duplex): Engine {
     const match = /^\/v1\.(\d+)(?=[/?]|$)/.exec(url);
     const { newest, oldest } = await versions();
     // An unversioned request means Skein's newest version, even if the engine supports a newer version.
-    if (match === null) return newest > minorMax ? `/v1.${minorMax}${url}` : url;
+    if (match === null) return newest > maxApiMinor ? `/v1.${maxApiMinor}${url}` : url;
     const clientMinor = Number(match[1]);
     const rest = url.slice(match[0].length);
     if (clientMinor > newest) return `/v1.${newest}${translateForOlderEngine(rest, newest)}`;
@@ -146,10 +146,15 @@ function sendRequest(
   { method, path, headers, body, signal }: EngineRequest,
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
-    const sent = request({ method, path, headers: { host: "docker", ...headers, ...keepAliveHeader }, signal });
-    sent.once("response", resolve);
-    sent.once("error", reject);
-    sent.end(body);
+    const clientRequest = request({
+      method,
+      path,
+      headers: { host: "docker", ...headers, ...keepAliveHeader },
+      signal,
+    });
+    clientRequest.once("response", resolve);
+    clientRequest.once("error", reject);
+    clientRequest.end(body);
   });
 }
 
@@ -186,7 +191,7 @@ function getStringField(value: unknown, key: string): string | undefined {
   return typeof member === "string" ? member : undefined;
 }
 
-const hopByHop: ReadonlySet<string> = new Set([
+const hopByHopHeaders: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",
   "transfer-encoding",
@@ -198,17 +203,17 @@ const hopByHop: ReadonlySet<string> = new Set([
 ]);
 
 export function isHopByHop(name: string): boolean {
-  return hopByHop.has(name.toLowerCase());
+  return hopByHopHeaders.has(name.toLowerCase());
 }
 
 /** Returns the end-to-end headers, with lowercase names and a single value each. */
 export function getEndToEndHeaders(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
 ): Record<string, string> {
-  const kept: Record<string, string> = {};
+  const endToEndHeaders: Record<string, string> = {};
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined || isHopByHop(name)) continue;
-    kept[name.toLowerCase()] = typeof value === "string" ? value : value.join(", ");
+    endToEndHeaders[name.toLowerCase()] = typeof value === "string" ? value : value.join(", ");
   }
-  return kept;
+  return endToEndHeaders;
 }

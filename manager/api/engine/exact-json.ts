@@ -5,7 +5,7 @@ type Reviver = (key: string, value: unknown) => unknown;
  * Parses an engine's JSON. Integers above 2^53 are kept as raw text so that `JSON.stringify` restores them exactly,
  * because Docker clients read them as 64-bit integers.
  */
-export function parseExact(text: string, change: Reviver = (_, value) => value): unknown {
+export function parseJsonLossless(text: string, change: Reviver = (_, value) => value): unknown {
   const revive = (key: string, value: unknown, { source = "" }: { readonly source?: string }): unknown =>
     typeof value === "number" && !Number.isSafeInteger(value) ? rawJson(source) : change(key, value);
   return JSON.parse(text, revive as Reviver); // TypeScript's type definitions lack the reviver's third argument.

@@ -61,15 +61,15 @@ export function translateForOlderEngine(url: string, engineMinor: number): strin
 
 /** Whether the engine accepts more than one network at container creation. */
 export function supportsMultipleNetworks(engineMinor: number): boolean {
-  return engineMinor >= perEndpointMinor;
+  return engineMinor >= perEndpointSettingsApiMinor;
 }
 
 /** From this version on, a container can be created on several networks, and has a MAC address on each of them. */
-const perEndpointMinor = 44;
+const perEndpointSettingsApiMinor = 44;
 
 /** Copies the MAC address to the container-level field, where older engines expect it. */
 export function withLegacyMacAddress(body: Document, engineMinor: number): Document {
-  const [first] = engineMinor >= perEndpointMinor ? [] : getRequestedEndpoints(body);
+  const [first] = engineMinor >= perEndpointSettingsApiMinor ? [] : getRequestedEndpoints(body);
   const MacAddress = asString(first?.endpoint["MacAddress"]);
   return MacAddress === "" ? body : { ...body, MacAddress };
 }
@@ -127,7 +127,7 @@ const fields: readonly Field[] = [
   },
   {
     name: "a MAC address on a second network",
-    minor: perEndpointMinor,
+    minor: perEndpointSettingsApiMinor,
     isSet: (_, endpoints) => endpoints.slice(1).some(({ endpoint }) => asString(endpoint["MacAddress"]) !== ""),
   },
 ];

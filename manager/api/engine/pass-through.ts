@@ -60,22 +60,22 @@ async function proxy(proxyRequest: ProxyRequest, response: ServerResponse): Prom
   const { engine, path } = await resolveTarget(proxyRequest);
   if (response.destroyed) return;
   await new Promise<void>((resolve, reject) => {
-    const sent = engine.request({ method: request.method, path, headers: buildRequestHeaders(request) });
+    const engineRequest = engine.request({ method: request.method, path, headers: buildRequestHeaders(request) });
     response.once("close", () => {
-      sent.destroy(); // The client disconnected, so cancel the engine request.
+      engineRequest.destroy(); // The client disconnected, so cancel the engine request.
       resolve();
     });
     let hasResponse = false;
     // Send errors are ignored once the engine has responded, because the response explains them (for example, a
     // rejected upload).
-    sent.on("error", (error) => hasResponse || reject(toEngineUnavailableError(error)));
-    sent.once("response", (reply) => {
+    engineRequest.on("error", (error) => hasResponse || reject(toEngineUnavailableError(error)));
+    engineRequest.once("response", (reply) => {
       hasResponse = true;
       response.writeHead(reply.statusCode ?? 500, reply.statusMessage, buildResponseHeaders(reply));
       response.flushHeaders();
       pipeline(reply, response, () => resolve()); // If the engine's stream fails, `pipeline` destroys the response and the client sees it truncated.
     });
-    request.pipe(sent);
+    request.pipe(engineRequest);
   });
 }
 
@@ -138,7 +138,7 @@ interface Tunnel {
 }
 
 /** Since Node 26, the body of an upgrade request arrives on the request stream instead of in `head`. */
-const bodyOnRequest = Number(process.versions.node.split(".")[0]) >= 26;
+const isBodyOnRequestStream = Number(process.versions.node.split(".")[0]) >= 26;
 
 async function tunnel(proxyRequest: ProxyRequest, { socket, head, open }: Tunnel): Promise<void> {
   const { request, caller } = proxyRequest;
@@ -147,7 +147,7 @@ async function tunnel(proxyRequest: ProxyRequest, { socket, head, open }: Tunnel
     throw new SkeinError("BAD_REQUEST", { reason: "this request does not support a protocol upgrade" });
   }
   const { engine, path } = await resolveTarget(proxyRequest);
-  const body = bodyOnRequest ? await readRequestBody(request) : undefined;
+  const body = isBodyOnRequestStream ? await readRequestBody(request) : undefined;
   const first = Buffer.concat([serializeHead(request, path, body), body ?? Buffer.alloc(0), head]);
   await pipeToEngine(engine, { socket, first, open });
 }
@@ -169,14 +169,15 @@ async function hijack(proxyRequest: ProxyRequest, open: Set<Duplex>): Promise<vo
  * and bypass Skein.
  */
 function serializeHead(request: IncomingMessage, path: string, body: Buffer | undefined): Buffer {
-  const dropped = body === undefined ? ["connection"] : ["connection", "content-length", "transfer-encoding", "expect"];
-  const kept = getHeaderPairs(request).filter(([name]) => !dropped.includes(name.toLowerCase()));
-  const upgrading = request.headers.upgrade !== undefined;
+  const droppedHeaders =
+    body === undefined ? ["connection"] : ["connection", "content-length", "transfer-encoding", "expect"];
+  const keptHeaders = getHeaderPairs(request).filter(([name]) => !droppedHeaders.includes(name.toLowerCase()));
+  const isUpgrade = request.headers.upgrade !== undefined;
   const lines = [
     `${request.method ?? "GET"} ${path} HTTP/1.1`,
-    ...kept.map(([name, value]) => `${name}: ${value}`),
+    ...keptHeaders.map(([name, value]) => `${name}: ${value}`),
     ...(body === undefined ? [] : [`Content-Length: ${body.length}`]),
-    `Connection: ${upgrading ? "Upgrade, close" : "close"}`,
+    `Connection: ${isUpgrade ? "Upgrade, close" : "close"}`,
   ];
   return Buffer.from(`${lines.join("\r\n")}\r\n\r\n`, "latin1");
 }

@@ -6,7 +6,7 @@ import { splitUrl, splitVersion } from "../http/api-version.ts";
 import { chunkByLines } from "../http/streams.ts";
 import { asArray } from "../json.ts";
 import type { Engine } from "./engine.ts";
-import { parseExact } from "./exact-json.ts";
+import { parseJsonLossless } from "./exact-json.ts";
 import {
   filterContainer,
   filterContainers,
@@ -113,7 +113,7 @@ function withoutEncoding({ "accept-encoding": _, ...headers }: EngineRequest["he
 }
 
 function parseRedacted(body: Buffer, { caller }: VisibleObjects): unknown {
-  return parseExact(body.toString("utf8"), caller.role === "view" ? redactValues : redactLogOptions);
+  return parseJsonLossless(body.toString("utf8"), caller.role === "view" ? redactValues : redactLogOptions);
 }
 
 function toFilteredResponse(response: ApiResponse, path: string, value: unknown): ApiResponse {

@@ -17,9 +17,9 @@ export async function restrictTarget(
   objects: VisibleObjects,
   signal: AbortSignal,
 ): Promise<EngineTarget> {
-  const limited = { ...target, engine: restrictEngine(target.engine, objects) };
+  const restrictedTarget = { ...target, engine: restrictEngine(target.engine, objects) };
   const [, version = "", noun, key = "", rest = ""] = targetUrlPattern.exec(target.url) ?? [];
-  if (noun === undefined) return limited;
+  if (noun === undefined) return restrictedTarget;
   if (noun === "exec") {
     const session = await fetchIfExists(target.engine, `/exec/${key}/json`, signal);
     const container = await fetchContainer(target.engine, asString(getField(session, "ContainerID")), signal);
@@ -27,14 +27,14 @@ export async function restrictTarget(
       throw notFoundError("exec instance", key);
     if (getField(getField(session, "ProcessConfig"), "privileged") === true) throw privilegedExecError(objects);
     requireExecPermission(container, objects);
-    return limited;
+    return restrictedTarget;
   }
   const container = await fetchContainer(target.engine, key, signal);
   if (container === undefined || !objects.hasContainer(getLabels(container))) throw notFoundError("container", key);
   if (/^\/(?:exec|archive|export)(?:\?|$)/.test(rest)) requireExecPermission(container, objects);
   else if (objects.caller.role === "view") requireSafePsArgs(rest, objects);
   // Uses the ID, because another container could take the name after the check.
-  return { ...limited, url: `${version}/containers/${asString(getField(container, "Id"))}${rest}` };
+  return { ...restrictedTarget, url: `${version}/containers/${asString(getField(container, "Id"))}${rest}` };
 }
 
 /** Throws FORBIDDEN unless the caller has all the privileges that the container has. */

@@ -13,7 +13,7 @@ import { VisibleObjects } from "./visible-objects.ts";
  * The maximum number of exec sessions in the session-to-node cache. Except for interactive shells, a session is
  * normally used three or four times in quick succession.
  */
-const sessionsMax = 1_000;
+const maxExecSessions = 1_000;
 
 interface RouterContext extends ClusterClient {
   /** This node's engine. */
@@ -85,7 +85,7 @@ export class EngineRouter {
   recordSession(session: string, nodeId: NodeId): void {
     this.#sessions.delete(session);
     const [oldest] = this.#sessions.keys();
-    if (oldest !== undefined && this.#sessions.size >= sessionsMax) this.#sessions.delete(oldest);
+    if (oldest !== undefined && this.#sessions.size >= maxExecSessions) this.#sessions.delete(oldest);
     this.#sessions.set(session, nodeId);
   }
 

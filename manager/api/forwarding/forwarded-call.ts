@@ -17,12 +17,12 @@ const nonAdminPrefix = "/skein/v1/as/";
  * above 1.50, so the version in a forwarded URL is capped at that.
  */
 const minorHeader = "skein-api-minor";
-const forwardedMinorMax = 50;
+const maxForwardedApiMinor = 50;
 
 /** Encodes a client's call for forwarding from a follower to the leader. */
 export function encodeForwardedCall(call: Call): ForwardedRequest {
   const { method, body, caller, minor } = call;
-  const url = minor > forwardedMinorMax ? call.url.replace(/^\/v\d+\.\d+/, `/v1.${forwardedMinorMax}`) : call.url;
+  const url = minor > maxForwardedApiMinor ? call.url.replace(/^\/v\d+\.\d+/, `/v1.${maxForwardedApiMinor}`) : call.url;
   const headers = { ...call.headers, [minorHeader]: String(minor) };
   const encodedCaller = Buffer.from(JSON.stringify(caller)).toString("base64url");
   if (caller.role !== "admin") return { method, path: `${nonAdminPrefix}${encodedCaller}${url}`, headers, body };

@@ -1,9 +1,9 @@
 import { SkeinError } from "../../../base/error.ts";
 
-export const minorMin = 24;
-export const minorMax = 55;
-export const apiVersion = `1.${minorMax}`;
-export const apiVersionMin = `1.${minorMin}`;
+export const minApiMinor = 24;
+export const maxApiMinor = 55;
+export const apiVersion = `1.${maxApiMinor}`;
+export const minApiVersion = `1.${minApiMinor}`;
 
 export interface VersionedPath {
   readonly major: number;
@@ -15,7 +15,7 @@ export interface VersionedPath {
 /** Splits "/v1.41/services" into version and path. A path without a prefix gets the newest version. */
 export function splitVersion(path: string): VersionedPath {
   const match = /^\/v(\d+)\.(\d+)(?=\/|$)/.exec(path);
-  if (match === null) return { major: 1, minor: minorMax, path, isVersioned: false };
+  if (match === null) return { major: 1, minor: maxApiMinor, path, isVersioned: false };
   const rest = path.slice(match[0].length);
   return { major: Number(match[1]), minor: Number(match[2]), path: rest === "" ? "/" : rest, isVersioned: true };
 }
@@ -23,13 +23,13 @@ export function splitVersion(path: string): VersionedPath {
 /** Throws BAD_REQUEST with Docker's message for an unsupported API version. */
 export function checkVersion({ major, minor }: VersionedPath): void {
   const requested = `${major}.${minor}`;
-  if (major < 1 || (major === 1 && minor < minorMin)) {
+  if (major < 1 || (major === 1 && minor < minApiMinor)) {
     const reason =
-      `client version ${requested} is too old. Minimum supported API version is ${apiVersionMin}, ` +
+      `client version ${requested} is too old. Minimum supported API version is ${minApiVersion}, ` +
       "please upgrade your client to a newer version";
     throw new SkeinError("BAD_REQUEST", { reason });
   }
-  if (major > 1 || minor > minorMax) {
+  if (major > 1 || minor > maxApiMinor) {
     const reason = `client version ${requested} is too new. Maximum supported API version is ${apiVersion}`;
     throw new SkeinError("BAD_REQUEST", { reason });
   }
@@ -37,6 +37,8 @@ export function checkVersion({ major, minor }: VersionedPath): void {
 
 /** The path and the query of a request's URL. */
 export function splitUrl(url: string): { readonly path: string; readonly query: string } {
-  const mark = url.indexOf("?");
-  return mark < 0 ? { path: url, query: "" } : { path: url.slice(0, mark), query: url.slice(mark + 1) };
+  const queryStart = url.indexOf("?");
+  return queryStart < 0
+    ? { path: url, query: "" }
+    : { path: url.slice(0, queryStart), query: url.slice(queryStart + 1) };
 }

@@ -12,7 +12,7 @@ export function readJson(call: Call): unknown {
   }
   if (text.trim() === "") return {};
   // Limits the depth, because the code that processes the value is recursive.
-  if (isTooDeep(text))
+  if (isNestedTooDeeply(text))
     throw badRequest(`invalid JSON: arrays and objects are nested more than ${limits.jsonDepthMax} levels deep`);
   try {
     return JSON.parse(text);
@@ -24,14 +24,14 @@ export function readJson(call: Call): unknown {
   }
 }
 
-function isTooDeep(text: string): boolean {
+function isNestedTooDeeply(text: string): boolean {
   let depth = 0;
-  let isInText = false;
+  let isInString = false;
   for (let at = 0; at < text.length && depth <= limits.jsonDepthMax; at += 1) {
     const character = text.charCodeAt(at);
-    if (character === code.quote) isInText = !isInText;
+    if (character === code.quote) isInString = !isInString;
     else if (character === code.backslash) at += 1;
-    else if (isInText) continue;
+    else if (isInString) continue;
     else if (character === code.list || character === code.object) depth += 1;
     else if (character === code.listEnd || character === code.objectEnd) depth -= 1;
   }

@@ -19,8 +19,8 @@ function findAcceptedType(accept: string): string | undefined {
     type: (offer.split(";", 1)[0] ?? "").trim().toLowerCase(),
     quality: Number(/;\s*q=([\d.]+)/.exec(offer)?.[1] ?? 1),
   }));
-  const known = offers.filter(({ type, quality }) => mediaTypes.includes(type) && quality > 0);
-  return known.sort((left, right) => right.quality - left.quality)[0]?.type;
+  const supportedOffers = offers.filter(({ type, quality }) => mediaTypes.includes(type) && quality > 0);
+  return supportedOffers.sort((left, right) => right.quality - left.quality)[0]?.type;
 }
 
 /** RFC 7464: a record separator precedes each JSON text. */

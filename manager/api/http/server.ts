@@ -76,9 +76,9 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   };
   const servers = new Map<Server, ListenerOptions>();
   // Fastify gets a server that never listens. The listening servers pass their requests to it.
-  const inner = createServer();
+  const innerServer = createServer();
   const app = fastify({
-    serverFactory: (handler) => inner.on("request", handler),
+    serverFactory: (handler) => innerServer.on("request", handler),
     rewriteUrl: (request) => stripVersionPrefix(request.url ?? "/"),
     exposeHeadRoutes: false,
     bodyLimit: limits.requestBytesMax,
@@ -109,7 +109,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       }
       proceed();
     };
-    thenSync(
+    awaitIfPromise(
       () => authenticate(request),
       onAuthenticated,
       (error) => writeError(toUnauthenticatedResponse(toErrorResponse(error, log))),
@@ -122,13 +122,13 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       // Destroy the socket once the response is sent. Incoming bytes go to the TLS layer, so the server would not
       // detect that the client has closed the connection.
       plain?.once("finish", () => plain.destroy());
-      if (plain === undefined) inner.emit("clientError", error, socket);
+      if (plain === undefined) innerServer.emit("clientError", error, socket);
       else writeRawError(plain, tlsRequiredResponse);
     });
     server.on("request", (request, response) => {
       const writeError: ErrorWriter = (apiResponse) => writeResponse(response, apiResponse, request.method ?? "GET");
       handleConnectionRequest(request, listenerOptions, writeError, () => {
-        if (isSkeinRoute(request)) inner.emit("request", request, response);
+        if (isSkeinRoute(request)) innerServer.emit("request", request, response);
         else passThrough.pass(request, response);
       });
     });
@@ -176,7 +176,7 @@ interface ListenerOptions {
 }
 
 /** Like `then`, but synchronous if the value is not a promise, so that local requests are not delayed. */
-function thenSync<Value>(
+function awaitIfPromise<Value>(
   getValue: () => Value | Promise<Value>,
   then: (value: Value) => void,
   otherwise: (error: unknown) => void,

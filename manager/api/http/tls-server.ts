@@ -12,7 +12,7 @@ export interface ServerCertificate {
 /** Returns the certificate for a new connection, or a stream to another server that completes the handshake instead. */
 export type CertificateSource = () => Promise<ServerCertificate | Duplex>;
 
-const handshakeMs = 30_000;
+const handshakeTimeoutMs = 30_000;
 
 /**
  * Creates an HTTPS server whose certificate can change at run time. Client certificates are requested but not verified
@@ -26,9 +26,9 @@ export function createTlsServer(options: ServerOptions, certificate: Certificate
     rejectUnauthorized: false,
     allowHalfOpen: true,
     minVersion: "TLSv1.2",
-    handshakeTimeout: handshakeMs,
+    handshakeTimeout: handshakeTimeoutMs,
   });
-  const begin = server.listeners("connection");
+  const connectionListeners = server.listeners("connection");
   server.removeAllListeners("connection");
   let current: ServerCertificate | undefined;
   server.on("connection", (socket: Socket) => {
@@ -44,7 +44,7 @@ export function createTlsServer(options: ServerOptions, certificate: Certificate
         if (socket.destroyed) return;
         if (newest !== current) server.setSecureContext({ ...newest, minVersion: "TLSv1.2" });
         current = newest;
-        for (const listener of begin) Reflect.apply(listener, server, [socket]);
+        for (const listener of connectionListeners) Reflect.apply(listener, server, [socket]);
       },
       () => socket.destroy(),
     );

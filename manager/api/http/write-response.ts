@@ -14,11 +14,11 @@ export const commonHeaders: Readonly<Record<string, string>> = {
   Server: "Docker/28.2.2 (linux)",
 };
 
-const commonNames = new Set(Object.keys(commonHeaders).map((name) => name.toLowerCase()));
+const commonHeaderNames = new Set(Object.keys(commonHeaders).map((name) => name.toLowerCase()));
 
 /** Whether Skein's value of this header replaces the engine's. */
 export function isCommonHeader(header: string): boolean {
-  return commonNames.has(header.toLowerCase());
+  return commonHeaderNames.has(header.toLowerCase());
 }
 
 /** Writes a response. A stream's headers are flushed immediately, and the connection is closed if the stream fails. */
@@ -28,8 +28,9 @@ export function writeResponse(response: ServerResponse, apiResponse: ApiResponse
   );
   const { "content-length": length, ...headers } = { ...commonHeaders, ...routeHeaders };
   if (apiResponse.body instanceof Uint8Array) {
-    const sized = apiResponse.status === 204 ? {} : { "Content-Length": length ?? String(apiResponse.body.length) };
-    response.writeHead(apiResponse.status, { ...headers, ...sized });
+    const lengthHeader =
+      apiResponse.status === 204 ? {} : { "Content-Length": length ?? String(apiResponse.body.length) };
+    response.writeHead(apiResponse.status, { ...headers, ...lengthHeader });
     response.end(method === "HEAD" ? undefined : apiResponse.body);
     return;
   }

@@ -1,7 +1,7 @@
 import type { Caller } from "../../../model/cluster/access.ts";
 
-const keepMs = 60_000;
-const sizeMax = 100;
+const retentionMs = 60_000;
+const maxEntries = 100;
 
 /**
  * Remembers recent failures of `GET /distribution`. After such a failure, clients discard the registry's error and send
@@ -12,8 +12,8 @@ export class FailedLookups {
 
   record({ name }: Caller, image: string, reason: string): void {
     const [oldest] = this.#failures.keys();
-    if (oldest !== undefined && this.#failures.size >= sizeMax) this.#failures.delete(oldest);
-    this.#failures.set(`${image} ${name}`, { reason, until: performance.now() + keepMs });
+    if (oldest !== undefined && this.#failures.size >= maxEntries) this.#failures.delete(oldest);
+    this.#failures.set(`${image} ${name}`, { reason, until: performance.now() + retentionMs });
   }
 
   /** Returns the failure reason and removes it from the cache. */

@@ -10,7 +10,7 @@ import { listVisibleServices } from "../rows.ts";
 
 const registryTimeoutMs = 30_000;
 /** The maximum number of stored credentials to try, because registries lock an account after many failed logins. */
-const storedAttemptsMax = 3;
+const maxStoredCredentialAttempts = 3;
 
 /**
  * Relays `GET /distribution/{image}/json` to the engine. If the client sent no credentials and the request fails,
@@ -73,7 +73,7 @@ function findStoredCredentials(
         Number(right.id === serviceId) - Number(left.id === serviceId) || right.meta.version - left.meta.version,
     )
     .flatMap((service) => getAuthForImage(withRegistryBoundAuth(service).registryAuth ?? "", image) ?? []);
-  return [...new Set(credentials)].slice(0, storedAttemptsMax);
+  return [...new Set(credentials)].slice(0, maxStoredCredentialAttempts);
 }
 
 export function readErrorMessage({ status, body }: BufferedResponse): string {

@@ -153,12 +153,12 @@ class FollowedLog {
   }
 
   *#render(records: readonly LogRecord[]): Generator<Uint8Array> {
-    for (const record of records) this.#track(record);
+    for (const record of records) this.#trackPosition(record);
     const bytes = Buffer.concat(records.map((record) => convertLog(record, this.#options.format)));
     if (bytes.length > 0) yield bytes;
   }
 
-  #track(record: LogRecord): void {
+  #trackPosition(record: LogRecord): void {
     if (record.kind === "line") {
       const { nodeId, serviceId, taskId } = record;
       this.#origin = { nodeId, serviceId, taskId };

@@ -28,7 +28,7 @@ interface ResumeBody {
   readonly positions: readonly (LogPosition & { readonly taskId: string })[];
 }
 
-const tasksMax = 1_000_000;
+const maxTasks = 1_000_000;
 const streamPosition = objectSchema<StreamPosition>(
   { timestamp: text, bytes: count },
   { defaults: { timestamp: "", bytes: 0 } },
@@ -38,7 +38,7 @@ const position = objectSchema<ResumeBody["positions"][number]>(
   { defaults: { taskId: "", first: "" } },
 );
 const resumeBody = objectSchema<ResumeBody>(
-  { startedAt: count, isReconnect: flag, finished: list(text, tasksMax), positions: list(position, tasksMax) },
+  { startedAt: count, isReconnect: flag, finished: list(text, maxTasks), positions: list(position, maxTasks) },
   { defaults: { startedAt: 0, isReconnect: false, finished: [], positions: [] } },
 );
 

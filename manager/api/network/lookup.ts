@@ -93,7 +93,7 @@ export async function resolveNetwork(context: LocalContext, call: Call): Promise
  * Throws NETWORK_EXISTS if the name is taken in the other scope (swarm or local engine), because the name would become
  * ambiguous.
  */
-export async function rejectTakenName(
+export async function rejectDuplicateName(
   context: LocalContext,
   call: Call,
   name: string,
@@ -103,10 +103,10 @@ export async function rejectTakenName(
     other === "swarm"
       ? await requestSwarmNetwork(context, call, name)
       : await context.engine.get(`/networks/${encodeURIComponent(name)}`, call.signal);
-  const isNamed = lookup.status === 200 && getField(lookup.value, "Name") === name;
+  const isNameMatch = lookup.status === 200 && getField(lookup.value, "Name") === name;
   // Predefined networks exist in both scopes. The engine may also still have a network that the swarm is removing.
   const isShared = predefinedNetworks.includes(name) || (other === "engine" && isSwarmNetwork(lookup.value));
-  if (isNamed && !isShared) throw new SkeinError("NETWORK_EXISTS", { name });
+  if (isNameMatch && !isShared) throw new SkeinError("NETWORK_EXISTS", { name });
 }
 
 /** The networks that every engine creates. */
@@ -150,10 +150,10 @@ async function requestSwarmNetwork(context: LocalContext, call: Call, key: strin
   const lookup = { ...call, method: "GET", path, url, body: new Uint8Array() };
   const attempt = await tryCluster(context, lookup);
   if (attempt.unreachableError === undefined) return attempt;
-  const known = (await listSwarmNetworksOnEngine(context.engine, call.signal)).map(toSwarmNetwork);
-  const exact = known.find((network) => getRank(network, key) !== ranks.start);
-  const [prefixMatch, ...rest] = known.filter((network) => asString(network["Id"]).startsWith(key));
-  const found = exact ?? (rest.length === 0 ? prefixMatch : undefined);
+  const engineNetworks = (await listSwarmNetworksOnEngine(context.engine, call.signal)).map(toSwarmNetwork);
+  const exactMatch = engineNetworks.find((network) => getRank(network, key) !== ranks.start);
+  const [prefixMatch, ...rest] = engineNetworks.filter((network) => asString(network["Id"]).startsWith(key));
+  const found = exactMatch ?? (rest.length === 0 ? prefixMatch : undefined);
   return found === undefined ? attempt : { status: 200, value: found };
 }
 

@@ -14,7 +14,7 @@ interface NetworkStatus {
 
 /** The `Status` of a network from API 1.52 on. As in Docker, reserved addresses count as in use. */
 export function getNetworkStatus(view: View, network: Network): NetworkStatus {
-  const allocated = [
+  const allocatedAddresses = [
     ...[...view.services()].flatMap(({ endpoint }) => endpoint.virtualIps),
     ...[...view.tasks()].filter((task) => !isTerminal(task)).flatMap(({ attachments }) => attachments),
   ].filter(({ networkId, address }) => networkId === network.id && address !== "");
@@ -22,19 +22,27 @@ export function getNetworkStatus(view: View, network: Network): NetworkStatus {
   const subnets = getIpv4Pools(network).map(({ subnet, gateway }, index): [string, SubnetStatus] => {
     const { IPRange, AuxiliaryAddresses = {} } = configs[index] ?? {};
     const [subnetRange, dynamic] = [getRange(subnet), getRange(IPRange || subnet)];
-    const addresses = [gateway, ...Object.values(AuxiliaryAddresses), ...allocated.map(({ address }) => address)];
-    const used = [...new Set([subnetRange.first, subnetRange.last, ...addresses.map(getNumber)])];
-    const usedIn = ({ first, last }: Range): number => used.filter((entry) => first <= entry && entry <= last).length;
+    const addresses = [
+      gateway,
+      ...Object.values(AuxiliaryAddresses),
+      ...allocatedAddresses.map(({ address }) => address),
+    ];
+    const usedAddresses = [...new Set([subnetRange.first, subnetRange.last, ...addresses.map(ipv4ToNumber)])];
+    const countUsedInRange = ({ first, last }: Range): number =>
+      usedAddresses.filter((entry) => first <= entry && entry <= last).length;
     return [
       subnet,
-      { IPsInUse: usedIn(subnetRange), DynamicIPsAvailable: dynamic.last - dynamic.first + 1 - usedIn(dynamic) },
+      {
+        IPsInUse: countUsedInRange(subnetRange),
+        DynamicIPsAvailable: dynamic.last - dynamic.first + 1 - countUsedInRange(dynamic),
+      },
     ];
   });
   if (network.ipv6 !== undefined) {
     // Each IPv6 address is derived from an IPv4 address, so the free IPv4 addresses set the limit. Two IPv6 addresses
     // are reserved: the anycast address and the gateway.
     const DynamicIPsAvailable = subnets.reduce((sum, [, status]) => sum + status.DynamicIPsAvailable, 0);
-    const IPsInUse = new Set(allocated.map(({ address }) => address)).size + 2;
+    const IPsInUse = new Set(allocatedAddresses.map(({ address }) => address)).size + 2;
     subnets.push([network.ipv6.subnet, { IPsInUse, DynamicIPsAvailable }]);
   }
   return { IPAM: { Subnets: Object.fromEntries(subnets) } };
@@ -47,11 +55,11 @@ interface Range {
 
 function getRange(cidr: string): Range {
   const size = 2 ** (32 - Number(cidr.split("/")[1] ?? 32));
-  const first = Math.floor(getNumber(cidr) / size) * size;
+  const first = Math.floor(ipv4ToNumber(cidr) / size) * size;
   return { first, last: first + size - 1 };
 }
 
 /** Converts an IPv4 address to a number, ignoring any prefix length. */
-function getNumber(address: string): number {
+function ipv4ToNumber(address: string): number {
   return address.split(/[./]/, 4).reduce((number, octet) => number * 256 + Number(octet), 0);
 }

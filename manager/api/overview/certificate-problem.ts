@@ -5,8 +5,8 @@ import type { Grant } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 
 const dayMs = 24 * 3_600_000;
-const rootNoticeMs = 30 * dayMs;
-const grantNoticeMs = 7 * dayMs;
+const rootExpiryWarningMs = 30 * dayMs;
+const grantExpiryWarningMs = 7 * dayMs;
 
 /** Reports credentials that an operator must renew soon. Node certificates are renewed automatically. */
 export function findCertificateProblems(view: View, now: Instant): readonly Problem[] {
@@ -18,7 +18,7 @@ export function findCertificateProblems(view: View, now: Instant): readonly Prob
 
 function checkRootExpiry(certificate: string, now: Instant): readonly Problem[] {
   const expiry = getExpiry(certificate);
-  if (now < expiry - rootNoticeMs) return [];
+  if (now < expiry - rootExpiryWarningMs) return [];
   return [
     {
       id: "root-certificate",
@@ -26,7 +26,7 @@ function checkRootExpiry(certificate: string, now: Instant): readonly Problem[] 
       about: { kind: "swarm", id: "", name: "root certificate" },
       title: `The root certificate ${now < expiry ? "expires" : "expired"} on ${formatDate(expiry)}`,
       cause: "nodes cannot connect to each other without a valid root certificate",
-      since: expiry - rootNoticeMs,
+      since: expiry - rootExpiryWarningMs,
       command: "skein swarm ca --rotate",
     },
   ];
@@ -40,7 +40,7 @@ function checkGrantExpiry(
   { id, name, meta, role, stacks = [], privileged, credential, expiresAt }: Grant,
   now: Instant,
 ): readonly Problem[] {
-  if (expiresAt === undefined || now >= expiresAt || now < expiresAt - grantNoticeMs) return [];
+  if (expiresAt === undefined || now >= expiresAt || now < expiresAt - grantExpiryWarningMs) return [];
   const days = Math.round((expiresAt - meta.createdAt) / dayMs);
   if (days < 30) return [];
   const isToken = credential.kind === "token";
@@ -56,7 +56,7 @@ function checkGrantExpiry(
       about: { kind: "swarm", id: "", name: "access" },
       title: `Access for ${name} expires on ${formatDate(expiresAt)}`,
       cause: `the ${isToken ? "token" : "certificate"} was granted for ${days} days`,
-      since: expiresAt - grantNoticeMs,
+      since: expiresAt - grantExpiryWarningMs,
       command: `skein access grant ${name} ${flags.join(" ")} --expires ${days}d${isToken ? " --token" : ""}`,
     },
   ];

@@ -6,30 +6,30 @@ import type { Task } from "../../../model/task/task.ts";
 export function findJobProblems({ id, spec, jobIteration, runs }: Service, tasks: readonly Task[]): readonly Problem[] {
   const current = tasks.filter((task) => task.jobIteration === jobIteration);
   const slots = Map.groupBy(current, ({ slot, nodeId }) => (spec.Mode.GlobalJob === undefined ? slot : nodeId));
-  const unfinished = [...slots.values()]
+  const unfinishedTasks = [...slots.values()]
     .filter((attempts) => attempts.every(({ status }) => status.state !== "complete"))
     .flat();
-  const waiting = unfinished.find(
+  const waitingTask = unfinishedTasks.find(
     ({ status, desiredState }) =>
       status.state === "pending" && status.error !== undefined && desiredState === "complete",
   );
   // Failures of a scheduled job are reported from its finished runs instead.
-  const failed =
+  const failedTask =
     runs === undefined
-      ? unfinished.findLast(({ status }) => status.state === "failed" || status.state === "rejected")
+      ? unfinishedTasks.findLast(({ status }) => status.state === "failed" || status.state === "rejected")
       : undefined;
-  const culprit = waiting ?? failed;
-  if (culprit === undefined) return [];
+  const problemTask = waitingTask ?? failedTask;
+  if (problemTask === undefined) return [];
   const name = spec.Name;
   return [
     {
       id: `run/${id}`,
       level: "error",
       about: { kind: "service", id, name },
-      title: culprit === waiting ? `Job ${name} cannot start` : `Job ${name} failed`,
-      cause: culprit.status.error ?? "a task failed",
-      since: culprit.status.timestamp,
-      command: `skein service ${culprit === waiting ? "explain" : "logs"} ${name}`,
+      title: problemTask === waitingTask ? `Job ${name} cannot start` : `Job ${name} failed`,
+      cause: problemTask.status.error ?? "a task failed",
+      since: problemTask.status.timestamp,
+      command: `skein service ${problemTask === waitingTask ? "explain" : "logs"} ${name}`,
     },
   ];
 }

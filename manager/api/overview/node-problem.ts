@@ -9,7 +9,7 @@ import { getDisabledControllers } from "../../../model/service/unsupported-limit
  */
 export function findDiskProblems(node: Node): readonly Problem[] {
   const message = formatFullDiskMessage(node);
-  const nearlyFull = node.description?.fullDisks ?? [];
+  const nearlyFullDisks = node.description?.fullDisks ?? [];
   const name = getHostname(node);
   const problem = (kind: string, state: string, cause: string): Problem => ({
     id: `${kind}/${node.id}`,
@@ -20,10 +20,10 @@ export function findDiskProblems(node: Node): readonly Problem[] {
     since: node.meta.updatedAt,
     command: "docker system df",
   });
-  const high = `Space or inode usage has reached 90% on the disk that holds ${nearlyFull.join(" and ")}`;
+  const highUsageMessage = `Space or inode usage has reached 90% on the disk that holds ${nearlyFullDisks.join(" and ")}`;
   return [
     ...(message === undefined ? [] : [problem("disk-full", "full", message)]),
-    ...(nearlyFull.length === 0 ? [] : [problem("disk", "nearly full", high)]),
+    ...(nearlyFullDisks.length === 0 ? [] : [problem("disk", "nearly full", highUsageMessage)]),
   ];
 }
 

@@ -47,15 +47,15 @@ export function countRunning(
 function checkMissingTasks(view: View, service: Service, tasks: readonly Task[], now: Instant): Finding | undefined {
   const { running, desired } = countRunning(view, service, tasks);
   if (running >= desired) return undefined;
-  const culprit = findCause(view, service, tasks, now);
-  if (culprit === undefined) return undefined;
-  const { task, cause } = culprit;
+  const problemTask = findCause(view, service, tasks, now);
+  if (problemTask === undefined) return undefined;
+  const { task, cause } = problemTask;
   const name = service.spec.Name;
   return {
     level: running === 0 ? "error" : "warning",
     title: running === 0 ? `${name} is not running` : `${name}: ${running} of ${desired} tasks are running`,
     cause,
-    since: task.away ?? (isDesiredAlive(task) ? failingSince(task, tasks) : task.status.timestamp),
+    since: task.away ?? (isDesiredAlive(task) ? getFailureStartTime(task, tasks) : task.status.timestamp),
     command: `skein service ${suggestCommand(task)} ${name}`,
   };
 }
@@ -72,10 +72,11 @@ function findCause(
   const waiting = onLiveNodes.filter((task) =>
     isTerminal(task) ? task.desiredState === "ready" && hasFailed(task) : task.status.state !== "running",
   );
-  const failing = waiting.find((task) => getError(task) !== "");
-  if (failing !== undefined) return { task: failing, cause: getError(failing) };
-  const slow = waiting.find(({ meta }) => now - meta.createdAt > startTimeoutMs);
-  if (slow !== undefined) return { task: slow, cause: `a task has been ${slow.status.state} for more than a minute` };
+  const failingTask = waiting.find((task) => getError(task) !== "");
+  if (failingTask !== undefined) return { task: failingTask, cause: getError(failingTask) };
+  const slowTask = waiting.find(({ meta }) => now - meta.createdAt > startTimeoutMs);
+  if (slowTask !== undefined)
+    return { task: slowTask, cause: `a task has been ${slowTask.status.state} for more than a minute` };
   const [exhausted] = findExhaustedTasks(view, service, tasks);
   if (exhausted !== undefined) {
     return {
@@ -83,9 +84,9 @@ function findCause(
       cause: `${exhausted.status.error ?? "a task exited"}; the restart policy does not allow another restart`,
     };
   }
-  const filled = new Set(onLiveNodes.map(getSlotKey));
-  const lost = desiredTasks.find((task) => !filled.has(getSlotKey(task)));
-  return lost && { task: lost, cause: "the service is waiting for a node that is down" };
+  const filledSlots = new Set(onLiveNodes.map(getSlotKey));
+  const unreplacedTask = desiredTasks.find((task) => !filledSlots.has(getSlotKey(task)));
+  return unreplacedTask && { task: unreplacedTask, cause: "the service is waiting for a node that is down" };
 }
 
 function getError({ status, restart }: Task): string {
@@ -121,15 +122,15 @@ function findExhaustedTasks(view: View, { spec }: Service, tasks: readonly Task[
 
 /** Reports an update or rebalance that is stuck: all current tasks are running, but the next task is unschedulable. */
 function checkPendingSuccessors(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
-  const stuck = tasks.find(
+  const stuckTask = tasks.find(
     (task) => task.status.state === "pending" && isDesiredAlive(task) && now - task.meta.createdAt > startTimeoutMs,
   );
-  if (stuck?.status.error === undefined) return undefined;
+  if (stuckTask?.status.error === undefined) return undefined;
   return {
     level: "warning",
     title: `A new task of ${name} cannot be scheduled`,
-    cause: stuck.status.error,
-    since: stuck.meta.createdAt,
+    cause: stuckTask.status.error,
+    since: stuckTask.meta.createdAt,
     command: `skein service explain ${name}`,
   };
 }
@@ -139,25 +140,25 @@ function checkPendingSuccessors(name: string, tasks: readonly Task[], now: Insta
  * longer than its predecessor.
  */
 function checkCrashLoop(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
-  const unstable = tasks.find((task) => {
+  const unstableTask = tasks.find((task) => {
     if (!isAvailable(task) || (task.restart?.attempt ?? 0) < 2) return false;
     const ranMs = now - (task.status.runningAt ?? task.status.timestamp);
     const before = ranMs < times.stableAfterMs ? getPreviousTasks(task, tasks)[0]?.status : undefined;
     return before?.runningAt !== undefined && ranMs < before.timestamp - before.runningAt + startTimeoutMs;
   });
   return (
-    unstable && {
+    unstableTask && {
       level: "warning",
       title: `Tasks of ${name} are failing repeatedly`,
-      cause: getError(unstable),
-      since: failingSince(unstable, tasks),
+      cause: getError(unstableTask),
+      since: getFailureStartTime(unstableTask, tasks),
       command: `skein service logs ${name}`,
     }
   );
 }
 
 /** Returns the time of the first failure in the slot's current series of consecutive failures. */
-function failingSince(task: Task, tasks: readonly Task[]): Instant {
+function getFailureStartTime(task: Task, tasks: readonly Task[]): Instant {
   const previous = getPreviousTasks(task, tasks);
   const first = previous.findIndex((previousTask) => !hasFailed(previousTask));
   const failed = first < 0 ? previous : previous.slice(0, first);

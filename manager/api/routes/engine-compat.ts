@@ -1,6 +1,6 @@
 import { type ApiResponse, bufferResponse, type Call, json } from "../call.ts";
 import { convertDiskUsage } from "../engine/disk-usage.ts";
-import { parseExact } from "../engine/exact-json.ts";
+import { parseJsonLossless } from "../engine/exact-json.ts";
 import { rejectUnsupportedUpdateFields } from "../engine/older-engine.ts";
 import { readJson } from "../http/body.ts";
 import { asArray, asObject, getField } from "../json.ts";
@@ -25,7 +25,7 @@ async function getDiskUsage({ engine }: LocalContext, call: Call): Promise<ApiRe
   if (call.caller.role === "admin" && (await engine.getApiMinor()) >= 52) return engine.relay(call);
   const response = await bufferResponse(engine.relay(call, `/v1.51/system/df?${call.query}`));
   if (response.status !== 200) return response;
-  const lists = asObject(parseExact(response.body.toString("utf8")));
+  const lists = asObject(parseJsonLossless(response.body.toString("utf8")));
   const isVerbose = !["", "0", "no", "false", "none"].includes((call.query.get("verbose") ?? "").trim().toLowerCase());
   // Like Docker Engine 29, keep the old lists unless `verbose` is set. Clients that send no API version rely on them.
   return json(200, { ...(!isVerbose && lists), ...convertDiskUsage(lists, isVerbose) });
@@ -35,7 +35,7 @@ async function getDiskUsage({ engine }: LocalContext, call: Call): Promise<ApiRe
 async function listImages({ engine }: LocalContext, call: Call): Promise<ApiResponse> {
   if (call.minor < 51 || (await engine.getApiMinor()) >= 51) return engine.relay(call);
   const response = await bufferResponse(engine.relay(call));
-  const images = response.status === 200 ? parseExact(response.body.toString("utf8")) : undefined;
+  const images = response.status === 200 ? parseJsonLossless(response.body.toString("utf8")) : undefined;
   if (!Array.isArray(images)) return response;
   const containers = await engine.get("/containers/json?all=1", call.signal);
   if (containers.status !== 200) return response;

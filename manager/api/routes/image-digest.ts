@@ -47,10 +47,11 @@ async function updateService(context: LocalContext, call: Call, failures: Failed
   const lookupError = failures.take(call.caller, image);
   const service = await readService(context, call);
   if (service === undefined) return context.cluster(call);
-  if (!getImage(service).includes("@")) return updateUnpinned(context, call, service, lookupError);
+  if (!getImage(service).includes("@")) return updateUnpinnedService(context, call, service, lookupError);
   const tag = /:[^/]+$/.test(image) ? image : `${image}:latest`;
-  const resolution = await resolveTag(context, asGet(call, `/distribution/${tag}/json`), tag, service.ID);
-  if ("failure" in resolution) return updateUnresolved(context, call, { service, tag, reason: resolution.failure });
+  const resolution = await resolveTag(context, toGetCall(call, `/distribution/${tag}/json`), tag, service.ID);
+  if ("failure" in resolution)
+    return updateWithUnresolvedTag(context, call, { service, tag, reason: resolution.failure });
   // If the tag has not moved, keeps the stored image reference and platforms so that the update is a no-op.
   const isUnmoved = isUnpinnedFormOf(image, getImage(service)) && getImage(service).endsWith(`@${resolution.digest}`);
   return context.cluster(
@@ -64,7 +65,7 @@ async function updateService(context: LocalContext, call: Call, failures: Failed
  * Updates a service whose image is not pinned to a digest. If the tag is unchanged, the leader restarts no tasks, so
  * the user gets a warning. `lookupError` is set if the client tried and failed to resolve the tag.
  */
-async function updateUnpinned(
+async function updateUnpinnedService(
   context: LocalContext,
   call: Call,
   service: answer.Service,
@@ -73,7 +74,7 @@ async function updateUnpinned(
   const response = await context.cluster(call);
   const isRepeated = isServiceUpdateCommand(call) && isUnchanged(call, service);
   if (response.status !== 200 || (lookupError === undefined && !isRepeated)) return response;
-  const updated = await readUpdated(context, call, service);
+  const updated = await readUpdatedService(context, call, service);
   if (!isDeepStrictEqual(updated.Spec.TaskTemplate, service.Spec.TaskTemplate)) return response;
   const [image, name] = [getImage(service), service.Spec.Name];
   const cause =
@@ -100,21 +101,23 @@ interface UnresolvedTag {
  * Updates a service whose image tag could not be resolved. A stack deploy, or an update with other changes, succeeds
  * with a warning, because it must work during a registry outage.
  */
-async function updateUnresolved(
+async function updateWithUnresolvedTag(
   context: LocalContext,
   call: Call,
   { service, tag, reason }: UnresolvedTag,
 ): Promise<ApiResponse> {
   const failure = describeFailure(tag, reason);
-  const kept = `${failure}. Service ${service.Spec.Name} keeps running ${getImage(service)}`;
-  if (isServiceUpdateCommand(call) && isUnchanged(call, service)) throw new SkeinError("UNAVAILABLE", { reason: kept });
+  const keptImageWarning = `${failure}. Service ${service.Spec.Name} keeps running ${getImage(service)}`;
+  if (isServiceUpdateCommand(call) && isUnchanged(call, service))
+    throw new SkeinError("UNAVAILABLE", { reason: keptImageWarning });
   const response = await context.cluster(call);
   if (response.status !== 200) return response;
   // The leader keeps the digest unless the update replaces the tasks anyway.
-  const updated = await readUpdated(context, call, service);
-  if (isUnpinnedFormOf(tag, getImage(updated))) return withWarning(response, kept, { KeptImage: getImage(updated) });
-  const unpinned = `Service ${service.Spec.Name} is no longer pinned to a digest: each node pulls the tag, or uses its cached image`;
-  return withWarning(response, `${failure}. ${unpinned}`);
+  const updated = await readUpdatedService(context, call, service);
+  if (isUnpinnedFormOf(tag, getImage(updated)))
+    return withWarning(response, keptImageWarning, { KeptImage: getImage(updated) });
+  const unpinnedWarning = `Service ${service.Spec.Name} is no longer pinned to a digest: each node pulls the tag, or uses its cached image`;
+  return withWarning(response, `${failure}. ${unpinnedWarning}`);
 }
 
 /**
@@ -144,14 +147,18 @@ function isUnchanged(call: Call, { Spec, UpdateStatus, JobStatus }: answer.Servi
  */
 async function readService(context: LocalContext, call: Call): Promise<answer.Service | undefined> {
   const path = `/services/${encodeURIComponent(call.params["id"] ?? "")}`;
-  const { status, body } = await bufferResponse(context.cluster(asGet(call, path)));
+  const { status, body } = await bufferResponse(context.cluster(toGetCall(call, path)));
   const value: unknown = JSON.parse(body.toString("utf8"));
   if (status >= 500) throw new SkeinError("UNAVAILABLE", { reason: asString(asObject(value)["message"]) });
   return status === 200 ? (value as answer.Service) : undefined; // The cast is safe because Skein generated the response.
 }
 
 /** The update is committed, so a failure to read the service again must not fail the request. */
-async function readUpdated(context: LocalContext, call: Call, previous: answer.Service): Promise<answer.Service> {
+async function readUpdatedService(
+  context: LocalContext,
+  call: Call,
+  previous: answer.Service,
+): Promise<answer.Service> {
   return (await readService(context, call).catch(() => undefined)) ?? previous;
 }
 
@@ -180,7 +187,7 @@ async function withWarning(
   return json(200, { Warnings: [...(Warnings ?? []), warning], ...more });
 }
 
-function asGet(call: Call, path: string): Call {
+function toGetCall(call: Call, path: string): Call {
   const url = `/v1.${call.minor}${path}`;
   return { ...call, method: "GET", url, path, query: new URLSearchParams(), body: new Uint8Array() };
 }

@@ -31,7 +31,7 @@ import {
   isPrivateGateway,
   isSwarmNetwork,
   listSwarmNetworksOnEngine,
-  rejectTakenName,
+  rejectDuplicateName,
   resolveNetwork,
   toSwarmNetwork,
 } from "../network/lookup.ts";
@@ -56,7 +56,11 @@ export function localNetworkRoutes(clock: Clock): readonly LocalRoute[] {
   return [
     { method: "GET", path: "/networks", handle: listAllNetworks },
     // Docker accepts this path, too, for older clients.
-    { method: "GET", path: "/networks/", handle: (context, call) => listAllNetworks(context, withoutSlash(call)) },
+    {
+      method: "GET",
+      path: "/networks/",
+      handle: (context, call) => listAllNetworks(context, withoutTrailingSlash(call)),
+    },
     { method: "POST", path: "/networks/create", handle: createLocalOrSwarmNetwork },
     { method: "POST", path: "/networks/prune", handle: (context, call) => pruneNetworks(context, call, clock) },
     { method: "GET", path: "/networks/:id", handle: getLocalOrSwarmNetwork },
@@ -128,10 +132,10 @@ async function getNetwork(manager: ReadBackend, { params, query, minor }: Call):
   const key = params["id"] ?? "";
   // As in Swarm, names in the scope "swarm" are case-insensitive. This matters because the docker CLI lowercases the
   // name in `--network name=Name`.
-  const isNamed = ({ spec, removedAt }: Network): boolean =>
+  const hasRequestedName = ({ spec, removedAt }: Network): boolean =>
     removedAt === undefined && spec.Name !== key && spec.Name.toLowerCase() === key.toLowerCase();
-  const named = query.get("scope") === "swarm" ? [...view.networks()].find(isNamed) : undefined;
-  const network = findNetwork(view, named?.id ?? key);
+  const networkByName = query.get("scope") === "swarm" ? [...view.networks()].find(hasRequestedName) : undefined;
+  const network = findNetwork(view, networkByName?.id ?? key);
   return json(200, {
     ...convertNetwork(network),
     ...(minor >= 52 && { Status: getNetworkStatus(view, network) }),
@@ -150,7 +154,7 @@ async function removeNetwork(manager: ManagerBackend, { params, signal }: Call):
   return empty(204);
 }
 
-function withoutSlash(call: Call): Call {
+function withoutTrailingSlash(call: Call): Call {
   return { ...call, path: "/networks", url: call.url.replace("/networks/", "/networks") };
 }
 
@@ -166,12 +170,12 @@ async function listAllNetworks(context: LocalContext, call: Call): Promise<ApiRe
   const engine = await context.engine.relay(call);
   if (engine.status !== 200) return engine;
   const all = asArray(JSON.parse((await readBody(engine)).toString("utf8")));
-  const locals = all.filter((network) => !isPrivateGateway(network) && !isSwarmNetwork(network));
-  if (!wantsSwarm) return json(200, locals);
+  const localNetworks = all.filter((network) => !isPrivateGateway(network) && !isSwarmNetwork(network));
+  if (!wantsSwarm) return json(200, localNetworks);
   const cluster = await tryClusterUnparsed(context, call);
   if (cluster.unreachableError !== undefined)
-    return json(200, [...locals, ...all.filter(isSwarmNetwork).map(toSwarmNetwork)]);
-  return cluster.status === 200 ? prependToList(locals, cluster) : cluster;
+    return json(200, [...localNetworks, ...all.filter(isSwarmNetwork).map(toSwarmNetwork)]);
+  return cluster.status === 200 ? prependToList(localNetworks, cluster) : cluster;
 }
 
 interface NetworkScopeFields {
@@ -193,7 +197,7 @@ async function createLocalOrSwarmNetwork(context: LocalContext, call: Call): Pro
   rejectScopeMismatch(requested);
   const isLocal =
     (requested.Driver !== "overlay" || requested.ConfigOnly) && requested.Scope !== "swarm" && !requested.Ingress;
-  if (requested.Name !== "") await rejectTakenName(context, call, requested.Name, isLocal ? "swarm" : "engine");
+  if (requested.Name !== "") await rejectDuplicateName(context, call, requested.Name, isLocal ? "swarm" : "engine");
   if (isLocal) {
     // Since API 1.44, clients no longer send CheckDuplicate, so an older engine would allow duplicate names.
     const bodyWithCheck = Buffer.from(JSON.stringify({ CheckDuplicate: true, ...asObject(body) }));

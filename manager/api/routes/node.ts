@@ -27,8 +27,8 @@ async function listNodes(manager: ReadBackend, { query }: Call): Promise<ApiResp
   const roles = parseEnumFilter(filters, "role", ["worker", "manager"]);
   const memberships = parseEnumFilter(filters, "membership", ["pending", "accepted"]);
   // Every stored node has been accepted.
-  const isNone = memberships.length > 0 && !memberships.includes("accepted");
-  const nodes = [...(isNone ? [] : manager.view().nodes())].filter(
+  const matchesNoNodes = memberships.length > 0 && !memberships.includes("accepted");
+  const nodes = [...(matchesNoNodes ? [] : manager.view().nodes())].filter(
     (node) => (roles.length === 0 || roles.includes(node.spec.Role)) && matches(node, filters),
   );
   return jsonList(nodes, (node) => convertNode(node, states.get(node.id)));
@@ -60,7 +60,7 @@ async function removeNode(manager: ManagerBackend, { params, query, signal }: Ca
   const force = parseLenientBoolean(query, "force");
   const key = params["id"] ?? "";
   const node = findNode(manager.view(), key);
-  rejectRejoined(manager.view(), node, { key, force });
+  rejectRejoinedNode(manager.view(), node, { key, force });
   await manager.submit({ kind: "removeNode", id: node.id, force }, signal);
   return empty(200);
 }
@@ -69,7 +69,7 @@ async function removeNode(manager: ManagerBackend, { params, query, signal }: Ca
  * Rejects removal by hostname if the host has left and joined again. The user usually means the host's old node entry,
  * but the hostname refers to the current node.
  */
-function rejectRejoined(
+function rejectRejoinedNode(
   view: View,
   node: Node,
   { key, force }: { readonly key: string; readonly force: boolean },

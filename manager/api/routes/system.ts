@@ -7,7 +7,7 @@ import type { ApiLog } from "../call.ts";
 import { type ApiResponse, type Call, json } from "../call.ts";
 import { formatRfc3339 } from "../convert/meta.ts";
 import { tryCluster } from "../forwarding/try-cluster.ts";
-import { apiVersion, apiVersionMin, minorMin } from "../http/api-version.ts";
+import { apiVersion, minApiMinor, minApiVersion } from "../http/api-version.ts";
 import { withNegotiatedFormat } from "../http/event-format.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
@@ -29,11 +29,11 @@ export function systemRoutes(clock: Clock, log: ApiLog): readonly LocalRoute[] {
   ];
 }
 
-const pingMs = 2_000;
+const pingTimeoutMs = 2_000;
 
 /** Responds even while the engine is down, because swarm calls still work. */
 async function ping(context: LocalContext, call: Call): Promise<ApiResponse> {
-  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(pingMs)]);
+  const signal = AbortSignal.any([call.signal, AbortSignal.timeout(pingTimeoutMs)]);
   const engine = await context.engine.get("/_ping", signal).catch(() => undefined);
   const builder = engine?.headers["builder-version"];
   const headers = {
@@ -60,12 +60,12 @@ async function getVersion(context: LocalContext, call: Call): Promise<ApiRespons
   const skeinComponent = {
     Name: "Skein",
     Version: context.version,
-    Details: { ApiVersion: apiVersion, MinAPIVersion: apiVersionMin },
+    Details: { ApiVersion: apiVersion, MinAPIVersion: minApiVersion },
   };
   return json(200, {
     ...engine,
     ApiVersion: apiVersion,
-    MinAPIVersion: apiVersionMin,
+    MinAPIVersion: minApiVersion,
     Components: [...components, skeinComponent],
   });
 }
@@ -75,7 +75,7 @@ async function getVersion(context: LocalContext, call: Call): Promise<ApiRespons
  */
 function withSkeinApiVersions(component: unknown): unknown {
   const details = asObject(getField(component, "Details"));
-  return { ...asObject(component), Details: { ...details, ApiVersion: apiVersion, MinAPIVersion: `1.${minorMin}` } };
+  return { ...asObject(component), Details: { ...details, ApiVersion: apiVersion, MinAPIVersion: `1.${minApiMinor}` } };
 }
 
 async function getInfo(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {

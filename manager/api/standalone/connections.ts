@@ -66,11 +66,11 @@ export function diffConnections(
 ): { readonly disconnect: readonly string[]; readonly connect: readonly Endpoint[] } {
   const current = container.connections.filter(({ isSkeins }) => isSkeins);
   const desired = getDesiredEndpoints(container, networking, hasPorts);
-  const lacks = (endpoints: readonly Endpoint[], connection: Endpoint): boolean =>
+  const lacksEndpoint = (endpoints: readonly Endpoint[], connection: Endpoint): boolean =>
     !endpoints.some((candidate) => toEndpointKey(candidate) === toEndpointKey(connection));
   return {
-    disconnect: current.filter((connection) => lacks(desired, connection)).map(({ network }) => network),
-    connect: desired.filter((connection) => lacks(current, connection)),
+    disconnect: current.filter((connection) => lacksEndpoint(desired, connection)).map(({ network }) => network),
+    connect: desired.filter((connection) => lacksEndpoint(current, connection)),
   };
 }
 
@@ -82,8 +82,8 @@ function getDesiredEndpoints(
   const engineConnections = connections.filter(({ isSkeins, network }) => !isSkeins && network !== "none");
   const networkingWithoutGateway = withoutGateway(networking);
   const gateway = networking.attachments.find(({ network }) => attachmentLabel in network.labels);
-  const isOnAny = engineConnections.length + networkingWithoutGateway.attachments.length > 0;
-  const needsGateway = isOnAny && (hasPorts || dns.includes(gateway?.network.gateway));
+  const hasAnyNetwork = engineConnections.length + networkingWithoutGateway.attachments.length > 0;
+  const needsGateway = hasAnyNetwork && (hasPorts || dns.includes(gateway?.network.gateway));
   const hasDefaultRoute = engineConnections.some(({ isInternal }) => !isInternal);
   const skipsDefaultRoute = hasDefaultRoute || networkingWithoutGateway.attachments.length === 0;
   return (needsGateway ? networking : networkingWithoutGateway).attachments.map((attachment) => {

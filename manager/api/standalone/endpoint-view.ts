@@ -13,11 +13,14 @@ export function withRequestedEndpoints(container: Document): Document {
   const endpoints = Object.entries(asObject(settings["Networks"]));
   if (endpoints.length === 0) return container;
   const isRunning = getField(container["State"], "Running") === true;
-  const shown = endpoints.map(([name, endpoint]) => [name, withRequest(asObject(endpoint), isRunning)]);
-  return { ...container, NetworkSettings: { ...settings, Networks: Object.fromEntries(shown) } };
+  const shownEndpoints = endpoints.map(([name, endpoint]) => [
+    name,
+    withRequestedSettings(asObject(endpoint), isRunning),
+  ]);
+  return { ...container, NetworkSettings: { ...settings, Networks: Object.fromEntries(shownEndpoints) } };
 }
 
-function withRequest(endpoint: Document, isRunning: boolean): Document {
+function withRequestedSettings(endpoint: Document, isRunning: boolean): Document {
   const request = parseLabel(getField(endpoint["DriverOpts"], requestOption));
   if (request === undefined) return endpoint;
   const aliases = asArray(request["Aliases"]);

@@ -81,9 +81,11 @@ export function checkBinding({
     throw badRequest("invalid container port in PortBindings: use a number from 1 to 65535");
   if (!isInRange(PublishedPort, 0) || !isInRange(LastPublishedPort, PublishedPort))
     throw badRequest(`invalid HostPort for port ${TargetPort}: use a number up to 65535, or a range such as 8000-8010`);
-  const wrong = HostIps.find((address) => isIP(address) === 0 || address.includes("%"));
-  if (wrong !== undefined)
-    throw badRequest(`invalid HostIp ${JSON.stringify(wrong)} for port ${TargetPort}: use an IP address of this node`);
+  const invalidAddress = HostIps.find((address) => isIP(address) === 0 || address.includes("%"));
+  if (invalidAddress !== undefined)
+    throw badRequest(
+      `invalid HostIp ${JSON.stringify(invalidAddress)} for port ${TargetPort}: use an IP address of this node`,
+    );
 }
 
 function badRequest(reason: string): SkeinError {

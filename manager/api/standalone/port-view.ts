@@ -14,7 +14,7 @@ export type HostPorts = ReadonlyMap<string, readonly PortConfig[]>;
 export function withInspectedPorts(container: Document, hostPorts: HostPorts): Document {
   const [host, network] = [asObject(container["HostConfig"]), asObject(container["NetworkSettings"])];
   const published = Map.groupBy(
-    listPublished(container, hostPorts),
+    listPublishedPorts(container, hostPorts),
     ({ PrivatePort, Type }) => `${PrivatePort}/${Type}`,
   );
   const Ports = [...published].map(([key, ports]) => [
@@ -51,7 +51,7 @@ function getTaskBindings(published: ReadonlyMap<string, readonly ListedPort[]>):
 
 /** Adds the published ports to an entry of a `GET /containers/json` response. */
 export function withListedPorts(container: Document, hostPorts: HostPorts): Document {
-  const published = listPublished(container, hostPorts);
+  const published = listPublishedPorts(container, hostPorts);
   if (published.length === 0) return container;
   const enginePorts = asArray(container["Ports"]).filter(
     (port) =>
@@ -69,7 +69,7 @@ interface ListedPort {
   readonly Type: string;
 }
 
-function listPublished(container: Document, hostPorts: HostPorts): readonly ListedPort[] {
+function listPublishedPorts(container: Document, hostPorts: HostPorts): readonly ListedPort[] {
   return (hostPorts.get(asString(container["Id"])) ?? []).flatMap(
     ({ HostIps = ["0.0.0.0", "::"], TargetPort, PublishedPort = 0, Protocol }) =>
       HostIps.map((IP) => ({ IP, PrivatePort: TargetPort, PublicPort: PublishedPort, Type: Protocol })),

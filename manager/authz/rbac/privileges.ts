@@ -120,12 +120,12 @@ function listSecurityPrivileges({
   Privileges = {},
   OomScoreAdj = 0,
 }: ContainerSpec): readonly string[] {
-  const added = CapabilityAdd.map((name) => name.toUpperCase().replace(/^CAP_/, "")).filter(
+  const addedCapabilities = CapabilityAdd.map((name) => name.toUpperCase().replace(/^CAP_/, "")).filter(
     (name) => !safeCapabilities.has(name),
   );
   const { Seccomp, AppArmor, SELinuxContext } = Privileges;
   return [
-    ...added.map((name) => `the capability ${name}`),
+    ...addedCapabilities.map((name) => `the capability ${name}`),
     ...(Seccomp?.Mode === "unconfined" || Seccomp?.Mode === "custom" ? ["a custom or unconfined seccomp profile"] : []),
     ...(AppArmor?.Mode === "disabled" ? ["a disabled AppArmor profile"] : []),
     ...(SELinuxContext === undefined ? [] : ["a custom SELinux context"]),
@@ -148,8 +148,10 @@ function listLogDriverPrivileges({
   Options = {},
 }: NonNullable<TaskSpec["LogDriver"]> = {}): readonly string[] {
   if (!logDrivers.includes(Name)) return [`the log driver ${Name}`];
-  const onHost = Object.entries(Options).find(([name, value]) => refersToHostFile(name, value.trim()));
-  return onHost === undefined ? [] : [`the log option ${onHost[0]}, which refers to a file on the host`];
+  const hostFileOption = Object.entries(Options).find(([name, value]) => refersToHostFile(name, value.trim()));
+  return hostFileOption === undefined
+    ? []
+    : [`the log option ${hostFileOption[0]}, which refers to a file on the host`];
 }
 
 /**

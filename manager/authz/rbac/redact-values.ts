@@ -10,7 +10,7 @@ import type { Task } from "../../../model/task/task.ts";
 /* Functions that redact sensitive values from rows. Rows are immutable, so the results are memoized. */
 
 /** Removes the keys and join tokens from the cluster row, because they give root access to every node. */
-export const withoutKeys = memoize(({ unlockKeys: _, ...cluster }: Cluster): Cluster => {
+export const withoutUnlockKeys = memoize(({ unlockKeys: _, ...cluster }: Cluster): Cluster => {
   const { certificate } = cluster.rootCa;
   const { LogDriver } = cluster.spec.TaskDefaults;
   const TaskDefaults = LogDriver === undefined ? {} : { LogDriver: redactDriver(LogDriver) };
@@ -23,7 +23,7 @@ export const withoutKeys = memoize(({ unlockKeys: _, ...cluster }: Cluster): Clu
 });
 
 /** Redacts a service's environment variable values and driver option values, keeping their names. */
-export const withoutValues = memoize((service: Service): Service => {
+export const redactService = memoize((service: Service): Service => {
   const { registryAuth: _, previousRegistryAuth: __, previousSpec, revisions, ...rest } = service;
   return {
     ...rest,
@@ -33,7 +33,7 @@ export const withoutValues = memoize((service: Service): Service => {
   };
 });
 
-export const withoutValuesInTask = memoize((task: Task): Task => ({ ...task, spec: redactTaskSpec(task.spec) }));
+export const redactTask = memoize((task: Task): Task => ({ ...task, spec: redactTaskSpec(task.spec) }));
 
 export const withoutLogOptions = memoize((task: Task): Task => {
   const { LogDriver } = task.spec;

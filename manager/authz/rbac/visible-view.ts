@@ -13,7 +13,7 @@ import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
-import { withoutContent, withoutKeys, withoutLogOptions, withoutValues, withoutValuesInTask } from "./redact-values.ts";
+import { redactService, redactTask, withoutContent, withoutLogOptions, withoutUnlockKeys } from "./redact-values.ts";
 import { getOwner, isNamedAfter, listStacks } from "./stack-owner.ts";
 
 /** Whether these permissions cover the stack in an object's labels. */
@@ -65,7 +65,7 @@ export class VisibleView implements View {
 
   cluster(): Cluster | undefined {
     const cluster = this.#all.cluster();
-    return cluster && withoutKeys(cluster);
+    return cluster && withoutUnlockKeys(cluster);
   }
   node: View["node"] = (id) => this.#all.node(id);
   nodes(): Iterable<Node> {
@@ -120,13 +120,13 @@ export class VisibleView implements View {
 
   #service(row: Service | undefined): Service | undefined {
     if (row === undefined || !isVisible(this.#permissions, "service", row)) return undefined;
-    const shown = this.#permissions.role === "view" ? withoutValues(row) : row;
+    const shown = this.#permissions.role === "view" ? redactService(row) : row;
     return this.#permissions.stacks === undefined ? shown : withVisibleAuthors(this.#permissions, shown);
   }
 
   #task(row: Task | undefined): Task | undefined {
     if (row === undefined || !isVisible(this.#permissions, "task", row)) return undefined;
-    if (this.#permissions.role === "view") return withoutValuesInTask(row);
+    if (this.#permissions.role === "view") return redactTask(row);
     const { LogDriver } = row.spec;
     if (LogDriver?.Options === undefined) return row;
     // If the service did not set this log driver, it is the swarm's default, and only admins may see its options.

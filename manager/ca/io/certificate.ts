@@ -14,7 +14,7 @@ import {
   getExtension,
   getKeyId,
   getSubject,
-  issue,
+  issueX509Certificate,
 } from "./x509.ts";
 
 /** A root certificate with its private key, both PEM. */
@@ -30,7 +30,7 @@ export function createRoot(now: Instant, random: Random): Root {
   const publicKey = getPublicKey(signer);
   const name = encodeName([[oids.commonName, "swarm-ca"]], printable);
   const body = { issuer: name, subject: name, publicKey, validity: getRootValidity(now) };
-  return { certificate: issue({ ...body, extensions: rootExtensions(publicKey) }, signer, random), key };
+  return { certificate: issueX509Certificate({ ...body, extensions: rootExtensions(publicKey) }, signer, random), key };
 }
 
 export function rootExtensions(publicKey: Buffer): readonly Asn1[] {
@@ -104,7 +104,7 @@ export class Issuer {
     const kept = [oids.keyUsage, oids.basicConstraints, oids.subjectKeyIdentifier];
     const extensions = kept.flatMap((identifier) => getExtension(certificate, identifier) ?? []);
     const body = { issuer: this.#name, subject: getSubject(certificate), publicKey, validity };
-    return issue({ ...body, extensions: [...extensions, ...this.#authority] }, this.#key, random);
+    return issueX509Certificate({ ...body, extensions: [...extensions, ...this.#authority] }, this.#key, random);
   }
 
   #issue(
@@ -113,7 +113,7 @@ export class Issuer {
     random: Random,
   ): string {
     const body = { ...subject, issuer: this.#name, extensions: [...leafExtensions, ...this.#authority, ...extensions] };
-    return issue(body, this.#key, random);
+    return issueX509Certificate(body, this.#key, random);
   }
 }
 
@@ -155,7 +155,7 @@ export function createNoticeCertificate(
     { issuer, subject, publicKey: getPublicKey(key), validity, extensions },
     { issuer, subject: issuer, publicKey: getPublicKey(signer), validity, extensions: leafExtensions },
   ];
-  return { cert: chain.map((body) => issue(body, signer, random).trimEnd()).join("\n"), key };
+  return { cert: chain.map((body) => issueX509Certificate(body, signer, random).trimEnd()).join("\n"), key };
 }
 
 /** Signs a single certificate. */

@@ -64,9 +64,9 @@ export class ExternalSigner implements Signer {
     const hosts = [...names, ...addresses];
     const signRequest = { certificate_request: request, hosts, subject: { CN: serverCommonName } };
     return await this.#signAndVerify(signRequest, (leaf) => {
-      const isFor = (host: string): boolean => (leaf.checkHost(host) ?? leaf.checkIP(host)) !== undefined;
-      const missing = hosts.find((host) => !isFor(host));
-      return missing === undefined ? undefined : `it is not valid for ${missing}`;
+      const coversHost = (host: string): boolean => (leaf.checkHost(host) ?? leaf.checkIP(host)) !== undefined;
+      const missingHost = hosts.find((host) => !coversHost(host));
+      return missingHost === undefined ? undefined : `it is not valid for ${missingHost}`;
     });
   }
 
@@ -89,8 +89,8 @@ export class ExternalSigner implements Signer {
     return await this.#signAndVerify(signRequest, (signed) => {
       if (!signed.ca)
         return "it is not a CA certificate: the external CA needs a profile named CA that can issue CA certificates";
-      const isNamed = encode(getSubject(signed.toString())).equals(encode(getSubject(certificate)));
-      return isNamed ? undefined : "its subject does not match the request";
+      const hasExpectedSubject = encode(getSubject(signed.toString())).equals(encode(getSubject(certificate)));
+      return hasExpectedSubject ? undefined : "its subject does not match the request";
     });
   }
 
@@ -122,8 +122,8 @@ export class ExternalSigner implements Signer {
     if (!leaf.publicKey.export({ type: "spki", format: "der" }).equals(key))
       return "its public key does not match the request";
     const now = this.#options.clock.now();
-    const isCurrent = leaf.validFromDate.getTime() <= now && now <= leaf.validToDate.getTime();
-    return isCurrent ? undefined : `it is valid only from ${leaf.validFrom} to ${leaf.validTo}`;
+    const isWithinValidity = leaf.validFromDate.getTime() <= now && now <= leaf.validToDate.getTime();
+    return isWithinValidity ? undefined : `it is valid only from ${leaf.validFrom} to ${leaf.validTo}`;
   }
 
   async #requestSignature({ URL: url, Options }: ExternalCa, signRequest: SignRequest): Promise<string> {

@@ -9,7 +9,7 @@ interface PostOptions {
   readonly timeoutMs: number;
 }
 
-const responseBytesMax = 1024 * 1024;
+const maxResponseBytes = 1024 * 1024;
 
 /** Posts a JSON document and returns the JSON response regardless of its status. Does not follow redirects. */
 export async function postJson(url: string, body: unknown, options: PostOptions): Promise<unknown> {
@@ -20,7 +20,7 @@ export async function postJson(url: string, body: unknown, options: PostOptions)
   let bytes = 0;
   for await (const part of response as AsyncIterable<Buffer>) {
     bytes += part.length;
-    if (bytes > responseBytesMax) throw new Error("the response is too large");
+    if (bytes > maxResponseBytes) throw new Error("the response is too large");
     parts.push(part);
   }
   const text = Buffer.concat(parts).toString("utf8");

@@ -11,7 +11,7 @@ import { createRequest, toPem } from "./request.ts";
 import type { SignerOptions } from "./signer.ts";
 
 /** The minimum remaining validity of a new root CA, in days. It is long because every rotation involves all nodes. */
-const rootDaysMin = 365;
+const minRootValidityDays = 365;
 
 /**
  * Prepares the root certificate that new CA settings require, and cross-signs it with the current root. Each required
@@ -25,7 +25,7 @@ export async function prepareCa(
   const { rootCa, nextRoot, spec } = cluster;
   const { SigningCACert, SigningCAKey = "", ...rest } = requested;
   const userRoot = SigningCACert === undefined ? undefined : parseRoot(SigningCACert, SigningCAKey, options);
-  const config = withRoots(rest, rootCa.certificate);
+  const config = withRootCertificates(rest, rootCa.certificate);
   const isForced = (requested.ForceRotate ?? 0) !== (spec.CAConfig.ForceRotate ?? 0);
   if (userRoot === undefined && !isForced) {
     const isSame = JSON.stringify(config.ExternalCAs) === JSON.stringify(spec.CAConfig.ExternalCAs);
@@ -37,8 +37,8 @@ export async function prepareCa(
   if (isSamePem(root.certificate, rootCa.certificate)) {
     return { config, root: { kind: "stay", root: { ...rootCa, key: root.key } } };
   }
-  const isNext = nextRoot !== undefined && isSamePem(root.certificate, nextRoot.certificate);
-  const crossSigned = isNext ? nextRoot.crossSigned : await crossSign(rootCa, root, config, options);
+  const isNextRoot = nextRoot !== undefined && isSamePem(root.certificate, nextRoot.certificate);
+  const crossSigned = isNextRoot ? nextRoot.crossSigned : await crossSign(rootCa, root, config, options);
   const next: NextRoot = { ...root, crossSigned };
   return { config, root: { kind: "next", root: next, from: rootCa.certificate } };
 }
@@ -61,13 +61,13 @@ export async function prepareFirstRoot(
     external?.CACert ??
     (external && (await ExternalSigner.fetchRoot(external, options).catch(rethrowAsInvalid)));
   const root = parseRoot(certificate ?? "", SigningCAKey, options);
-  const config = withRoots(rest, root.certificate);
+  const config = withRootCertificates(rest, root.certificate);
   await requireSigner(root, config, options);
   return { config, root };
 }
 
 /** An external CA without a configured root certificate defaults to the current root. */
-function withRoots(config: CaConfig, current: string): CaConfig {
+function withRootCertificates(config: CaConfig, current: string): CaConfig {
   const { ExternalCAs } = config;
   if (ExternalCAs === undefined) return config;
   return { ...config, ExternalCAs: ExternalCAs.map((ca) => ({ ...ca, CACert: ca.CACert ?? current })) };
@@ -87,7 +87,7 @@ function parseRoot(certificate: string, key: string, { clock }: SignerOptions): 
   if (!parsed.verify(parsed.publicKey)) throw invalidRoot("is not self-signed");
   const now = clock.now();
   if (parsed.validFromDate.getTime() > now) throw invalidRoot(`is not valid until ${parsed.validFrom}`);
-  if (parsed.validToDate.getTime() < now + rootDaysMin * dayMs) {
+  if (parsed.validToDate.getTime() < now + minRootValidityDays * dayMs) {
     throw invalidRoot(`expires too soon, at ${parsed.validTo}: it must be valid for another year`);
   }
   const root = { certificate: toPem("CERTIFICATE", parsed.raw), key: "" };

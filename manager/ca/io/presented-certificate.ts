@@ -6,7 +6,7 @@ import { type Identity, parseIdentity } from "../identity.ts";
 import { getSigningTime, type Validity } from "../renewal.ts";
 
 /** Long enough for a certificate signed by a known root CA, or by a root CA whose rotation was abandoned partway. */
-const chainLengthMax = 3;
+const maxChainLength = 3;
 
 /** A certificate that TLS rejects because it has expired or was signed by a previous root CA. */
 export interface PresentedCertificate {
@@ -75,7 +75,7 @@ function getSpki(certificate: X509Certificate): Buffer {
 function readChain(pem: string): readonly X509Certificate[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   try {
-    return blocks.slice(0, chainLengthMax).map((block) => new X509Certificate(block));
+    return blocks.slice(0, maxChainLength).map((block) => new X509Certificate(block));
   } catch (error) {
     throw createRejectedError("it cannot be read", error);
   }
@@ -83,16 +83,16 @@ function readChain(pem: string): readonly X509Certificate[] {
 
 /** Whether the chain leads from its first certificate to one of the roots (PEM). */
 function isIssuedBy(chain: readonly X509Certificate[], roots: readonly string[]): boolean {
-  const trusted = roots.map((root) => new X509Certificate(root));
+  const trustedRoots = roots.map((root) => new X509Certificate(root));
   for (const [position, entry] of chain.entries()) {
-    if (trusted.some((root) => isSigned(entry, root))) return true;
+    if (trustedRoots.some((root) => isSignedBy(entry, root))) return true;
     const next = chain[position + 1];
-    if (next === undefined || !next.ca || !isSigned(entry, next)) return false;
+    if (next === undefined || !next.ca || !isSignedBy(entry, next)) return false;
   }
   return false;
 }
 
-function isSigned(candidate: X509Certificate, by: X509Certificate): boolean {
+function isSignedBy(candidate: X509Certificate, by: X509Certificate): boolean {
   return candidate.checkIssued(by) && candidate.verify(by.publicKey);
 }
 

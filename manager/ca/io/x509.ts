@@ -36,7 +36,7 @@ export interface CertificateBody {
 }
 
 /** Signs a certificate (PEM). */
-export function issue(body: CertificateBody, signer: KeyObject, random: Random): string {
+export function issueX509Certificate(body: CertificateBody, signer: KeyObject, random: Random): string {
   const { hash, algorithm } = getSignatureAlgorithm(signer);
   // 127 random bits make the serial number positive and unique without a counter.
   const serial = Buffer.from(random.bytes(16));
@@ -91,9 +91,9 @@ export function getExtension(certificate: string, identifier: string): Asn1 | un
  * none. A mismatch would make clients reject the certificate.
  */
 export function getAuthorityKey(issuer: string): Asn1 | undefined {
-  const named = getExtension(issuer, oids.subjectKeyIdentifier);
-  if (named === undefined) return undefined;
-  const id = readOctetString(decode(readOctetString(readItems(named).at(-1))));
+  const keyIdExtension = getExtension(issuer, oids.subjectKeyIdentifier);
+  if (keyIdExtension === undefined) return undefined;
+  const id = readOctetString(decode(readOctetString(readItems(keyIdExtension).at(-1))));
   return extension(oids.authorityKeyIdentifier, sequence(tagged(0, id.toString("latin1"))), false);
 }
 

@@ -127,15 +127,15 @@ function truncate(text: string): string {
  */
 export function trimAuditLog(draft: Draft, now: Instant): void {
   const rows = [...draft.auditBatches()];
-  const successful = rows.filter((row) => !isRejection(row));
+  const successfulRows = rows.filter((row) => !isRejection(row));
   // Rows are ordered by creation, so iterating in reverse keeps the newest.
   let kept = 0;
-  for (const { id, meta, changes } of successful.toReversed()) {
+  for (const { id, meta, changes } of successfulRows.toReversed()) {
     // Keeps this cycle's rows, because the authors of events are read from these rows.
     if (kept >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
     kept += changes.length;
   }
-  if (rows.length - successful.length > limits.auditedDenialsMax) trimRejections(draft, rows.filter(isRejection));
+  if (rows.length - successfulRows.length > limits.auditedDenialsMax) trimRejections(draft, rows.filter(isRejection));
 }
 
 function isRejection({ changes }: AuditBatch): boolean {
@@ -147,8 +147,8 @@ function trimRejections(draft: Draft, rejected: readonly AuditBatch[]): void {
   const users = [...Map.groupBy(sorted, ({ changes }) => changes[0]?.by).values()].map((rows) => ({ rows, gone: 0 }));
   for (let surplus = rejected.length - limits.auditedDenialsMax; surplus > 0; surplus -= 1) {
     const left = (user: (typeof users)[number]): number => user.rows.length - user.gone;
-    const busiest = users.reduce((most, user) => (left(user) > left(most) ? user : most));
-    draft.drop("audit", busiest.rows[busiest.gone]?.id ?? "");
-    busiest.gone += 1;
+    const busiestUser = users.reduce((most, user) => (left(user) > left(most) ? user : most));
+    draft.drop("audit", busiestUser.rows[busiestUser.gone]?.id ?? "");
+    busiestUser.gone += 1;
   }
 }

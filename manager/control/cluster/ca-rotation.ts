@@ -13,7 +13,7 @@ import { done, getCluster, precondition } from "../check.ts";
  */
 const rotationMsPerNode = 10;
 /** The number of previous root CAs to keep. It is limited because each adds half a kilobyte to every TLS handshake. */
-const previousRootsMax = 20;
+const maxPreviousRoots = 20;
 
 /** Returns the cluster row after a user changes the root CA. Throws PRECONDITION or OUT_OF_SEQUENCE. */
 export function applyRootChange(draft: Draft, cluster: Cluster, change: RootChange): Cluster {
@@ -37,14 +37,14 @@ export function finishRotation(
   const { nextRoot, ...cluster } = getCluster(draft);
   if (nextRoot?.certificate !== certificate) return done;
   const { crossSigned, ...rootCa } = nextRoot;
-  const retired = { certificate: cluster.rootCa.certificate, successor: crossSigned };
+  const retiredRoot = { certificate: cluster.rootCa.certificate, successor: crossSigned };
   // A root CA that is in use again is dropped from the list of previous roots.
   const previous = (cluster.formerRoots ?? []).filter((root) => root.certificate !== certificate);
   draft.put("cluster", {
     ...cluster,
     rootCa,
     joinTokens,
-    formerRoots: [...previous, retired].slice(-previousRootsMax),
+    formerRoots: [...previous, retiredRoot].slice(-maxPreviousRoots),
   });
   return done;
 }
@@ -71,12 +71,12 @@ export function withTlsInfo(node: Node, tls: TlsDescription): Node {
  * certificate and lose contact with the swarm when the old root CA is dropped.
  */
 function requireRotationSupport(draft: Draft): void {
-  const older = [...draft.nodes()].filter(
+  const outdatedNodes = [...draft.nodes()].filter(
     ({ status, description }) => status.state !== "down" && description !== undefined && !description.followsRoot,
   );
-  if (older.length === 0) return;
-  const names = older.slice(0, 5).map((node) => getHostname(node) || node.id);
-  const more = older.length > names.length ? ` and ${older.length - names.length} more` : "";
+  if (outdatedNodes.length === 0) return;
+  const names = outdatedNodes.slice(0, 5).map((node) => getHostname(node) || node.id);
+  const more = outdatedNodes.length > names.length ? ` and ${outdatedNodes.length - names.length} more` : "";
   const reason = `nodes running an older version of Skein do not support CA rotation: ${names.join(", ")}${more}`;
   throw precondition(`${reason}. Upgrade or remove them first`);
 }

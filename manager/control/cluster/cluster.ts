@@ -20,8 +20,8 @@ export function seedCluster(draft: Draft, command: SeedCommand, context: Context
   const { clusterId, spec, rootCa, joinTokens, defaultAddressPool, subnetSize, dataPathPort, node } = command;
   const { unlockKey } = command;
   const meta = newMeta(context.now);
-  const avoided = node.description?.networks ?? [];
-  const meshPool = chooseMeshPool(avoided);
+  const hostNetworks = node.description?.networks ?? [];
+  const meshPool = chooseMeshPool(hostNetworks);
   draft.put("cluster", {
     id: clusterId,
     meta,
@@ -35,8 +35,13 @@ export function seedCluster(draft: Draft, command: SeedCommand, context: Context
     removedNodes: [],
     ...(unlockKey !== undefined && { unlockKeys: [unlockKey], toldUnlockKey: unlockKey }),
   });
-  seedIngress(draft, context, { pools: defaultAddressPool, size: subnetSize, taken: [meshPool], avoided });
-  for (const [name, driver] of Object.entries(predefined)) seedPredefined(draft, context, name, driver);
+  seedIngress(draft, context, {
+    pools: defaultAddressPool,
+    size: subnetSize,
+    taken: [meshPool],
+    avoided: hostNetworks,
+  });
+  for (const [name, driver] of Object.entries(predefined)) seedPredefinedNetwork(draft, context, name, driver);
   joinNode(draft, node, context);
   setManager(draft, { kind: "setManager", nodeId: node.nodeId, manager: node.manager });
   updateEncryption(draft, context);
@@ -54,8 +59,8 @@ export function updateCluster(
     throw new SkeinError("INVALID", { reason: "modification of cluster name is not allowed" });
   }
   const joinTokens = { ...cluster.joinTokens, ...command.newTokens };
-  const isShorter = command.spec.CAConfig.NodeCertExpiry < cluster.spec.CAConfig.NodeCertExpiry;
-  const older = isShorter ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) } : {};
+  const isExpiryShortened = command.spec.CAConfig.NodeCertExpiry < cluster.spec.CAConfig.NodeCertExpiry;
+  const older = isExpiryShortened ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) } : {};
   const spec = withEncryptionLabels(command.spec, cluster.spec);
   const changed = { ...cluster, ...older, ...getUpdatedUnlockKeys(draft, command), spec, joinTokens };
   draft.put("cluster", command.root === undefined ? changed : applyRootChange(draft, changed, command.root));
@@ -71,7 +76,7 @@ function seedIngress(draft: Draft, context: Context, request: SubnetRequest): vo
   draft.put("network", {
     id: context.mint<"network">(),
     meta: newMeta(context.now),
-    spec: networkSpec("ingress", "overlay", true),
+    spec: buildNetworkSpec("ingress", "overlay", true),
     kind: "ingress",
     vni: ingressVni,
     subnet,
@@ -80,9 +85,9 @@ function seedIngress(draft: Draft, context: Context, request: SubnetRequest): vo
   });
 }
 
-function seedPredefined(draft: Draft, context: Context, name: string, driver: string): void {
+function seedPredefinedNetwork(draft: Draft, context: Context, name: string, driver: string): void {
   const id: NetworkId = context.mint<"network">();
-  const spec = networkSpec(name, driver, false);
+  const spec = buildNetworkSpec(name, driver, false);
   draft.put("network", {
     id,
     meta: newMeta(context.now),
@@ -95,7 +100,7 @@ function seedPredefined(draft: Draft, context: Context, name: string, driver: st
   });
 }
 
-function networkSpec(name: string, driver: string, ingress: boolean): NetworkSpec {
+function buildNetworkSpec(name: string, driver: string, ingress: boolean): NetworkSpec {
   return {
     Name: name,
     Labels: {},

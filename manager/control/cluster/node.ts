@@ -38,26 +38,26 @@ import { isAutolocked, requireAutolock } from "./unlock-keys.ts";
 export function joinNode(draft: Draft, command: JoinCommand, context: Context): CommandResult {
   const { nodeId, role, availability, dataPathAddress, description, labels = {}, issued } = command;
   const existing = draft.node(nodeId);
-  const described = description === undefined ? {} : { description };
-  const certified = issued === undefined ? {} : { certificate: issued.record };
+  const descriptionField = description === undefined ? {} : { description };
+  const certificateField = issued === undefined ? {} : { certificate: issued.record };
   if (existing !== undefined) {
-    draft.put("node", { ...existing, ...described, ...certified, dataPathAddress });
+    draft.put("node", { ...existing, ...descriptionField, ...certificateField, dataPathAddress });
     return { ...done, id: nodeId };
   }
   rejectOtherIpFamily(draft, dataPathAddress);
   rejectMeshOverlap(draft, description?.networks ?? []);
-  if (role === "manager" && isAutolocked(draft)) requireAutolock({ id: nodeId, ...described });
-  requireEncryption(draft, { id: nodeId, ...described }, role);
-  if (role === "manager") requireMultiSubnetSupport(draft, described);
-  if (role === "manager") requireLocalNetworkSupport(draft, described);
+  if (role === "manager" && isAutolocked(draft)) requireAutolock({ id: nodeId, ...descriptionField });
+  requireEncryption(draft, { id: nodeId, ...descriptionField }, role);
+  if (role === "manager") requireMultiSubnetSupport(draft, descriptionField);
+  if (role === "manager") requireLocalNetworkSupport(draft, descriptionField);
   const slice = allocateFreeNodeIndex(draft);
   draft.put("node", {
     id: nodeId,
     meta: newMeta(context.now),
     spec: { Labels: labels, Role: role, Availability: availability },
     role,
-    ...described,
-    ...certified,
+    ...descriptionField,
+    ...certificateField,
     status: { state: "unknown", message: "", address: "" },
     slice,
     dataPathAddress,

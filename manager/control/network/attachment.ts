@@ -11,7 +11,7 @@ import type { Draft } from "../../store/draft.ts";
 import { addressKey } from "../../store/index.ts";
 import { isAddressTaken } from "../../store/reads.ts";
 import { resolveNetwork } from "../../store/references.ts";
-import { findReleasable, isReleasable, releaseContainer } from "../../store/stopped-containers.ts";
+import { findReleasableTasks, isReleasable, releaseContainer } from "../../store/stopped-containers.ts";
 import { precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { createService } from "../service/service.ts";
@@ -81,8 +81,8 @@ function requireAttachmentCapacity(draft: Draft, nodeId: NodeId): void {
   const { attachmentsPerNodeMax: max } = limits;
   // Release the oldest stopped containers, because each holds one of the node's 253 mesh addresses, which tasks need
   // too.
-  const stopped = findReleasable(draft, draft.tasksOfNode(nodeId));
-  for (const task of stopped.slice(0, 1 - limits.stoppedContainersPerNodeMax)) releaseContainer(draft, task);
+  const stoppedTasks = findReleasableTasks(draft, draft.tasksOfNode(nodeId));
+  for (const task of stoppedTasks.slice(0, 1 - limits.stoppedContainersPerNodeMax)) releaseContainer(draft, task);
   const attachments = [...draft.tasksOfNode(nodeId)].filter(({ spec }) => spec.Runtime === "attachment");
   if (attachments.length < max) return;
   throw new SkeinError("BUSY", {

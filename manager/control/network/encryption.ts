@@ -63,8 +63,8 @@ export function requireEncryption(draft: Draft, node: Pick<Node, "id" | "descrip
  */
 export function withEncryptionLabels(spec: SwarmSpec, before: SwarmSpec): SwarmSpec {
   const names: readonly string[] = Object.values(encryptionLabels);
-  const kept = Object.entries(before.Labels).filter(([name]) => names.includes(name));
-  return { ...spec, Labels: { ...Object.fromEntries(kept), ...spec.Labels } };
+  const keptLabels = Object.entries(before.Labels).filter(([name]) => names.includes(name));
+  return { ...spec, Labels: { ...Object.fromEntries(keptLabels), ...spec.Labels } };
 }
 
 /**

@@ -53,8 +53,8 @@ export function createNetwork(draft: Draft, requested: NetworkSpec, context: Con
   }
   const subnets = allocateSubnets(draft, spec);
   const id = context.mint<"network">();
-  const free = chooseVni(draft, spec);
-  const vni = requestsEncryption(spec.Options) ? -free : free;
+  const freeVni = chooseVni(draft, spec);
+  const vni = requestsEncryption(spec.Options) ? -freeVni : freeVni;
   const kind = spec.Ingress ? "ingress" : "overlay";
   draft.put("network", { id, meta: newMeta(context.now), spec, kind, vni, ...subnets, nextHost: 2 });
   updateEncryption(draft, context);
@@ -198,8 +198,8 @@ const vniOption = "com.docker.network.driver.overlay.vxlanid_list";
 /** Returns warnings about Docker Swarm options that have no effect in Skein. */
 function getIgnoredOptionWarnings({ Ingress, Options }: NetworkSpec): readonly string[] {
   if (Ingress) {
-    const unused = [mtuOption, vniOption].filter((option) => Object.hasOwn(Options, option));
-    return unused.map(
+    const ignoredOptions = [mtuOption, vniOption].filter((option) => Object.hasOwn(Options, option));
+    return ignoredOptions.map(
       (option) => `${option} has no effect on the ingress network: the routing mesh sets this value automatically`,
     );
   }

@@ -16,7 +16,7 @@ export function getNewJobFields(spec: ServiceSpec, now: Instant): JobFields {
   if (!isJob(spec)) return {};
   const schedule = parseSchedule(spec.Labels);
   if (schedule === undefined) return { jobIteration: 0, jobLastExecution: now };
-  return { jobIteration: 0, runs: { ...getNextDue(schedule, now), history: [] } };
+  return { jobIteration: 0, runs: { ...getNextDueTime(schedule, now), history: [] } };
 }
 
 /**
@@ -71,15 +71,15 @@ function reschedule(
   now: Instant,
 ): JobRuns {
   const { runs } = before;
-  if (runs === undefined) return { ...getNextDue(schedule, now), history: createInitialHistory(before) };
-  const isSame = JSON.stringify(parseSchedule(before.spec.Labels)) === JSON.stringify(schedule);
-  if (isSame && !isResumed) return runs;
+  if (runs === undefined) return { ...getNextDueTime(schedule, now), history: createInitialHistory(before) };
+  const isSameSchedule = JSON.stringify(parseSchedule(before.spec.Labels)) === JSON.stringify(schedule);
+  if (isSameSchedule && !isResumed) return runs;
   const { queued, history } = runs;
-  const kept = queued === undefined ? history : appendRun(history, { due: queued, outcome: "skipped" });
-  return { ...getNextDue(schedule, now), history: kept };
+  const keptHistory = queued === undefined ? history : appendRun(history, { due: queued, outcome: "skipped" });
+  return { ...getNextDueTime(schedule, now), history: keptHistory };
 }
 
-function getNextDue(schedule: Schedule, now: Instant): Pick<JobRuns, "due"> {
+function getNextDueTime(schedule: Schedule, now: Instant): Pick<JobRuns, "due"> {
   const due = getNextRun(schedule, now);
   return due === undefined ? {} : { due };
 }

@@ -49,16 +49,17 @@ export async function issueCertificate(
   if (cluster === undefined) throw new SkeinError("MANAGER_STARTING", {});
   const context = { cluster, request, call };
   // Authenticate first, so that a caller with neither a token nor a certificate causes no further work.
-  const known = request.expiredCertificate ? undefined : decide(port, context, getCaller(context));
+  const earlyDecision = request.expiredCertificate ? undefined : decideRequest(port, context, getCaller(context));
   // Imported lazily, because a node that is only restarting does not need it.
   const { readRequestKey } = await import("../../ca/io/request.ts");
   const publicKey = readRequestKey(request.request ?? "");
-  const decision = known ?? decide(port, context, await identifyByExpiredCertificate(context, publicKey, leader));
+  const decision =
+    earlyDecision ?? decideRequest(port, context, await identifyByExpiredCertificate(context, publicKey, leader));
   const nodeId = decision.kind === "join" ? deriveNodeId(publicKey) : decision.nodeId;
   const { role } = decision;
   const now = port.clock.now();
   requireNotRemoved(cluster, nodeId, now);
-  if (decision.kind === "renew") requireOutOfRaft(leader, { nodeId, role });
+  if (decision.kind === "renew") requireNotRaftMember(leader, { nodeId, role });
   const validity = getNodeValidity(now, cluster.spec.CAConfig.NodeCertExpiry);
   const signer = await leader.signer(cluster);
   // Sign before storing anything, because an external CA may reject the request.
@@ -132,7 +133,11 @@ async function identifyByExpiredCertificate(
   return identity;
 }
 
-function decide(port: AuthorityPort, { cluster, request }: IssueContext, caller: Identity | undefined): IssueDecision {
+function decideRequest(
+  port: AuthorityPort,
+  { cluster, request }: IssueContext,
+  caller: Identity | undefined,
+): IssueDecision {
   const node = caller === undefined ? undefined : port.leader().view().node(caller.nodeId);
   return decideIssue({
     cluster,
@@ -187,13 +192,13 @@ async function registerNode(
   const description = request.description?.length ? parseDescription(request.description) : undefined;
   const availability = parseAvailability(request.availability);
   const dataPathAddress = parseDataPathAddress(request.dataPathAddress ?? "");
-  const described = description === undefined ? {} : { description: { ...description, tls: issued.tls } };
-  const node = { nodeId, role, availability, dataPathAddress, issued, ...described };
+  const descriptionField = description === undefined ? {} : { description: { ...description, tls: issued.tls } };
+  const node = { nodeId, role, availability, dataPathAddress, issued, ...descriptionField };
   await leader.submit({ kind: "joinNode", ...node, by: `the ${role} token`, askedFrom: getAddress(peer) }, signal);
 }
 
 /** A manager is issued a worker certificate only after it has left the Raft cluster. */
-function requireOutOfRaft(leader: Leader, { nodeId, role }: CertificateSubject): void {
+function requireNotRaftMember(leader: Leader, { nodeId, role }: CertificateSubject): void {
   const node = leader.view().node(nodeId);
   if (node === undefined || node.role === role || role === "manager" || node.manager === undefined) return;
   throw new SkeinError("UNAVAILABLE", { reason: `node ${nodeId} is still a member of the raft cluster` });

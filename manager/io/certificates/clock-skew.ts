@@ -2,10 +2,10 @@ import type { Instant } from "../../../base/clock.ts";
 import { formatClockTime } from "../../ca/renewal.ts";
 
 /** Certificates are backdated by one hour, so a smaller clock skew is harmless. */
-const skewMsMin = 3_600_000;
+const minReportedSkewMs = 3_600_000;
 
 /** Describes the skew between two clocks for an error message. Returns undefined if the skew is harmless. */
 export function describeClockSkew(managerTime: Instant | undefined, own: Instant): string | undefined {
-  if (managerTime === undefined || Math.abs(managerTime - own) < skewMsMin) return undefined;
+  if (managerTime === undefined || Math.abs(managerTime - own) < minReportedSkewMs) return undefined;
   return `the clock on this host is ${formatClockTime(own)}, but the manager's clock is ${formatClockTime(managerTime)}: correct the wrong clock`;
 }

@@ -24,10 +24,10 @@ export class JoinConnection {
   static async open(address: string, wait: WaitOptions): Promise<JoinConnection> {
     wait.signal.throwIfAborted();
     const [host, port] = splitAddress(address);
-    const named = { servername: commonServerName, ALPNProtocols: ["h2"], minVersion: tlsVersion } as const;
+    const serverNameOption = { servername: commonServerName, ALPNProtocols: ["h2"], minVersion: tlsVersion } as const;
     // Accepts any certificate until `verifyManager` checks it. An empty CA list avoids loading the system CAs, which is
     // slow.
-    const socket = tls.connect({ host, port, ...named, ca: [], rejectUnauthorized: false });
+    const socket = tls.connect({ host, port, ...serverNameOption, ca: [], rejectUnauthorized: false });
     const failed = (cause: string): SkeinError => {
       return new SkeinError("UNAVAILABLE", { reason: `failed to connect to ${address}: ${cause}` });
     };
@@ -54,10 +54,10 @@ export class JoinConnection {
     if (peer === undefined || chain === undefined)
       throw untrustedCertificateError("it is not signed by the swarm's root CA");
     const now = realClock.now();
-    const isCurrent = chain.every(
+    const isWithinValidity = chain.every(
       (certificate) => certificate.validFromDate.getTime() <= now && now <= certificate.validToDate.getTime(),
     );
-    if (!isCurrent) {
+    if (!isWithinValidity) {
       const clocks = describeClockSkew(this.#peerTime, now);
       throw untrustedCertificateError(`it has expired or is not yet valid${clocks === undefined ? "" : `: ${clocks}`}`);
     }
@@ -106,7 +106,7 @@ export class JoinConnection {
  */
 function buildChain(root: X509Certificate, peer: X509Certificate): readonly X509Certificate[] | undefined {
   const chain = [peer];
-  for (let certificate = peer; chain.length <= chainLengthMax; chain.push(certificate)) {
+  for (let certificate = peer; chain.length <= maxChainLength; chain.push(certificate)) {
     if (certificate.checkIssued(root) && certificate.verify(root.publicKey)) return [...chain, root];
     const next = certificate.issuerCertificate;
     if (next === undefined || !next.ca || !certificate.verify(next.publicKey)) return undefined;
@@ -115,11 +115,11 @@ function buildChain(root: X509Certificate, peer: X509Certificate): readonly X509
   return undefined;
 }
 
-const chainLengthMax = 3;
+const maxChainLength = 3;
 
 const callHeaders = { "content-type": "application/grpc", te: "trailers" } as const;
 /** The maximum response size. A manager sends only a certificate and a few addresses. */
-const responseBytesMax = 1024 * 1024;
+const maxResponseBytes = 1024 * 1024;
 const prefixBytes = 5;
 
 interface WaitOptions {
@@ -165,7 +165,7 @@ function readBody(stream: http2.ClientHttp2Stream): () => Buffer {
   let bytes = 0;
   stream.on("data", (part: Buffer) => {
     bytes += part.length;
-    if (bytes > responseBytesMax) stream.destroy(new Error("the response is too large"));
+    if (bytes > maxResponseBytes) stream.destroy(new Error("the response is too large"));
     else parts.push(part);
   });
   return () => Buffer.concat(parts);

@@ -5,7 +5,7 @@ import { type AssignmentBucket, hasDedicatedBucket } from "../../../model/task/a
 import type { DesiredAssignments } from "../../assign/assigner.ts";
 import type { SharedPart } from "../../assign/shared-part.ts";
 import { getBuckets } from "./buckets.ts";
-import { partBytesMax, type SharedGroup, sharedDelta } from "./shared-groups.ts";
+import { getSharedDelta, maxGroupBytes, type SharedGroup } from "./shared-groups.ts";
 
 /** An AssignmentSet with all its fields set. */
 export interface AssignmentPart extends SetContent {
@@ -45,15 +45,15 @@ interface Delta {
  * The maximum total size of new secrets and configs in one assignment set. A single secret or config above this size is
  * still sent.
  */
-const payloadBytesMax = 512 * 1024;
+const maxPayloadBytes = 512 * 1024;
 
 /** Tracks the assignments sent to a worker and computes its next messages: a full set first, then deltas. */
 export class AssignmentStream {
   /** The bucket digests that the worker reported. Cleared after the first set is sent. */
   #workerDigests: ReadonlyMap<string, string>;
-  #own: Assignments | undefined;
+  #sentNodeAssignments: Assignments | undefined;
   /** For each set of shared assignments, the version that was last sent to the worker. */
-  #shared = new Map<SharedPart, number>();
+  #sentSharedVersions = new Map<SharedPart, number>();
   readonly #isIncremental: boolean;
   #payloadsFollow = false;
 
@@ -79,11 +79,12 @@ export class AssignmentStream {
     const desired = { ...all, own: this.#isIncremental ? this.#applyPayloadLimit(all.own) : all.own };
     const { own, shared } = desired;
     const payloadsFollow = own !== all.own;
-    const difference = this.#own === undefined ? undefined : this.#computeDelta(this.#own, desired);
+    const difference =
+      this.#sentNodeAssignments === undefined ? undefined : this.#computeDelta(this.#sentNodeAssignments, desired);
     const { groups, keys, kept } = difference ?? this.#buildFullSet(desired);
     const isSameState = payloadsFollow === this.#payloadsFollow;
-    this.#own = own;
-    this.#shared = new Map(shared.map((part) => [part, part.version]));
+    this.#sentNodeAssignments = own;
+    this.#sentSharedVersions = new Map(shared.map((part) => [part, part.version]));
     this.#payloadsFollow = payloadsFollow;
     const put: Put[] = [];
     const drop: string[] = [];
@@ -111,29 +112,30 @@ export class AssignmentStream {
    * change for this node.
    */
   #applyPayloadLimit(own: Assignments): Assignments {
-    if (own === this.#own) return own;
-    const missing: (readonly [string, SecretOrConfigItem])[] = [];
+    if (own === this.#sentNodeAssignments) return own;
+    const missingPayloads: (readonly [string, SecretOrConfigItem])[] = [];
     for (const [key, item] of own) {
       if (item.kind !== "secret" && item.kind !== "config") continue;
-      if (!(this.#own?.has(key) ?? this.#isOnWorker(key, item))) missing.push([key, item]);
+      if (!(this.#sentNodeAssignments?.has(key) ?? this.#isOnWorker(key, item))) missingPayloads.push([key, item]);
     }
     let bytes = 0;
-    const deferred = missing
+    const deferredPayloads = missingPayloads
       .sort(([, left], [, right]) => left.data.length - right.data.length)
       .filter(([, { data }], at) => {
         bytes += data.length;
-        return at > 0 && bytes > payloadBytesMax;
+        return at > 0 && bytes > maxPayloadBytes;
       });
-    if (deferred.length === 0) return own;
+    if (deferredPayloads.length === 0) return own;
     const now = new Map(own);
-    for (const [key] of deferred) now.delete(key);
+    for (const [key] of deferredPayloads) now.delete(key);
     return now;
   }
 
   /** Whether the worker has this task, secret or config: from an earlier session, or from an earlier set of this session. */
   #isOnWorker(key: string, item: AssignmentItem): boolean {
     if (!hasDedicatedBucket(item)) return false;
-    if (this.#own !== undefined) return this.#isIncremental && !differs(this.#own.get(key), item);
+    if (this.#sentNodeAssignments !== undefined)
+      return this.#isIncremental && !differs(this.#sentNodeAssignments.get(key), item);
     return this.#workerDigests.has(key) && this.#workerDigests.get(key) === digestJson(item);
   }
 
@@ -161,15 +163,15 @@ export class AssignmentStream {
     const groups: SharedGroup[] = [];
     const keys = new Set<string>();
     for (const part of shared) {
-      const version = this.#shared.get(part);
+      const version = this.#sentSharedVersions.get(part);
       if (version === part.version) continue;
-      const delta = version === undefined ? undefined : sharedDelta(part, version);
+      const delta = version === undefined ? undefined : getSharedDelta(part, version);
       if (delta === undefined && version !== undefined) return undefined;
       groups.push(...(delta?.groups ?? [...getBuckets(part)].flatMap((bucket) => bucket.groups)));
       // A node-specific item takes precedence over a shared item with the same key.
       for (const key of own.keys()) if (delta?.keys.has(key) ?? part.get(key) !== undefined) keys.add(key);
     }
-    for (const [part, version] of this.#shared) {
+    for (const [part, version] of this.#sentSharedVersions) {
       if (shared.includes(part)) continue;
       const changed = part.changedSince(version);
       if (changed === undefined) return undefined;
@@ -217,7 +219,7 @@ function splitIntoMessages(
   let [count, bytes] = [0, 0];
   /** Returns a message with enough space, starting a new message if necessary. */
   const reserveSpace = (more: { readonly count: number; readonly bytes: number }): SetContent => {
-    const isFull = count + more.count > limits.assignmentsPerMessageMax || bytes + more.bytes > partBytesMax;
+    const isFull = count + more.count > limits.assignmentsPerMessageMax || bytes + more.bytes > maxGroupBytes;
     if (isFull && bytes > 0) {
       last = empty();
       all.push(last);

@@ -14,7 +14,7 @@ export class Broadcast {
   #due: { readonly timer: NodeJS.Timeout; readonly at: number } | undefined;
   #nextBatch: NodeJS.Immediate | undefined;
   /** The nodes that this round has not reached yet. */
-  #remaining: readonly NodeId[] = [];
+  #remainingNodes: readonly NodeId[] = [];
   /**
    * Set if another round was requested during the current round. The extra round is needed because the nodes that were
    * already updated have missed the new change.
@@ -35,10 +35,10 @@ export class Broadcast {
       if (this.#queuedUrgency !== "soon") this.#queuedUrgency = urgency;
       return;
     }
-    const at = this.#endedAt + Math.min(this.#spentMs * delayFactor[urgency], delayMsMax);
+    const at = this.#endedAt + Math.min(this.#spentMs * delayFactor[urgency], maxDelayMs);
     if (this.#due !== undefined && this.#due.at <= at) return;
     clearTimeout(this.#due?.timer);
-    this.#due = { at, timer: setTimeout(() => this.#begin(), Math.max(0, at - performance.now())) };
+    this.#due = { at, timer: setTimeout(() => this.#beginRound(), Math.max(0, at - performance.now())) };
   }
 
   stop(): void {
@@ -46,29 +46,29 @@ export class Broadcast {
     clearImmediate(this.#nextBatch);
   }
 
-  #begin(): void {
+  #beginRound(): void {
     this.#due = undefined;
-    this.#remaining = this.#listNodes();
+    this.#remainingNodes = this.#listNodes();
     this.#spentMs = 0;
-    this.#next();
+    this.#sendNextBatch();
   }
 
-  #next(): void {
+  #sendNextBatch(): void {
     this.#nextBatch = undefined;
-    const started = performance.now();
-    for (const node of this.#remaining.slice(0, batchSize)) this.#update(node);
-    this.#remaining = this.#remaining.slice(batchSize);
-    const ended = performance.now();
-    this.#spentMs += ended - started;
-    if (this.#remaining.length > 0) this.#nextBatch = setImmediate(() => this.#next());
-    else this.#end(ended);
+    const startedAt = performance.now();
+    for (const node of this.#remainingNodes.slice(0, batchSize)) this.#update(node);
+    this.#remainingNodes = this.#remainingNodes.slice(batchSize);
+    const endedAt = performance.now();
+    this.#spentMs += endedAt - startedAt;
+    if (this.#remainingNodes.length > 0) this.#nextBatch = setImmediate(() => this.#sendNextBatch());
+    else this.#endRound(endedAt);
   }
 
-  #end(now: number): void {
+  #endRound(now: number): void {
     this.#endedAt = now;
-    const again = this.#queuedUrgency;
+    const queuedUrgency = this.#queuedUrgency;
     this.#queuedUrgency = undefined;
-    if (again !== undefined) this.request(again);
+    if (queuedUrgency !== undefined) this.request(queuedUrgency);
   }
 }
 
@@ -79,4 +79,4 @@ const batchSize = 100;
  * (encrypting and sending the messages) happens after the round has ended.
  */
 const delayFactor = { soon: 12, later: 100 } as const;
-const delayMsMax = 2_000;
+const maxDelayMs = 2_000;

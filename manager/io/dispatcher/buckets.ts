@@ -9,9 +9,9 @@ import { encodeGroups, type SharedGroup } from "./shared-groups.ts";
  * again.
  */
 export function getBuckets(part: SharedPart): Iterable<SharedBucket> {
-  const known = indexes.get(part) ?? new BucketIndex(part);
-  indexes.set(part, known);
-  return known.current();
+  const bucketIndex = indexes.get(part) ?? new BucketIndex(part);
+  indexes.set(part, bucketIndex);
+  return bucketIndex.current();
 }
 
 const indexes = new WeakMap<SharedPart, BucketIndex>();
@@ -33,11 +33,11 @@ class BucketIndex {
     const changed = this.#part.changedSince(this.#version);
     this.#version = this.#part.version;
     if (changed === undefined) this.#buckets.clear();
-    for (const key of changed ?? this.#part.keys()) this.#place(key);
+    for (const key of changed ?? this.#part.keys()) this.#assignToBucket(key);
     return this.#buckets.values();
   }
 
-  #place(key: string): void {
+  #assignToBucket(key: string): void {
     const item = this.#part.get(key)?.item;
     if (item === undefined) {
       for (const [name, bucket] of this.#buckets) if (bucket.drop(key)) this.#buckets.delete(name);

@@ -12,10 +12,10 @@ export class Sessions {
   readonly #port: SessionPort;
   readonly #assigner: Assigner;
   readonly #sessions = new Map<NodeId, Session>();
-  #urgent = new Set<NodeId>();
+  #urgentNodes = new Set<NodeId>();
   #urgentFlush: NodeJS.Immediate | undefined;
   /** Nodes with deferrable changes, and the timer that flushes them. */
-  #deferred = new Set<NodeId>();
+  #deferredNodes = new Set<NodeId>();
   #deferredTimer: NodeJS.Timeout | undefined;
   readonly #debounce = new AdaptiveDebounce(deferralMs);
   readonly #broadcast: Broadcast;
@@ -81,9 +81,9 @@ export class Sessions {
       canWait,
     } = this.#assigner.onCommit(changes);
     this.#drains.committed(changes);
-    for (const node of nodes) (deferrableNodes.has(node) ? this.#deferred : this.#urgent).add(node);
-    if (this.#urgent.size > 0) this.#urgentFlush ??= setImmediate(() => this.#flushUrgent());
-    if (this.#deferred.size > 0)
+    for (const node of nodes) (deferrableNodes.has(node) ? this.#deferredNodes : this.#urgentNodes).add(node);
+    if (this.#urgentNodes.size > 0) this.#urgentFlush ??= setImmediate(() => this.#flushUrgent());
+    if (this.#deferredNodes.size > 0)
       this.#deferredTimer ??= setTimeout(() => this.#flushDeferred(), this.#debounce.begin(performance.now()));
     if (affectsAllNodes) this.#broadcast.request(canWait ? "later" : "soon");
   }
@@ -100,18 +100,18 @@ export class Sessions {
 
   #flushUrgent(): void {
     this.#urgentFlush = undefined;
-    const nodes = this.#urgent;
-    this.#urgent = new Set();
+    const nodes = this.#urgentNodes;
+    this.#urgentNodes = new Set();
     for (const node of nodes) {
-      this.#deferred.delete(node); // This update includes the deferred changes.
+      this.#deferredNodes.delete(node); // This update includes the deferred changes.
       this.#sessions.get(node)?.update();
     }
   }
 
   #flushDeferred(): void {
     this.#deferredTimer = undefined;
-    const nodes = this.#deferred;
-    this.#deferred = new Set();
+    const nodes = this.#deferredNodes;
+    this.#deferredNodes = new Set();
     for (const node of nodes) this.#sessions.get(node)?.update();
   }
 }

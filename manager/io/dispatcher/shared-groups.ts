@@ -26,7 +26,7 @@ interface DeltaCache {
  * The maximum bytes per message, unless a single item is larger. An interrupted transfer resumes after the last
  * complete message.
  */
-export const partBytesMax = 256 * 1024;
+export const maxGroupBytes = 256 * 1024;
 
 const caches = new WeakMap<SharedPart, DeltaCache>();
 
@@ -34,10 +34,10 @@ const caches = new WeakMap<SharedPart, DeltaCache>();
  * Returns the delta from version `since` to the current version, computed once for all workers on that version. Returns
  * undefined if that version is too old.
  */
-export function sharedDelta(part: SharedPart, since: number): SharedDelta | undefined {
-  const known = caches.get(part);
-  const current: DeltaCache = known?.version === part.version ? known : { version: part.version, deltas: new Map() };
-  if (current !== known) caches.set(part, current);
+export function getSharedDelta(part: SharedPart, since: number): SharedDelta | undefined {
+  const cached = caches.get(part);
+  const current: DeltaCache = cached?.version === part.version ? cached : { version: part.version, deltas: new Map() };
+  if (current !== cached) caches.set(part, current);
   if (!current.deltas.has(since)) current.deltas.set(since, computeDelta(part, since));
   return current.deltas.get(since);
 }
@@ -59,7 +59,7 @@ export function encodeGroups(part: SharedPart, keys: Iterable<string>): readonly
   for (const key of keys) {
     const item = part.get(key)?.bytes;
     const size = item?.length ?? 0;
-    if (put.length + drop.length >= limits.assignmentsPerMessageMax || bytes + size > partBytesMax) close();
+    if (put.length + drop.length >= limits.assignmentsPerMessageMax || bytes + size > maxGroupBytes) close();
     if (item === undefined) drop.push(key);
     else put.push({ key, item });
     bytes += size;

@@ -27,9 +27,9 @@ export interface FollowerReadsOptions {
  */
 export class FollowerReads {
   readonly #options: FollowerReadsOptions;
-  #last: Promise<unknown> = Promise.resolve();
+  #lastRequest: Promise<unknown> = Promise.resolve();
   /** The next read index request. It has not been sent yet, so new reads can still share it. */
-  #next: Promise<ReadBackend | undefined> | undefined;
+  #nextRequest: Promise<ReadBackend | undefined> | undefined;
   /**
    * Set when the local state lags too far behind. Until this index is applied, forwarding reads to the leader is
    * faster.
@@ -46,17 +46,17 @@ export class FollowerReads {
    */
   async rows(signal: AbortSignal): Promise<ReadBackend | undefined> {
     if (this.#options.raft.status().appliedIndex < this.#catchUpIndex) return undefined;
-    this.#next ??= this.#requestNext();
-    return await abortable(this.#next, signal);
+    this.#nextRequest ??= this.#requestNext();
+    return await abortable(this.#nextRequest, signal);
   }
 
   async #requestNext(): Promise<ReadBackend | undefined> {
-    await this.#last;
+    await this.#lastRequest;
     // Let reads that have already arrived join this request. Otherwise the first read of a burst would be sent alone.
     await setImmediate();
-    this.#next = undefined;
+    this.#nextRequest = undefined;
     const request = this.#request();
-    this.#last = request;
+    this.#lastRequest = request;
     return await request;
   }
 
@@ -70,7 +70,7 @@ export class FollowerReads {
     const { raft, stopped } = this.#options;
     if (raft.status().appliedIndex >= index) return true;
     try {
-      await withTimeout(lagMsMax, stopped, (signal) => raft.applied(index, { signal }));
+      await withTimeout(maxLagMs, stopped, (signal) => raft.applied(index, { signal }));
       return true;
     } catch {
       // This manager is stopping or lagging, so the leader serves the read instead.
@@ -81,7 +81,7 @@ export class FollowerReads {
 }
 
 /** A healthy follower applies an entry within a few milliseconds of the leader. */
-const lagMsMax = 100;
+const maxLagMs = 100;
 
 class FollowerReadView implements ReadBackend {
   readonly view: () => View;

@@ -25,23 +25,23 @@ export function serveForward(call: ForwardCall, handle: Handle): void {
   respond(call, handle, cancellation.signal).then(
     () => call.end(),
     (error: unknown) => {
-      if (!cancellation.signal.aborted) call.emit("error", toServiceError(asRedirect(error)));
+      if (!cancellation.signal.aborted) call.emit("error", toServiceError(toRedirectError(error)));
     },
   );
 }
 
 /** The request had no effect, so return an error that makes followers of any version retry with the next leader. */
-function asRedirect(error: unknown): unknown {
+function toRedirectError(error: unknown): unknown {
   return error instanceof SkeinError && error.code === "NO_LEADER" ? new NotLeaderError(undefined) : error;
 }
 
 async function respond(call: ForwardCall, handle: Handle, signal: AbortSignal): Promise<void> {
   const { method, path, headers, body } = call.request;
-  const named = (headers ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
+  const headerEntries = (headers ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
   const request = {
     method: method ?? "",
     path: path ?? "",
-    headers: Object.fromEntries(named),
+    headers: Object.fromEntries(headerEntries),
     body: body ?? new Uint8Array(),
   };
   const response = await handle(request, signal);
@@ -63,14 +63,14 @@ async function write(
   if (call.write(message)) return;
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const abort = (): void => reject(signal.reason);
-  const drained = (): void => resolve();
+  const onDrain = (): void => resolve();
   signal.addEventListener("abort", abort, { once: true });
-  call.once("drain", drained);
+  call.once("drain", onDrain);
   try {
     await promise;
   } finally {
     signal.removeEventListener("abort", abort);
-    call.removeListener("drain", drained);
+    call.removeListener("drain", onDrain);
   }
 }
 
@@ -107,12 +107,12 @@ export async function forwardOnce(
     signal.addEventListener("abort", abort, { once: true });
     if (first.done === true) throw new SkeinError("OUTCOME_UNKNOWN", {});
     const { status, headers: responseHeaders } = first.value;
-    const named = (responseHeaders ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
+    const headerEntries = (responseHeaders ?? []).map(({ name, value }) => [name ?? "", value ?? ""] as const);
     const body = readBody(parts, () => {
       signal.removeEventListener("abort", abort);
       call.cancel();
     });
-    return { kind: "answered", response: { status: status ?? 500, headers: Object.fromEntries(named), body } };
+    return { kind: "answered", response: { status: status ?? 500, headers: Object.fromEntries(headerEntries), body } };
   } catch (error) {
     combinedSignal.removeEventListener("abort", abort);
     if (getRedirect(error) !== undefined || wasNeverSent(error)) return { kind: "notDone" };

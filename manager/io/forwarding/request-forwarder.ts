@@ -9,7 +9,7 @@ import { managers } from "../../../proto/rpc.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { ForwardedRequest, ForwardedResponse } from "../../api/backend.ts";
 import { isRead } from "../../api/forwarding/idempotency.ts";
-import { callOn, createClient } from "../rpc/calls.ts";
+import { callWithClient, createClient } from "../rpc/calls.ts";
 import type { Trust } from "../rpc/trust.ts";
 import { type ForwardResult, forwardOnce } from "./forward.ts";
 import type { StatusChanges } from "./status-changes.ts";
@@ -56,7 +56,7 @@ export class RequestForwarder {
     try {
       return await this.#whileLeading(address, 0, (deposed) => {
         const signal = AbortSignal.any([deposed, this.#options.stopped]);
-        return callOn(this.#getClient(address), managers.readPoint, { raftId, term }, { signal });
+        return callWithClient(this.#getClient(address), managers.readPoint, { raftId, term }, { signal });
       });
     } catch (error) {
       if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;

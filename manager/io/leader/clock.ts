@@ -1,9 +1,9 @@
 import type { Clock, Instant } from "../../../base/clock.ts";
 
 /** If the wall clock is further behind than this, assume that the earlier time was wrong and follow the wall clock. */
-const behindMsMax = 24 * 3_600_000;
+const maxBehindMs = 24 * 3_600_000;
 /** The wall clock must be behind by more than this before a warning is logged. */
-const noticeMs = 1_000;
+const behindWarningMs = 1_000;
 
 /**
  * The clock for the leader's decisions. It never runs backwards: if the wall clock is set back, or a new leader's clock
@@ -14,26 +14,26 @@ export class LeaderClock {
   readonly #clock: Clock;
   readonly #onBehind: (ms: number) => void;
   #time: Instant;
-  #at: number;
+  #monotonicAt: number;
   #isBehind = false;
 
   /** `atLeast` is the time of the previous leader's last decision. */
   constructor(clock: Clock, atLeast: Instant, onBehind: (ms: number) => void) {
     this.#clock = clock;
     this.#time = atLeast;
-    this.#at = clock.monotonic();
+    this.#monotonicAt = clock.monotonic();
     this.#onBehind = onBehind;
   }
 
   now(): Instant {
     const at = this.#clock.monotonic();
-    const slow = this.#time + (at - this.#at) / 2;
-    const wall = this.#clock.now();
-    const behindMs = slow - wall;
-    if (behindMs > noticeMs && !this.#isBehind) this.#onBehind(Math.round(behindMs));
-    this.#isBehind = behindMs > noticeMs;
-    this.#time = behindMs > 0 && behindMs <= behindMsMax ? slow : wall;
-    this.#at = at;
+    const halfSpeedTime = this.#time + (at - this.#monotonicAt) / 2;
+    const wallTime = this.#clock.now();
+    const behindMs = halfSpeedTime - wallTime;
+    if (behindMs > behindWarningMs && !this.#isBehind) this.#onBehind(Math.round(behindMs));
+    this.#isBehind = behindMs > behindWarningMs;
+    this.#time = behindMs > 0 && behindMs <= maxBehindMs ? halfSpeedTime : wallTime;
+    this.#monotonicAt = at;
     return Math.floor(this.#time);
   }
 }

@@ -10,15 +10,15 @@ interface Lease {
 }
 
 /** A heartbeat may be late by this multiple of the node's longest recent delay before the node times out. */
-const margin = 4;
+const delayMultiplier = 4;
 /** The adaptive timeout never exceeds this multiple of the normal timeout. */
-const factorMax = 5;
+const maxExtensionFactor = 5;
 
 /** Tracks each node's liveness deadline on the monotonic clock. */
 export class Leases {
   readonly #leases = new Map<NodeId, Lease>();
   /** A lower bound on the next expiry. Renewals only extend leases, so they do not need to update it. */
-  #earliest = Number.POSITIVE_INFINITY;
+  #earliestExpiry = Number.POSITIVE_INFINITY;
 
   /** Sets the liveness deadline of a node that has not sent a heartbeat yet. */
   renew(node: NodeId, until: number): void {
@@ -33,7 +33,7 @@ export class Leases {
     const { dueAt, delays } = this.#leases.get(node) ?? { dueAt: undefined, delays: new DelayTracker() };
     if (dueAt !== undefined && now > dueAt) delays.add(now - dueAt, now);
     const usualMs = periodMs * times.heartbeatGrace;
-    const neededMs = Math.min(periodMs + margin * delays.getRecentDelay(now), usualMs * factorMax);
+    const neededMs = Math.min(periodMs + delayMultiplier * delays.getRecentDelay(now), usualMs * maxExtensionFactor);
     this.#set(node, { until: now + Math.max(usualMs, neededMs), dueAt: now + periodMs, delays });
   }
 
@@ -43,17 +43,17 @@ export class Leases {
 
   /** When to call `takeExpired` again. */
   get next(): number {
-    return this.#earliest;
+    return this.#earliestExpiry;
   }
 
   /** Removes the expired leases and returns their nodes. */
   takeExpired(now: number): readonly NodeId[] {
-    if (now < this.#earliest) return [];
+    if (now < this.#earliestExpiry) return [];
     const expired: NodeId[] = [];
-    this.#earliest = Number.POSITIVE_INFINITY;
+    this.#earliestExpiry = Number.POSITIVE_INFINITY;
     for (const [node, { until }] of this.#leases) {
       if (until <= now) expired.push(node);
-      else this.#earliest = Math.min(this.#earliest, until);
+      else this.#earliestExpiry = Math.min(this.#earliestExpiry, until);
     }
     for (const node of expired) this.#leases.delete(node);
     return expired;
@@ -64,11 +64,11 @@ export class Leases {
     for (const [node, { until, dueAt, delays }] of this.#leases) {
       this.#leases.set(node, { until: until + ms, dueAt: dueAt === undefined ? undefined : dueAt + ms, delays });
     }
-    this.#earliest += ms;
+    this.#earliestExpiry += ms;
   }
 
   #set(node: NodeId, lease: Lease): void {
     this.#leases.set(node, lease);
-    this.#earliest = Math.min(this.#earliest, lease.until);
+    this.#earliestExpiry = Math.min(this.#earliestExpiry, lease.until);
   }
 }

@@ -15,7 +15,7 @@ export class Notifier {
       const wake = (): void => resolve();
       this.#wake = wake;
       signal.addEventListener("abort", wake, { once: true });
-      const timer = setTimeout(wake, Math.min(ms, longestMs));
+      const timer = setTimeout(wake, Math.min(ms, maxWaitMs));
       await promise;
       clearTimeout(timer);
       signal.removeEventListener("abort", wake);
@@ -26,4 +26,4 @@ export class Notifier {
 }
 
 /** Longer timers would overflow and fire immediately. One spurious wake-up per hour is harmless. */
-const longestMs = 3_600_000;
+const maxWaitMs = 3_600_000;

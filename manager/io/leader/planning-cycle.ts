@@ -55,7 +55,7 @@ export interface CycleOptions {
  */
 export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
   for (let inputCount = countFittingInputs(inputs); ; inputCount = Math.ceil(inputCount / 2)) {
-    const cycle = attemptPlannable(state, inputs.slice(0, inputCount), options);
+    const cycle = attemptPlannableCycle(state, inputs.slice(0, inputCount), options);
     if (cycle === undefined) continue;
     const bytes = cycle.entry?.bytes.byteLength ?? 0;
     if (inputCount <= 1 || bytes <= (options.entryBytesMax ?? limits.entryBytesMax)) return cycle;
@@ -67,14 +67,18 @@ export function runPlanningCycle(state: State, inputs: readonly Input[], options
  * Returns undefined if one of several inputs makes planning fail. The caller then bisects the inputs to find the faulty
  * input.
  */
-function attemptPlannable(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle | undefined {
+function attemptPlannableCycle(
+  state: State,
+  inputs: readonly Input[],
+  options: CycleOptions,
+): PlanningCycle | undefined {
   const { quarantine, onInternalError } = options;
   for (;;) {
-    const cycle = tryAttempt(state, inputs, options);
+    const cycle = tryAttemptCycle(state, inputs, options);
     if (!(cycle instanceof UnplannableError)) return cycle;
     // If planning also fails without the inputs, the cause is in the stored rows. Each pass quarantines some rows, so
     // the loop terminates.
-    const before = cycle.isOld || inputs.length === 0 ? cycle : tryAttempt(state, [], options);
+    const before = cycle.isOld || inputs.length === 0 ? cycle : tryAttemptCycle(state, [], options);
     if (before instanceof UnplannableError) {
       quarantine(before);
       continue;
@@ -98,7 +102,11 @@ function attemptPlannable(state: State, inputs: readonly Input[], options: Cycle
   }
 }
 
-function tryAttempt(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle | UnplannableError {
+function tryAttemptCycle(
+  state: State,
+  inputs: readonly Input[],
+  options: CycleOptions,
+): PlanningCycle | UnplannableError {
   try {
     return attemptCycle(state, inputs, options);
   } catch (error) {
@@ -113,12 +121,12 @@ function tryAttempt(state: State, inputs: readonly Input[], options: CycleOption
  */
 function countFittingInputs(inputs: readonly Input[]): number {
   let reports = 0;
-  const tooMany = inputs.findIndex((input) => {
+  const firstExcessIndex = inputs.findIndex((input) => {
     if (input.kind === "observation" && input.observation.kind === "reports")
       reports += input.observation.reports.length;
     return reports > limits.cycleReportsMax;
   });
-  return tooMany < 0 ? inputs.length : Math.max(1, tooMany);
+  return firstExcessIndex < 0 ? inputs.length : Math.max(1, firstExcessIndex);
 }
 
 function attemptCycle(
@@ -137,14 +145,14 @@ function attemptCycle(
   }
   if (inputs.some(hasIdempotencyKey)) evictIdempotencyKeys(draft, context.now);
   if (inputs.some(isUserCommand) && context.now % auditPruneInterval === 0) trimAuditLog(draft, context.now);
-  const unplanned = draft.changes();
+  const inputChanges = draft.changes();
   const wakeAt = plan(draft);
   const changes = draft.changes();
   if (changes.length === 0) return { outcomes, entry: undefined, wakeAt };
   const { now: nowMs } = context;
   const bytes = encodeEntry(nowMs, changes);
   if (inputs.length <= 1 && bytes.length > limits.proposalBytesMax)
-    throw createTooLargeError(bytes.length, changes, unplanned);
+    throw createTooLargeError(bytes.length, changes, inputChanges);
   return { outcomes, entry: { bytes, nowMs, changes }, wakeAt };
 }
 
@@ -158,12 +166,12 @@ class EntryTooLargeError extends Error {}
 function createTooLargeError(
   bytes: number,
   changes: readonly Change[],
-  unplanned: readonly Change[],
+  inputChanges: readonly Change[],
 ): UnplannableError {
   const cause = new EntryTooLargeError(
     `the change exceeds the limit of ${limits.proposalBytesMax} bytes for a Raft entry (${bytes} bytes)`,
   );
-  const inputRows = new Set(unplanned.map(({ row }) => row));
+  const inputRows = new Set(inputChanges.map(({ row }) => row));
   const sizes = new Map<string, EntrySize>();
   for (const change of changes) {
     if (change.row === undefined || inputRows.has(change.row)) continue;
@@ -209,17 +217,17 @@ function applyAndAuditInput(draft: Draft, input: Input, options: ApplyOptions): 
 }
 
 function tryInput(draft: Draft, input: Input, { context, onInternalError, size }: ApplyOptions): Outcome {
-  const sub = createDraft(draft);
+  const subDraft = createDraft(draft);
   try {
-    const result = input.kind === "command" ? execute(sub, input.command, context) : noResult;
-    if (input.kind === "observation") observe(sub, input.observation, context);
-    for (const change of sub.changes()) {
+    const result = input.kind === "command" ? execute(subDraft, input.command, context) : noResult;
+    if (input.kind === "observation") observe(subDraft, input.observation, context);
+    for (const change of subDraft.changes()) {
       // Count only the appended part of the audit record. All commands in a cycle append to the same record, and the
       // entry contains that record only once.
       if (change.table === "audit") size.addBytes(jsonBytes(change.row?.changes.at(-1)));
       else size.add(change);
     }
-    mergeDraft(draft, sub);
+    mergeDraft(draft, subDraft);
     return { kind: "done", result };
   } catch (error) {
     if (error instanceof SkeinError) return { kind: "refused", error };

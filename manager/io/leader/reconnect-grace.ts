@@ -21,29 +21,29 @@ export interface ReconnectGraceTimes {
  * more nodes are reconnecting.
  */
 export class ReconnectGrace {
-  readonly #missing: Set<NodeId>;
+  readonly #missingNodes: Set<NodeId>;
   /** If more nodes than this are missing, assume that they are late rather than down. */
-  readonly #plausibleFailuresMax: number;
+  readonly #maxPlausibleFailures: number;
   readonly #quietMs: number;
   readonly #graceMs: number;
   #suppressExpiryUntil = Number.NEGATIVE_INFINITY;
-  #end: number;
+  #endsAt: number;
   #latestEnd: number;
 
   constructor(nodes: Iterable<NodeId>, { now, timeoutMs, quietMs, graceMs, timeoutMsMax }: ReconnectGraceTimes) {
-    this.#missing = new Set(nodes);
-    this.#plausibleFailuresMax = Math.max(plausibleFailures, this.#missing.size / 2);
+    this.#missingNodes = new Set(nodes);
+    this.#maxPlausibleFailures = Math.max(plausibleFailures, this.#missingNodes.size / 2);
     this.#quietMs = quietMs;
     this.#graceMs = graceMs;
-    this.#end = now + timeoutMs;
+    this.#endsAt = now + timeoutMs;
     this.#latestEnd = now + Math.max(timeoutMs, timeoutMsMax);
   }
 
   /** Records a heartbeat from the node. */
   markReconnected(node: NodeId, now: number): void {
-    if (!this.#missing.delete(node)) return;
+    if (!this.#missingNodes.delete(node)) return;
     this.#suppressExpiryUntil = now + this.#graceMs;
-    this.#extend(now);
+    this.#extendGrace(now);
   }
 
   /** Missing heartbeats are ignored until this time, because heartbeats queue behind reconnecting nodes. */
@@ -53,31 +53,31 @@ export class ReconnectGrace {
 
   /** Extends the grace period, because an overloaded process may not have processed a node's reconnect yet. */
   markBusy(now: number): void {
-    this.#extend(now);
+    this.#extendGrace(now);
   }
 
   /** When to call `takeMissing` again. */
   get next(): number {
-    return this.#missing.size === 0 ? Number.POSITIVE_INFINITY : this.#end;
+    return this.#missingNodes.size === 0 ? Number.POSITIVE_INFINITY : this.#endsAt;
   }
 
   /** Returns the nodes to mark as down: none during the grace period, then all missing nodes. */
   takeMissing(now: number): readonly NodeId[] {
     if (now < this.next) return [];
-    const missing = [...this.#missing];
-    this.#missing.clear();
+    const missing = [...this.#missingNodes];
+    this.#missingNodes.clear();
     return missing;
   }
 
   /** Extends the grace period after this process was stalled for `ms` and could not receive heartbeats. */
   postpone(ms: number): void {
-    this.#end += ms;
+    this.#endsAt += ms;
     this.#latestEnd += ms;
   }
 
-  #extend(now: number): void {
-    const quietMs = this.#missing.size > this.#plausibleFailuresMax ? this.#graceMs : this.#quietMs;
-    this.#end = Math.min(Math.max(this.#end, now + quietMs), this.#latestEnd);
+  #extendGrace(now: number): void {
+    const quietMs = this.#missingNodes.size > this.#maxPlausibleFailures ? this.#graceMs : this.#quietMs;
+    this.#endsAt = Math.min(Math.max(this.#endsAt, now + quietMs), this.#latestEnd);
   }
 }
 

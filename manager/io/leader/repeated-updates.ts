@@ -14,7 +14,7 @@ export class RepeatedUpdates {
     this.#specs.delete(id);
     this.#specs.set(id, spec);
     const [oldest] = this.#specs.keys();
-    if (this.#specs.size > servicesMax && oldest !== undefined) this.#specs.delete(oldest);
+    if (this.#specs.size > maxServices && oldest !== undefined) this.#specs.delete(oldest);
   }
 
   has({ id, spec }: Service): boolean {
@@ -29,4 +29,4 @@ export class RepeatedUpdates {
 }
 
 /** The maximum number of tracked services. It is limited because every ReadPoint response lists all of them. */
-const servicesMax = 1_000;
+const maxServices = 1_000;

@@ -1,7 +1,7 @@
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import type { CommittedChange, LogsRequest } from "../../api/backend.ts";
-import { hasLog, type LogReader, nodeName, type PlacedTask, type RelayPort, tasksOfTarget } from "./log-source.ts";
+import { getNodeName, getTargetTasks, hasLog, type LogReader, type PlacedTask, type RelayPort } from "./log-source.ts";
 import { type FollowContext, TaskFollower } from "./task-follower.ts";
 
 /** The period of retries and heartbeats. */
@@ -15,13 +15,13 @@ const reconnectGraceTicks = 3;
 export class LogFollower {
   readonly #context: FollowContext;
   readonly #followers = new Map<TaskId, TaskFollower>();
-  readonly #finished: Set<TaskId>;
+  readonly #finishedTasks: Set<TaskId>;
   /** For each node without a session, the number of checks that it has missed. */
-  readonly #missing = new Map<NodeId, number>();
-  readonly #warned = new Set<NodeId>();
+  readonly #missedTicksByNode = new Map<NodeId, number>();
+  readonly #warnedNodes = new Set<NodeId>();
 
   constructor(reader: LogReader, request: LogsRequest, port: RelayPort) {
-    this.#finished = new Set(request.resume?.finished);
+    this.#finishedTasks = new Set(request.resume?.finished);
     this.#context = {
       reader,
       request,
@@ -40,18 +40,18 @@ export class LogFollower {
       clearInterval(timer);
       unsubscribe();
     });
-    const known = [...this.#finished, ...(request.resume?.positions.keys() ?? [])];
-    for (const id of known) if (port.view().task(id) === undefined) this.#forget(id);
-    for (const task of tasksOfTarget(port.view(), request)) this.#follow(task, request.resume?.isReconnect === true);
+    const knownTaskIds = [...this.#finishedTasks, ...(request.resume?.positions.keys() ?? [])];
+    for (const id of knownTaskIds) if (port.view().task(id) === undefined) this.#forget(id);
+    for (const task of getTargetTasks(port.view(), request)) this.#follow(task, request.resume?.isReconnect === true);
     this.#checkNodes();
   }
 
   #follow(task: Task, isLate: boolean): void {
     const { request } = this.#context;
-    if (this.#finished.has(task.id)) return;
-    const known = this.#followers.get(task.id);
-    if (known !== undefined) {
-      if (isTerminal(task)) known.connect();
+    if (this.#finishedTasks.has(task.id)) return;
+    const knownTaskIds = this.#followers.get(task.id);
+    if (knownTaskIds !== undefined) {
+      if (isTerminal(task)) knownTaskIds.connect();
     } else if (hasLog(task)) {
       const follower = new TaskFollower(task, this.#context, {
         position: request.resume?.positions.get(task.id),
@@ -75,14 +75,14 @@ export class LogFollower {
 
   /** Handles a deleted task. If its log is still being read, nothing happens until that stream ends. */
   #handleTaskRemoved(id: TaskId): void {
-    if (this.#finished.has(id)) this.#forget(id);
+    if (this.#finishedTasks.has(id)) this.#forget(id);
     else if (this.#context.request.target.id === id && !this.#followers.has(id)) this.#finish(id);
   }
 
   #finish(taskId: TaskId): void {
     const { reader, request, port } = this.#context;
     this.#followers.delete(taskId);
-    this.#finished.add(taskId);
+    this.#finishedTasks.add(taskId);
     reader.records.push({ kind: "finished", taskId });
     if (request.target.kind === "task") reader.close();
     else if (port.view().task(taskId) === undefined) this.#forget(taskId);
@@ -90,7 +90,7 @@ export class LogFollower {
 
   /** Drops a deleted task from the list of finished tasks, which bounds the memory usage of a long-running stream. */
   #forget(taskId: TaskId): void {
-    this.#finished.delete(taskId);
+    this.#finishedTasks.delete(taskId);
     this.#context.reader.records.push({ kind: "removed", taskId });
   }
 
@@ -107,21 +107,21 @@ export class LogFollower {
     const view = port.view();
     const tasks = [...this.#followers.values()].map(({ task }) => task).filter(({ id }) => view.task(id) !== undefined);
     for (const [nodeId, task] of new Map(tasks.map((candidate) => [candidate.nodeId, candidate]))) {
-      const name = nodeName(view, nodeId);
+      const name = getNodeName(view, nodeId);
       if (port.sessionOf(nodeId) !== undefined) {
-        this.#missing.delete(nodeId);
-        if (this.#warned.delete(nodeId))
+        this.#missedTicksByNode.delete(nodeId);
+        if (this.#warnedNodes.delete(nodeId))
           this.#warn(task, `node ${name} is available again; resuming its logs`, { isResumed: true });
         continue;
       }
-      const missed = (this.#missing.get(nodeId) ?? 0) + 1;
-      this.#missing.set(nodeId, missed);
+      const missedTicks = (this.#missedTicksByNode.get(nodeId) ?? 0) + 1;
+      this.#missedTicksByNode.set(nodeId, missedTicks);
       const state = view.node(nodeId)?.status.state;
       if (state === undefined) {
         this.#warn(task, `node ${name} was removed; its logs are incomplete`);
         this.#finishTasksOn(nodeId);
-      } else if (!this.#warned.has(nodeId) && (state === "down" || missed > reconnectGraceTicks)) {
-        this.#warned.add(nodeId);
+      } else if (!this.#warnedNodes.has(nodeId) && (state === "down" || missedTicks > reconnectGraceTicks)) {
+        this.#warnedNodes.add(nodeId);
         this.#warn(task, `node ${name} is not available; its logs will resume when the node reconnects`);
       }
     }

@@ -17,7 +17,7 @@ export interface RelayPort {
 }
 
 /** The maximum bytes buffered for a slow client. Above this limit, the workers' streams are paused. */
-const bufferBytesMax = 4 * 1024 * 1024;
+const maxBufferBytes = 4 * 1024 * 1024;
 /** Estimated bytes of a log record without its text. */
 const recordBytes = 400;
 
@@ -51,14 +51,14 @@ export function hasLog(task: Task): task is PlacedTask {
   return task.nodeId !== undefined && containerId !== undefined && compareStates(state, "starting") >= 0;
 }
 
-export function tasksOfTarget(view: View, { target }: LogsRequest): readonly Task[] {
+export function getTargetTasks(view: View, { target }: LogsRequest): readonly Task[] {
   if (target.kind === "service") return [...view.tasksOfService(target.id)];
   const task = view.task(target.id);
   return task === undefined ? [] : [task];
 }
 
 /** Returns the node's hostname, or its ID if it has no hostname. */
-export function nodeName(view: View, id: NodeId): string {
+export function getNodeName(view: View, id: NodeId): string {
   const node = view.node(id);
   return (node === undefined ? "" : getHostname(node)) || id;
 }
@@ -70,7 +70,7 @@ export class LogReader {
   /** The open log requests of all clients, by request ID. */
   readonly #registry: Map<string, LogSource>;
   readonly #sources = new Set<LogSource>();
-  readonly #paused = new Set<{ resume(): unknown }>();
+  readonly #pausedCalls = new Set<{ resume(): unknown }>();
   readonly #closed = new AbortController();
 
   constructor(port: RelayPort, registry: Map<string, LogSource>) {
@@ -78,7 +78,7 @@ export class LogReader {
     this.#registry = registry;
     this.records = new AsyncQueue({
       onTaken: (left) => {
-        if (left < bufferBytesMax / 2) this.#resume();
+        if (left < maxBufferBytes / 2) this.#resume();
       },
       onClosed: () => this.close(),
       weightOf: (record) => recordBytes + (record.kind === "line" ? record.text.length : 0),
@@ -124,9 +124,9 @@ export class LogReader {
   }
 
   pauseIfFull(call: { pause(): unknown; resume(): unknown }): void {
-    if (this.records.weight <= bufferBytesMax) return;
+    if (this.records.weight <= maxBufferBytes) return;
     call.pause();
-    this.#paused.add(call);
+    this.#pausedCalls.add(call);
   }
 
   /** Ends the stream after the buffered records, with the error if there is one. */
@@ -143,7 +143,7 @@ export class LogReader {
   }
 
   #resume(): void {
-    for (const call of this.#paused) call.resume();
-    this.#paused.clear();
+    for (const call of this.#pausedCalls) call.resume();
+    this.#pausedCalls.clear();
   }
 }

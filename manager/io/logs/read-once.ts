@@ -1,25 +1,27 @@
 import type { LogsRequest } from "../../api/backend.ts";
-import { hasLog, type LogReader, nodeName, type RelayPort, type SourceEnd, tasksOfTarget } from "./log-source.ts";
+import { getNodeName, getTargetTasks, hasLog, type LogReader, type RelayPort, type SourceEnd } from "./log-source.ts";
 
 /** Docker's message. */
-const incomplete = "warning: incomplete log stream. some logs could not be retrieved for the following reasons";
+const incompleteLogWarning =
+  "warning: incomplete log stream. some logs could not be retrieved for the following reasons";
 
 /** Reads the logs without `follow`. As in Swarm, all problems are reported together at the end, as an error. */
 export function readOnce(reader: LogReader, request: LogsRequest, port: RelayPort): void {
-  const tasks = tasksOfTarget(port.view(), request).filter(hasLog);
+  const tasks = getTargetTasks(port.view(), request).filter(hasLog);
   const problems: string[] = [];
   let open = tasks.length;
   const onEnd = (end: SourceEnd): void => {
     if (end.kind !== "complete") problems.push(end.message);
     open -= 1;
     if (open > 0) return;
-    if (problems.length > 0) reader.records.push({ kind: "error", message: `${incomplete}: ${problems.join(", ")}` });
+    if (problems.length > 0)
+      reader.records.push({ kind: "error", message: `${incompleteLogWarning}: ${problems.join(", ")}` });
     reader.close();
   };
   if (tasks.length === 0) reader.close();
   for (const task of tasks) {
     const source = reader.open(task, request, { onLine: (line) => reader.pushLine(task, line), onEnd });
     if (source === undefined)
-      onEnd({ kind: "disconnected", message: `node ${nodeName(port.view(), task.nodeId)} is not available` });
+      onEnd({ kind: "disconnected", message: `node ${getNodeName(port.view(), task.nodeId)} is not available` });
   }
 }

@@ -7,7 +7,7 @@ import { toServiceError } from "../../../proto/grpc-error.ts";
 import type { dispatcher } from "../../../proto/rpc.ts";
 import type { LogRecord, LogsRequest } from "../../api/backend.ts";
 import { LogFollower } from "./log-follower.ts";
-import { LogReader, type LogSource, nodeName, type RelayPort } from "./log-source.ts";
+import { getNodeName, LogReader, type LogSource, type RelayPort } from "./log-source.ts";
 import { readOnce } from "./read-once.ts";
 
 type PublishCall = grpc.ServerReadableStream<
@@ -75,7 +75,7 @@ export class LogRelay {
       call.on(event, () => {
         source?.onEnd({
           kind: "disconnected",
-          message: `the log stream from node ${nodeName(this.#port.view(), node)} was interrupted`,
+          message: `the log stream from node ${getNodeName(this.#port.view(), node)} was interrupted`,
         });
       });
     }
@@ -85,7 +85,7 @@ export class LogRelay {
   onSessionClosed(node: NodeId): void {
     for (const source of [...this.#sources.values()]) {
       if (source.node !== node || source.hasBegun) continue;
-      source.onEnd({ kind: "disconnected", message: `node ${nodeName(this.#port.view(), node)} is not available` });
+      source.onEnd({ kind: "disconnected", message: `node ${getNodeName(this.#port.view(), node)} is not available` });
     }
   }
 

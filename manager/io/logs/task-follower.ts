@@ -26,9 +26,9 @@ export interface FollowContext {
   onFinished(task: PlacedTask): void;
 }
 
-const retryTicksMax = 16;
+const maxRetryTicks = 16;
 /** The log of a terminated task is abandoned after this many failed reads. */
-const failuresMax = 3;
+const maxFailures = 3;
 
 type Range = Pick<LogsRequest, "tail" | "since">;
 
@@ -79,14 +79,14 @@ export class TaskFollower {
   connect(): void {
     if (this.#source !== undefined || this.#isFinished) return;
     const { reader, request } = this.#context;
-    const range = this.#range();
+    const range = this.#getRange();
     const position = this.#position;
     const replay = position && new ReplayFilter(position);
     const checksTail = this.#isLate && range.tail !== "all";
     const wasTerminal = this.#isTerminal();
     this.#isLate = true;
     const onLine = (line: TimedLine): void => {
-      if (checksTail && this.#position === undefined && timestampNanos(line.timestamp) > this.#startNanos()) {
+      if (checksTail && this.#position === undefined && timestampNanos(line.timestamp) > this.#getStartNanos()) {
         this.#restartWithoutTail();
         return;
       }
@@ -97,14 +97,14 @@ export class TaskFollower {
     this.#source = reader.open(this.task, { ...request, ...range }, { onLine, onEnd });
   }
 
-  #range(): Range {
+  #getRange(): Range {
     const { request, startedAt } = this.#context;
     const { tail, since } = request;
     if (this.#position !== undefined) return { tail: "all", since: formatSince(resumeNanos(this.#position)) };
     if (!this.#isLate) return { tail, since };
     if (tail === "all" || this.task.meta.createdAt >= startedAt) return { tail: "all", since };
     if (!this.#ignoresTail && Number(tail) > 0) return { tail, since };
-    return { tail: "all", since: formatSince(maxNanos(parseSince(since), this.#startNanos())) };
+    return { tail: "all", since: formatSince(maxNanos(parseSince(since), this.#getStartNanos())) };
   }
 
   /**
@@ -131,17 +131,17 @@ export class TaskFollower {
    */
   #handleStreamEnd(end: SourceEnd, isDrained: boolean): void {
     this.#source = undefined;
-    if (end.kind === "failed") this.#noteFailure(end.message);
-    const isAbandoned = this.#failures >= failuresMax && this.#isTerminal();
+    if (end.kind === "failed") this.#recordFailure(end.message);
+    const isAbandoned = this.#failures >= maxFailures && this.#isTerminal();
     if (isAbandoned || (end.kind === "complete" && isDrained)) this.#finish();
     else if (end.kind === "complete" && this.#isTerminal()) this.connect();
     else {
-      this.#retryInTicks = backoffDelay({ first: 1, max: retryTicksMax }, this.#retries);
+      this.#retryInTicks = backoffDelay({ first: 1, max: maxRetryTicks }, this.#retries);
       this.#retries += 1;
     }
   }
 
-  #noteFailure(message: string): void {
+  #recordFailure(message: string): void {
     this.#failures += 1;
     if (message !== this.#lastFailure)
       this.#context.warn(this.task, `failed to read the log of task ${this.task.id}: ${message}`);
@@ -158,7 +158,7 @@ export class TaskFollower {
     return task === undefined || isTerminal(task);
   }
 
-  #startNanos(): bigint {
+  #getStartNanos(): bigint {
     return BigInt(Math.floor(this.#context.startedAt)) * BigInt(nanosPerMs);
   }
 }

@@ -17,10 +17,10 @@ export function isHealthy({ reachable, fullDirectory }: RaftStatus["members"][nu
  * Describes the managers with full disks, including the directories and the fix. Returns undefined if there are none.
  */
 export function describeFullManagers({ members }: Members, view: View): string | undefined {
-  const full = members.filter(({ fullDirectory }) => fullDirectory !== undefined);
-  if (full.length === 0) return undefined;
+  const fullMembers = members.filter(({ fullDirectory }) => fullDirectory !== undefined);
+  if (fullMembers.length === 0) return undefined;
   const nodes = [...view.nodes()];
-  const disks = full.map(({ id, address, fullDirectory }) => {
+  const disks = fullMembers.map(({ id, address, fullDirectory }) => {
     const node = nodes.find(({ manager }) => manager?.raftId === id);
     return `${fullDirectory} on manager ${(node && getHostname(node)) || address}`;
   });
@@ -30,9 +30,9 @@ export function describeFullManagers({ members }: Members, view: View): string |
 /** Whether full disks prevent a quorum. Only the leader can take unreachable members into account. */
 export function lacksQuorumForSpace({ members }: Members): boolean {
   const voters = members.filter(({ learner }) => !learner);
-  const withSpace = voters.filter(({ fullDirectory }) => fullDirectory === undefined);
-  const usable = withSpace.filter(({ reachable }) => reachable !== false);
-  return withSpace.length < voters.length && 2 * usable.length <= voters.length;
+  const votersWithSpace = voters.filter(({ fullDirectory }) => fullDirectory === undefined);
+  const usableVoters = votersWithSpace.filter(({ reachable }) => reachable !== false);
+  return votersWithSpace.length < voters.length && 2 * usableVoters.length <= voters.length;
 }
 
 /** Returns the observations that update `fullLogDirectory` in the node rows. */
@@ -60,7 +60,7 @@ export class FullDiskGuard {
 
   /** Runs `submit`. Throws SkeinError UNAVAILABLE instead if the command cannot be committed. */
   async run<Result>(submit: (signal: AbortSignal) => Promise<Result>, signal: AbortSignal): Promise<Result> {
-    const disks = this.#blockingDisks();
+    const disks = this.#describeBlockingDisks();
     if (disks !== undefined) throw new SkeinError("UNAVAILABLE", { reason: `failed to store the change: ${disks}` });
     const pending = new AbortController();
     this.#pending.add(pending);
@@ -73,13 +73,13 @@ export class FullDiskGuard {
 
   /** Fails the pending commands if the quorum has been lost since they were submitted. */
   check(): void {
-    const disks = this.#blockingDisks();
+    const disks = this.#describeBlockingDisks();
     if (disks === undefined) return;
     const reason = `outcome unknown, the change may still take effect later: ${disks}`;
     for (const pending of this.#pending) pending.abort(new SkeinError("UNAVAILABLE", { reason }));
   }
 
-  #blockingDisks(): string | undefined {
+  #describeBlockingDisks(): string | undefined {
     const status = this.#status();
     return lacksQuorumForSpace(status) ? describeFullManagers(status, this.#view()) : undefined;
   }

@@ -19,9 +19,9 @@ export interface MemberChangePort {
 }
 
 type AuthenticatedCall = Pick<grpc.ServerUnaryCall<unknown, unknown>, "getAuthContext">;
-const dialBackMs = 5_000;
+const dialBackTimeoutMs = 5_000;
 /** How long a single call waits for a new manager to catch up. Well below the caller's timeout. */
-const catchUpMs = 5_000;
+const catchUpTimeoutMs = 5_000;
 
 /**
  * Adds a node with a manager certificate to the Raft cluster, after verifying that the leader can reach its address.
@@ -84,7 +84,7 @@ async function addVoter(
   member: { readonly id: number; readonly address: string },
   signal: AbortSignal,
 ): Promise<void> {
-  const timeout = AbortSignal.timeout(catchUpMs);
+  const timeout = AbortSignal.timeout(catchUpTimeoutMs);
   try {
     await raft.addMember(member, { signal: AbortSignal.any([signal, timeout]) });
   } catch (error) {
@@ -138,8 +138,8 @@ function requireRaftIdAvailable(
   leader: Leader,
   { nodeId, raftId }: { readonly nodeId: NodeId; readonly raftId: number },
 ): void {
-  const taken = [...leader.view().nodes()].some((node) => node.id !== nodeId && node.manager?.raftId === raftId);
-  if (taken) throw new SkeinError("PRECONDITION", { reason: `Raft ID ${raftId} belongs to another node` });
+  const isTaken = [...leader.view().nodes()].some((node) => node.id !== nodeId && node.manager?.raftId === raftId);
+  if (isTaken) throw new SkeinError("PRECONDITION", { reason: `Raft ID ${raftId} belongs to another node` });
 }
 
 /** Verifies that the advertised address leads to the calling node, before the quorum starts to depend on that node. */
@@ -148,7 +148,7 @@ async function verifyAdvertisedAddress(
   { nodeId, address }: { readonly nodeId: NodeId; readonly address: string },
   signal: AbortSignal,
 ): Promise<void> {
-  const settings = { address, credentials: port.credentials(), signal, timeoutMs: dialBackMs };
+  const settings = { address, credentials: port.credentials(), signal, timeoutMs: dialBackTimeoutMs };
   const found = await callOnce(managers.ping, {}, settings).catch((error: unknown) => {
     const reason = `could not connect to prospective new cluster member using its advertised address ${address}`;
     throw new SkeinError("PRECONDITION", { reason: `${reason}: ${getErrorMessage(error)}` }, error);

@@ -40,16 +40,16 @@ export function nextMembershipAction(state: MembershipState): MembershipAction |
   const managers = nodes.filter((node) => node.manager !== undefined);
   const canRemove = (id: number): boolean => keepsQuorum(getVoters(state), new Set([id]));
   const isMember = (id: number | undefined): boolean => members.some((member) => member.id === id);
-  const own = members.find((member) => member.id === raftId);
+  const ownMember = members.find((member) => member.id === raftId);
   const registeredRaftId = managers.find((node) => node.id === self)?.manager?.raftId;
   if (
-    own !== undefined &&
+    ownMember !== undefined &&
     registeredRaftId !== undefined &&
     registeredRaftId !== raftId &&
     !isMember(registeredRaftId)
   ) {
     const lost = managers.filter(({ id, manager }) => id !== self && !isMember(manager?.raftId));
-    return { kind: "takeOver", manager: own, lost: lost.map(({ id }) => id) };
+    return { kind: "takeOver", manager: ownMember, lost: lost.map(({ id }) => id) };
   }
   for (const { id, spec, manager } of managers) {
     if (manager === undefined || spec.Role === "manager") continue;
@@ -58,8 +58,8 @@ export function nextMembershipAction(state: MembershipState): MembershipAction |
     if (!canRemove(manager.raftId)) continue;
     return id === self ? { kind: "handOver" } : { kind: "demote", nodeId: id, raftId: manager.raftId };
   }
-  const expired = [...forgotten].find((id) => canRemove(id));
-  return expired === undefined ? undefined : { kind: "removeStray", raftId: expired };
+  const expiredMemberId = [...forgotten].find((id) => canRemove(id));
+  return expiredMemberId === undefined ? undefined : { kind: "removeStray", raftId: expiredMemberId };
 }
 
 /** Returns the voting members as seen by the leader. A member with a full disk is treated as unreachable. */
@@ -75,7 +75,7 @@ export const unknownMemberTimeoutMs = 30_000;
 
 /** Tracks Raft members that have no node row, and reports them for removal after a timeout. */
 export class UnknownMembers {
-  readonly #since = new Map<number, number>();
+  readonly #unknownSince = new Map<number, number>();
 
   /**
    * Returns the Raft IDs of members that have had no node row for longer than the timeout. Members in `joining` are
@@ -86,10 +86,10 @@ export class UnknownMembers {
     joining: ReadonlySet<number>,
     now: number,
   ): ReadonlySet<number> {
-    const known = new Set([...nodes].map((node) => node.manager?.raftId));
-    const unknown = members.map(({ id }) => id).filter((id) => !known.has(id) && !joining.has(id));
-    for (const id of this.#since.keys()) if (!unknown.includes(id)) this.#since.delete(id);
-    for (const id of unknown) if (!this.#since.has(id)) this.#since.set(id, now);
-    return new Set(unknown.filter((id) => now - (this.#since.get(id) ?? now) >= unknownMemberTimeoutMs));
+    const knownRaftIds = new Set([...nodes].map((node) => node.manager?.raftId));
+    const unknown = members.map(({ id }) => id).filter((id) => !knownRaftIds.has(id) && !joining.has(id));
+    for (const id of this.#unknownSince.keys()) if (!unknown.includes(id)) this.#unknownSince.delete(id);
+    for (const id of unknown) if (!this.#unknownSince.has(id)) this.#unknownSince.set(id, now);
+    return new Set(unknown.filter((id) => now - (this.#unknownSince.get(id) ?? now) >= unknownMemberTimeoutMs));
   }
 }

@@ -21,7 +21,7 @@ export interface AlertsPort {
 const periodMs = 10_000;
 /** A problem must last this long to trigger an alert, because deploys and restarts cause brief problems. */
 const settleMs = 30_000;
-const retryMsMax = 600_000;
+const maxRetryDelayMs = 600_000;
 
 /**
  * Notifies webhooks once when a problem starts and once when it is resolved. Each webhook's row records the alerts
@@ -50,16 +50,16 @@ export class AlertNotifier {
     const now = clock.now();
     const problems = new Map(findProblems(view(), now).map((problem) => [problem.id, problem]));
     const told = new Set(alerts.flatMap((alert) => alert.told.map(({ id }) => id)));
-    const changing = [...problems.keys()]
+    const changingIds = [...problems.keys()]
       .filter((id) => !told.has(id))
       .concat([...told].filter((id) => !problems.has(id)));
-    this.#changedAt = new Map(changing.map((id) => [id, this.#changedAt.get(id) ?? now]));
+    this.#changedAt = new Map(changingIds.map((id) => [id, this.#changedAt.get(id) ?? now]));
     const isSettled = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= settleMs;
     // A newly added webhook immediately receives the alerts that other webhooks already have.
     const isLasting = ({ id }: Problem): boolean => told.has(id) || isSettled(id);
     const lasting = [...problems.values()].filter(isLasting);
-    const isOver = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);
-    await Promise.all(alerts.map((alert) => this.#notify(alert, { lasting, isOver, now }, signal)));
+    const isResolved = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);
+    await Promise.all(alerts.map((alert) => this.#notify(alert, { lasting, isResolved, now }, signal)));
   }
 
   async #notify(alert: Alert, update: AlertUpdate, signal: AbortSignal): Promise<void> {
@@ -77,7 +77,7 @@ export class AlertNotifier {
         await send({ kind: "begins", problem });
         told = [...told, { id: problem.id, title: problem.title, since: problem.since }];
       }
-      for (const problem of alert.told.filter(update.isOver)) {
+      for (const problem of alert.told.filter(update.isResolved)) {
         await send({ kind: "ends", problem, now });
         told = told.filter(({ id }) => id !== problem.id);
       }
@@ -86,7 +86,10 @@ export class AlertNotifier {
       if (signal.aborted) return;
       failure = getErrorMessage(error);
       // If the webhook accepted some messages before failing, it is only rate limiting, so the backoff is reset.
-      const ms = nextBackoffDelay({ first: periodMs, max: retryMsMax }, told === alert.told ? backoff?.ms : undefined);
+      const ms = nextBackoffDelay(
+        { first: periodMs, max: maxRetryDelayMs },
+        told === alert.told ? backoff?.ms : undefined,
+      );
       this.#backoffs.set(alert.id, { until: now + ms, ms });
     }
     const isSame = told === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
@@ -105,6 +108,6 @@ export class AlertNotifier {
 
 interface AlertUpdate {
   readonly lasting: readonly Problem[];
-  readonly isOver: (problem: NotifiedProblem) => boolean;
+  readonly isResolved: (problem: NotifiedProblem) => boolean;
   readonly now: number;
 }

@@ -31,7 +31,7 @@ export interface ScalingPort {
 
 const periodMs = 10_000;
 /** The maximum number of tasks sampled per service. The remaining tasks are assumed to have the same load. */
-const sampleSizeMax = 50;
+const maxSampleSize = 50;
 
 /**
  * Measures the load of autoscaled services and adjusts their replica counts. Measurements are kept only in memory, so a
@@ -67,10 +67,10 @@ export class AutoscaleLoop {
 
   async #scale({ id }: Service, before: ReadonlyMap<TaskId, Usage>, signal: AbortSignal): Promise<void> {
     const running = [...this.#port.view().tasksOfService(id)].filter(isRunning);
-    const sampled = running.slice(0, sampleSizeMax);
-    const found = await Promise.allSettled(sampled.map((task) => this.#port.usageOf(task, signal)));
+    const sampled = running.slice(0, maxSampleSize);
+    const usageResults = await Promise.allSettled(sampled.map((task) => this.#port.usageOf(task, signal)));
     const cores: number[] = [];
-    for (const [at, usage] of found.entries()) {
+    for (const [at, usage] of usageResults.entries()) {
       const task = sampled[at];
       if (usage.status === "rejected" || task === undefined) continue;
       this.#usages.set(task.id, usage.value);
@@ -78,8 +78,8 @@ export class AutoscaleLoop {
       if (last === undefined || last.at >= usage.value.at) continue;
       cores.push((usage.value.cpuNanos - last.cpuNanos) / ((usage.value.at - last.at) * 1e6));
     }
-    const failure = found.find((result) => result.status === "rejected");
-    if (failure !== undefined && found.every((result) => result.status === "rejected")) throw failure.reason;
+    const failure = usageResults.find((result) => result.status === "rejected");
+    if (failure !== undefined && usageResults.every((result) => result.status === "rejected")) throw failure.reason;
     // The service's row may have changed during the measurement.
     const service = this.#port.view().service(id);
     if (service === undefined || !isAutoscaled(service)) return;
@@ -112,8 +112,11 @@ function isRunning({ desiredState, status }: Task): boolean {
 export function createUsageReader(engineOf: (node: NodeId) => Duplex): ScalingPort["usageOf"] {
   return async ({ nodeId = asId(""), status }, signal) => {
     const engine = createEngine(() => engineOf(nodeId));
-    const within = AbortSignal.any([signal, AbortSignal.timeout(periodMs)]);
-    const { value } = await engine.get(`/containers/${status.containerId}/stats?stream=false&one-shot=true`, within);
+    const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(periodMs)]);
+    const { value } = await engine.get(
+      `/containers/${status.containerId}/stats?stream=false&one-shot=true`,
+      timeoutSignal,
+    );
     const at = Date.parse(asString(getField(value, "read")));
     const cpuNanos = getField(getField(getField(value, "cpu_stats"), "cpu_usage"), "total_usage");
     if (typeof cpuNanos === "number" && cpuNanos > 0 && !Number.isNaN(at)) return { at, cpuNanos };

@@ -34,11 +34,11 @@ interface HistoryCopy {
 
 /** Nodes sample at the end of each minute, and are queried after this delay. */
 const lagMs = 3_000;
-const replyMs = 5_000;
+const replyTimeoutMs = 5_000;
 const historyMs = 10 * minuteMs;
 /** Queries are sent in batches, so that thousands of replies do not delay the planning cycles. */
 const group = { nodes: 25, pauseMs: 25 } as const;
-const seriesAtOnce = 100;
+const seriesPerBatch = 100;
 
 /**
  * Copies each node's usage history into the leader's memory once a minute, so that it stays available if the node
@@ -53,7 +53,7 @@ export class UsageCollector implements UsageBackend {
    * Sessions with a history transfer in progress. A day's history can take minutes on a slow link, and must not be
    * requested twice.
    */
-  readonly #copying = new WeakSet<QueryClient>();
+  readonly #copyingClients = new WeakSet<QueryClient>();
 
   constructor(port: CollectorPort) {
     this.#port = port;
@@ -80,7 +80,7 @@ export class UsageCollector implements UsageBackend {
 
   async current(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, CurrentUsage>> {
     const found = new Map<NodeId, CurrentUsage>();
-    await this.#queryEach(nodes, "usage", async (node, client) => {
+    await this.#queryEachNode(nodes, "usage", async (node, client) => {
       found.set(node, parseCurrentUsage(await this.#query(client, "usage", null)));
     });
     return found;
@@ -88,8 +88,8 @@ export class UsageCollector implements UsageBackend {
 
   async machines(): Promise<ReadonlyMap<NodeId, MachineUsage>> {
     await this.#update(this.#port.nodes());
-    const reached = [...this.#copies].filter(([node]) => this.#port.questionsOf(node)?.knows("usage-history"));
-    return new Map(reached.map(([node, { machine }]) => [node, machine]));
+    const reachableCopies = [...this.#copies].filter(([node]) => this.#port.questionsOf(node)?.knows("usage-history"));
+    return new Map(reachableCopies.map(([node, { machine }]) => [node, machine]));
   }
 
   async chart(subject: UsageSubject, span: Span): Promise<UsageChart> {
@@ -111,7 +111,7 @@ export class UsageCollector implements UsageBackend {
           const share = isSum ? Math.min(1, (sample.minutes * minuteMs) / stepMs) : 1;
           steps[at] = buildUsage((measure) => (sum?.[measure] ?? 0) + sample.usage[measure] * share);
         }
-        if (++added % seriesAtOnce === 0) await setImmediate();
+        if (++added % seriesPerBatch === 0) await setImmediate();
       }
     }
     const rounded = steps.map((step) => step && buildUsage((measure) => Number(step[measure].toPrecision(3))));
@@ -119,20 +119,21 @@ export class UsageCollector implements UsageBackend {
   }
 
   #update(nodes: readonly NodeId[]): Promise<void> {
-    return this.#queryEach(nodes, "usage-history", (node, client) => {
+    return this.#queryEachNode(nodes, "usage-history", (node, client) => {
       const minute = getStepNumber("hour", this.#port.clock.now() - lagMs);
-      const known = this.#lastQuery.get(client);
-      if (known !== undefined && (known.minute === minute || this.#copying.has(client))) return known.done;
-      this.#copying.add(client);
-      const copy = this.#copy(node, client).finally(() => this.#copying.delete(client));
+      const lastQuery = this.#lastQuery.get(client);
+      if (lastQuery !== undefined && (lastQuery.minute === minute || this.#copyingClients.has(client)))
+        return lastQuery.done;
+      this.#copyingClients.add(client);
+      const copy = this.#copyHistory(node, client).finally(() => this.#copyingClients.delete(client));
       // Callers stop waiting after a short timeout, but a reply that arrives later is still stored.
-      const done = abortable(copy, AbortSignal.timeout(replyMs));
+      const done = abortable(copy, AbortSignal.timeout(replyTimeoutMs));
       this.#lastQuery.set(client, { minute, done });
       return done;
     });
   }
 
-  async #copy(node: NodeId, client: QueryClient): Promise<void> {
+  async #copyHistory(node: NodeId, client: QueryClient): Promise<void> {
     const { history = new UsageHistory(), now: since = 0 } = this.#copies.get(node) ?? {};
     const reply = await client.ask("usage-history", since, AbortSignal.timeout(historyMs));
     const { now, machine, series } = parsePastUsage(reply);
@@ -142,11 +143,11 @@ export class UsageCollector implements UsageBackend {
 
   #query(client: QueryClient, topic: string, body: unknown): Promise<unknown> {
     // The query also fails when its session closes, which includes a loss of leadership.
-    return client.ask(topic, body, AbortSignal.timeout(replyMs));
+    return client.ask(topic, body, AbortSignal.timeout(replyTimeoutMs));
   }
 
   /** Skips nodes that cannot be queried or that return an invalid reply. */
-  async #queryEach(
+  async #queryEachNode(
     nodes: readonly NodeId[],
     topic: string,
     query: (node: NodeId, client: QueryClient) => Promise<void>,

@@ -27,7 +27,7 @@ const retryMs = 2_000;
  */
 export class VolumeCollector {
   readonly #port: CollectorPort;
-  readonly #polled = new WeakSet<NodeClient>();
+  readonly #polledClients = new WeakSet<NodeClient>();
   readonly #options: CollectorOptions;
 
   constructor(port: CollectorPort, options: CollectorOptions) {
@@ -41,8 +41,8 @@ export class VolumeCollector {
    */
   onObservation({ nodeId }: Observation): void {
     const client = this.#port.questionsOf(nodeId);
-    if (client?.knows("volumes") !== true || this.#polled.has(client)) return;
-    this.#polled.add(client);
+    if (client?.knows("volumes") !== true || this.#polledClients.has(client)) return;
+    this.#polledClients.add(client);
     void this.#poll(nodeId, client);
   }
 
@@ -52,7 +52,7 @@ export class VolumeCollector {
     const signal = AbortSignal.any([this.#options.signal]);
     const isOpen = (): boolean => !signal.aborted && client.knows("volumes");
     let known: number | undefined;
-    let logged: string | undefined;
+    let lastLoggedError: string | undefined;
     while (isOpen()) {
       let delayMs = pollDelayMs;
       try {
@@ -61,8 +61,9 @@ export class VolumeCollector {
         known = version;
       } catch (error) {
         const reason = getErrorMessage(error);
-        if (isOpen() && reason !== logged) this.#options.log("failed to store a node's volumes", { nodeId, reason });
-        logged = reason;
+        if (isOpen() && reason !== lastLoggedError)
+          this.#options.log("failed to store a node's volumes", { nodeId, reason });
+        lastLoggedError = reason;
         delayMs = retryMs;
       }
       if (isOpen()) await wait(delayMs, signal).catch(() => undefined); // Rejects when leadership is lost.

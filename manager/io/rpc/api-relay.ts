@@ -24,7 +24,7 @@ import type { SignerOptions } from "../../ca/io/signer.ts";
 /** The ALPN name of relayed connections. */
 export const apiRelayProtocol = "skein-api-relay";
 /** The maximum number of relayed connections that a manager keeps open. */
-export const apiRelaysMax = 64;
+export const maxApiRelays = 64;
 const apiRelayTimeoutMs = 30_000;
 
 export const unavailableReasons = {
@@ -44,7 +44,7 @@ interface Responder {
   readonly server: Promise<Server>;
 }
 
-const requestBytesMax = 16_384;
+const maxRequestBytes = 16_384;
 /** The minimum interval between certificates signed for the same node, which limits the work that a node can cause. */
 const signingIntervalMs = 5_000;
 const responderLifetimeMs = 600_000;
@@ -89,9 +89,9 @@ export class ApiRelayHandler {
       if (now - createdAt > responderLifetimeMs) this.#responders.delete(other);
     }
     const purpose = JSON.stringify([spec.subject, getTrustedRoots(spec.cluster)]);
-    const known = this.#responders.get(key);
-    if (known !== undefined && (known.purpose === purpose || now - known.createdAt < signingIntervalMs))
-      return known.server;
+    const cached = this.#responders.get(key);
+    if (cached !== undefined && (cached.purpose === purpose || now - cached.createdAt < signingIntervalMs))
+      return cached.server;
     const server = createResponder(spec, this.#options);
     this.#responders.set(key, { purpose, createdAt: now, server });
     // If signing fails, store an empty `purpose`. It matches no request, so signing is retried after
@@ -127,7 +127,7 @@ function readLine(socket: TLSSocket): Promise<string> {
   let text = "";
   const receive = (chunk: Buffer): void => {
     text += chunk.toString("latin1");
-    if (text.length > requestBytesMax) reject(new Error("the request is too large"));
+    if (text.length > maxRequestBytes) reject(new Error("the request is too large"));
     if (!text.endsWith("\n")) return;
     socket.off("data", receive).pause();
     resolve(text);
@@ -148,9 +148,9 @@ function parseRequest(line: string): ApiRelayRequest {
 }
 
 function getStoredNames(node: Node): ServerNames {
-  const advertised = node.manager === undefined ? [] : [getHost(node.manager.address)];
+  const advertisedHosts = node.manager === undefined ? [] : [getHost(node.manager.address)];
   const loopback = ["localhost", "127.0.0.1", "::1"];
-  return splitNames([getHostname(node), node.status.address, node.dataPathAddress, ...advertised, ...loopback]);
+  return splitNames([getHostname(node), node.status.address, node.dataPathAddress, ...advertisedHosts, ...loopback]);
 }
 
 /** Separates DNS names from IP addresses, and drops everything else. */

@@ -58,14 +58,14 @@ export async function callOnce<Request, Response>(
 ): Promise<Response> {
   const client = createClient(address, credentials);
   try {
-    return await callOn(client, method, request, { signal, timeoutMs });
+    return await callWithClient(client, method, request, { signal, timeoutMs });
   } finally {
     client.close();
   }
 }
 
 /** Makes one unary call on a connection that stays open. Throws grpc-js's error unchanged. */
-export async function callOn<Request, Response>(
+export async function callWithClient<Request, Response>(
   client: grpc.Client,
   method: Method<Request, Response>,
   request: Request,
@@ -123,17 +123,17 @@ export async function callLeader<Request, Response>(
 ): Promise<Response> {
   let deadline = performance.now() + patienceMs;
   let next: string | undefined;
-  let last: unknown = new SkeinError("NO_LEADER", {});
+  let lastError: unknown = new SkeinError("NO_LEADER", {});
   for (let attempt = 0; ; attempt += 1) {
-    const left = deadline - performance.now();
+    const remainingMs = deadline - performance.now();
     const address = next ?? addresses[attempt % addresses.length];
-    if (address === undefined || (left <= 0 && attempt > 0)) throw last;
+    if (address === undefined || (remainingMs <= 0 && attempt > 0)) throw lastError;
     try {
       return await callOnce(method, request, {
         address,
         credentials: credentials(),
         signal,
-        timeoutMs: Math.max(left, 1_000),
+        timeoutMs: Math.max(remainingMs, 1_000),
       });
     } catch (error) {
       if (isServiceError(error) && error.metadata.get(inProgressKey).length > 0) {
@@ -142,11 +142,12 @@ export async function callLeader<Request, Response>(
         continue;
       }
       const redirect = getRedirect(error);
-      last = redirect === undefined ? fromServiceError(error) : new SkeinError("NO_LEADER", {});
+      lastError = redirect === undefined ? fromServiceError(error) : new SkeinError("NO_LEADER", {});
       // The only known address presented an untrusted certificate, so it belongs to another swarm and a retry would not
       // help.
-      if (isCertificateError(error) && addresses.length === 1) throw last;
-      if (redirect === undefined && !(last instanceof SkeinError && last.code === "UNAVAILABLE")) throw last;
+      if (isCertificateError(error) && addresses.length === 1) throw lastError;
+      if (redirect === undefined && !(lastError instanceof SkeinError && lastError.code === "UNAVAILABLE"))
+        throw lastError;
       const leaderAddress = redirect?.leaderAddress;
       const known = leaderAddress !== undefined && leaderAddress !== address;
       next = known ? leaderAddress : undefined;

@@ -5,7 +5,7 @@ import { enableWindowScaling } from "../../../base/io/http2-window.ts";
 import { limits } from "../../../base/limit.ts";
 import type { Role } from "../../../model/node/node.ts";
 import { parseWorkerIdentity } from "../../ca/identity.ts";
-import { apiRelayProtocol, apiRelaysMax } from "./api-relay.ts";
+import { apiRelayProtocol, maxApiRelays } from "./api-relay.ts";
 import { type Credentials, type Trust, tlsVersion } from "./trust.ts";
 
 /**
@@ -29,7 +29,7 @@ export const serverOptions = {
   },
 } as const satisfies Record<CallerKind, grpc.ServerOptions>;
 
-const handshakeMs = 30_000;
+const handshakeTimeoutMs = 30_000;
 
 /**
  * Listens on the port where managers serve other nodes. gRPC has a single message size limit per server, so each kind
@@ -39,7 +39,7 @@ export class ManagerListener {
   readonly #server: tls.Server;
   readonly #servers: Readonly<Record<CallerKind, grpc.Server>>;
   readonly #stopUpdates: () => void;
-  readonly #anonymous = new Set<TLSSocket>();
+  readonly #anonymousSockets = new Set<TLSSocket>();
   /**
    * Relayed API connections. They have their own limit, so that a worker's API clients cannot use up the connections
    * that joining nodes need.
@@ -93,17 +93,17 @@ export class ManagerListener {
       requestCert: true,
       // A joining node has no certificate yet.
       rejectUnauthorized: false,
-      handshakeTimeout: handshakeMs,
+      handshakeTimeout: handshakeTimeoutMs,
     });
     this.#stopUpdates = trust.onRenewed((credentials) => this.#server.setSecureContext(toTlsContext(credentials)));
     this.#server.on("secureConnection", (socket) => {
       socket.on("error", () => undefined); // The caller disconnected. Its calls fail with their own errors.
       if (socket.alpnProtocol === apiRelayProtocol) {
-        if (admit(socket, this.#relays, apiRelaysMax)) onApiRelay(socket);
+        if (admitSocket(socket, this.#relays, maxApiRelays)) onApiRelay(socket);
         return;
       }
       const kind = getCallerKind(socket);
-      if (kind !== "anonymous" || admit(socket, this.#anonymous, limits.anonymousConnectionsMax))
+      if (kind !== "anonymous" || admitSocket(socket, this.#anonymousSockets, limits.anonymousConnectionsMax))
         injectors[kind].injectConnection(socket);
     });
   }
@@ -116,12 +116,12 @@ export class ManagerListener {
     this.#stopUpdates();
     this.#server.close();
     for (const server of Object.values(this.#servers)) server.forceShutdown();
-    for (const socket of [...this.#anonymous, ...this.#relays]) socket.destroy();
+    for (const socket of [...this.#anonymousSockets, ...this.#relays]) socket.destroy();
   }
 }
 
 /** Adds the socket to `open`, or closes it if the limit is reached. */
-function admit(socket: TLSSocket, open: Set<TLSSocket>, max: number): boolean {
+function admitSocket(socket: TLSSocket, open: Set<TLSSocket>, max: number): boolean {
   if (open.size >= max) {
     socket.destroy();
     return false;

@@ -55,7 +55,7 @@ export const tlsVersion = "TLSv1.3";
  * Credentials for a node that has the root CA certificate but no certificate of its own yet. The server must be a
  * manager of that cluster.
  */
-export function anonymousChannel(root: string): grpc.ChannelCredentials {
+export function createAnonymousChannel(root: string): grpc.ChannelCredentials {
   const context = tls.createSecureContext({ ca: root, minVersion: tlsVersion });
   return grpc.ChannelCredentials.createFromSecureContext(context, { checkServerIdentity: requireManager });
 }
@@ -77,8 +77,8 @@ export function channelToManagers({ certificate, key, root }: Credentials): grpc
  * also be checked.
  */
 export function requireManager(host: string, certificate: tls.PeerCertificate): Error | undefined {
-  const wrongName = tls.checkServerIdentity(host, certificate);
-  if (wrongName !== undefined) return wrongName;
+  const nameError = tls.checkServerIdentity(host, certificate);
+  if (nameError !== undefined) return nameError;
   if (parseIdentity(certificate.subject)?.role === "manager") return undefined;
   return new Error("the peer's certificate is not a manager certificate");
 }

@@ -26,17 +26,20 @@ export function resolveAffinityRules(service: Service, lookup: AffinityLookup): 
   );
   if (affinity === undefined && conflictingServices.length === 0) return undefined;
   const { needs, prefers, byReserved } = affinity ?? noAffinity;
-  const neighbour = (term: AffinityTerm): TaskCounter => {
+  const createTaskCounter = (term: AffinityTerm): TaskCounter => {
     const found = resolveService(view, term);
     return found === undefined ? noTasks : lookup.serviceLoad(found.id);
   };
   const [together, apart] = [true, false].map((side) => needs.filter(({ isTogether }) => isTogether === side));
   const otherServiceTerms = (apart ?? []).filter((term) => resolveService(view, term)?.id !== service.id);
   return {
-    together: (together ?? []).map(neighbour),
-    apart: [...otherServiceTerms.map(neighbour), ...conflictingServices.map(({ id }) => lookup.serviceLoad(id))],
+    together: (together ?? []).map(createTaskCounter),
+    apart: [
+      ...otherServiceTerms.map(createTaskCounter),
+      ...conflictingServices.map(({ id }) => lookup.serviceLoad(id)),
+    ],
     isApartFromItself: otherServiceTerms.length < (apart ?? []).length,
-    prefers: prefers.map((term) => ({ neighbour: neighbour(term), isTogether: term.isTogether })),
+    prefers: prefers.map((term) => ({ neighbour: createTaskCounter(term), isTogether: term.isTogether })),
     byReserved,
   };
 }

@@ -32,7 +32,7 @@ export interface Budget {
 export function createBudget(written: readonly Change[]): Budget {
   /** Computed lazily, because most cycles write no rows. */
   let size: EntrySize | undefined;
-  let visits = visitsMax;
+  let visits = maxVisits;
   const rows = new Set<string>();
   /** Returns undefined if the budget is exhausted. */
   const getSizeUnlessFull = (): EntrySize | undefined => {
@@ -80,4 +80,4 @@ function getSize(changes: readonly Change[]): EntrySize {
  */
 const entryFraction = 0.75;
 /** Visiting this many tasks takes about ten milliseconds. */
-const visitsMax = 20_000;
+const maxVisits = 20_000;

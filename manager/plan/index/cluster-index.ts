@@ -89,8 +89,8 @@ export class ClusterIndex {
     if (task === undefined) return;
     if (after !== undefined) requireValidTask(after);
     for (const pair of this.#successors.of(task)) this.#countSuccessorPair(pair, -1);
-    if (before !== undefined) this.#uncount(before);
-    if (after !== undefined) this.#count(after);
+    if (before !== undefined) this.#uncountTask(before);
+    if (after !== undefined) this.#countTask(after);
     this.#successors.change(before, after, (id: TaskId) => this.rows.task(id));
     for (const pair of this.#successors.of(task)) this.#countSuccessorPair(pair, 1);
     this.queue.change(before, after);
@@ -127,8 +127,8 @@ export class ClusterIndex {
 
   /** The service's tasks by node, and its recent failures. */
   serviceLoad(view: View, id: ServiceId): ServiceLoad {
-    const known = this.#serviceLoads.get(id);
-    if (known !== undefined) return known;
+    const cached = this.#serviceLoads.get(id);
+    if (cached !== undefined) return cached;
     const serviceLoad = new ServiceLoad(view.tasksOfService(id));
     for (const pair of this.#successors.ofService(id)) serviceLoad.pair(pair, 1);
     this.#serviceLoads.set(id, serviceLoad);
@@ -154,8 +154,8 @@ export class ClusterIndex {
 
   /** The mesh addresses that tasks on a node hold. */
   addresses(view: View, id: NodeId): MeshAddresses {
-    const known = this.#addresses.get(id);
-    if (known !== undefined) return known;
+    const cached = this.#addresses.get(id);
+    if (cached !== undefined) return cached;
     const addresses = new MeshAddresses([...view.tasksOfNode(id)].filter(isAssigned));
     this.#addresses.set(id, addresses);
     return addresses;
@@ -163,8 +163,8 @@ export class ClusterIndex {
 
   /** Returns the service's slot index. It is built on first use and maintained from then on. */
   slotIndex(view: View, id: ServiceId): SlotIndex {
-    const known = this.#slotIndexes.get(id);
-    if (known !== undefined) return known;
+    const cached = this.#slotIndexes.get(id);
+    if (cached !== undefined) return cached;
     const slotIndex = new SlotIndex(view.tasksOfService(id));
     this.#slotIndexes.set(id, slotIndex);
     return slotIndex;
@@ -199,13 +199,13 @@ export class ClusterIndex {
    * left.
    */
   takeTouched(): ReadonlySet<Host> | "all" {
-    const touched = this.#hasMembershipChanged ? "all" : this.#changedHosts;
+    const changedHosts = this.#hasMembershipChanged ? "all" : this.#changedHosts;
     this.#changedHosts = new Set();
     this.#hasMembershipChanged = false;
-    return touched;
+    return changedHosts;
   }
 
-  #count(task: Task): void {
+  #countTask(task: Task): void {
     this.#serviceLoads.get(task.serviceId)?.add(task);
     if (task.nodeId === undefined || !isAssigned(task)) return;
     this.#markHostChanged(this.fleet.add(task.nodeId, task));
@@ -213,7 +213,7 @@ export class ClusterIndex {
     this.#addresses.get(task.nodeId)?.count(task, 1);
   }
 
-  #uncount(task: Task): void {
+  #uncountTask(task: Task): void {
     this.#serviceLoads.get(task.serviceId)?.remove(task);
     if (task.nodeId === undefined || !isAssigned(task)) return;
     this.#markHostChanged(this.fleet.remove(task.nodeId, task));

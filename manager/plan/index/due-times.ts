@@ -14,7 +14,7 @@ export class DueTimes {
   /** May contain stale entries. `#times` is authoritative. */
   #heap = new Heap<Entry>(isEarlier);
   /** The number of entries added since the heap was last rebuilt. */
-  #added = 0;
+  #addedCount = 0;
 
   /** Sets a due time, or clears it if the time is `never`. Returns the previous due time. */
   set(kind: TimerKind, id: string, at: Instant): Instant {
@@ -33,9 +33,9 @@ export class DueTimes {
    */
   #add(entry: Entry): void {
     this.#heap.push(entry);
-    this.#added += 1;
-    if (this.#added < 1_024 + 2 * (this.#times.service.size + this.#times.node.size)) return;
-    this.#added = 0;
+    this.#addedCount += 1;
+    if (this.#addedCount < 1_024 + 2 * (this.#times.service.size + this.#times.node.size)) return;
+    this.#addedCount = 0;
     this.#heap = new Heap<Entry>(isEarlier);
     for (const kind of ["service", "node", "place"] as const) {
       for (const [id, at] of this.#times[kind]) this.#heap.push({ kind, id, at });
@@ -46,7 +46,7 @@ export class DueTimes {
   due(now: Instant): { readonly [Kind in TimerKind]: readonly string[] } {
     const due = { service: [] as string[], node: [] as string[], place: [] as string[] };
     const entries = new Map<string, Entry>();
-    for (let entry = this.#first(); entry !== undefined && entry.at <= now; entry = this.#first()) {
+    for (let entry = this.#peekEarliest(); entry !== undefined && entry.at <= now; entry = this.#peekEarliest()) {
       this.#heap.pop();
       entries.set(`${entry.kind} ${entry.id}`, entry);
     }
@@ -58,11 +58,11 @@ export class DueTimes {
   }
 
   earliest(): Instant {
-    return this.#first()?.at ?? never;
+    return this.#peekEarliest()?.at ?? never;
   }
 
   /** Returns the earliest entry that is not stale. */
-  #first(): Entry | undefined {
+  #peekEarliest(): Entry | undefined {
     for (let entry = this.#heap.first(); entry !== undefined; entry = this.#heap.first()) {
       if (this.#times[entry.kind].get(entry.id) === entry.at) return entry;
       this.#heap.pop();

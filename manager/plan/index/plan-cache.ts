@@ -17,7 +17,7 @@ export class PlanCache {
   #clusterIndex: ClusterIndex | undefined;
   #base: IndexedView | undefined;
   /** This cycle's writes, kept so that the index can be rolled back. */
-  #written: Write[] = [];
+  #writes: Write[] = [];
   #timerChanges: { readonly kind: TimerKind; readonly id: string; readonly before: Instant }[] = [];
   /** True if an index update failed partway. The index is then inconsistent and must be rebuilt. */
   #isInconsistent = false;
@@ -35,7 +35,7 @@ export class PlanCache {
     if (this.#base !== draft.base || this.#isInconsistent) this.#clusterIndex = undefined;
     this.#base = draft.base;
     this.#isInconsistent = true;
-    this.#written = [];
+    this.#writes = [];
     this.#timerChanges = [];
     const errors = new PlanErrors();
     const clusterIndex = this.#clusterIndex ?? new ClusterIndex(draft.base, { wholeMax: this.#wholeMax, errors });
@@ -69,7 +69,7 @@ export class PlanCache {
     for (const { kind, id, before } of this.#timerChanges.reverse()) this.dueTimes.set(kind, id, before);
     if (clusterIndex !== undefined && !this.#isInconsistent) {
       if (this.#base !== undefined) clusterIndex.rows = this.#base;
-      for (const write of this.#written.reverse()) updateIndex(clusterIndex, invertWrite(write));
+      for (const write of this.#writes.reverse()) updateIndex(clusterIndex, invertWrite(write));
       // Addresses allocated in this cycle are free again.
       clusterIndex.addressFreed();
       // The undone cycle marked the slots that it reconciled as clean. Reconciling these services in full is simpler
@@ -78,14 +78,14 @@ export class PlanCache {
         this.#timerChanges.filter(({ kind }) => kind === "service").map(({ id }) => asId(id)),
       );
     }
-    this.#written = [];
+    this.#writes = [];
     this.#timerChanges = [];
   }
 
   #applyWrite(clusterIndex: ClusterIndex, write: Write): void {
     const wasInconsistent = this.#isInconsistent;
     this.#isInconsistent = true;
-    this.#written.push(write);
+    this.#writes.push(write);
     updateIndex(clusterIndex, write);
     this.#isInconsistent = wasInconsistent;
   }

@@ -16,7 +16,7 @@ export class PendingQueue {
   readonly #heap = new Heap<Entry>((left, right) => byAge(left.first, right.first) < 0);
   /** Each group's latest heap entry. Older entries remain in the heap and are skipped. */
   readonly #entries = new Map<WaitingGroup, Entry>();
-  readonly #unschedulable = new Set<WaitingGroup>();
+  readonly #unschedulableGroups = new Set<WaitingGroup>();
   /** The task groups that depend on volumes and are currently out of the queue. `wakeVolumeUsers` requeues them. */
   readonly #volumeDependentGroups = new Set<WaitingGroup>();
   /** For each node, the pending tasks that must run on that node (such as global tasks), each mapped to its group. */
@@ -25,8 +25,8 @@ export class PendingQueue {
    * Tasks that still need an address on one of their networks. They are queued for a node only after they have their
    * addresses.
    */
-  readonly #addressless = new Map<TaskId, WaitingTask>();
-  #dequeued: WaitingGroup[] = [];
+  readonly #tasksWithoutAddress = new Map<TaskId, WaitingTask>();
+  #dequeuedGroups: WaitingGroup[] = [];
 
   /** Call when a task row is written. `undefined` means that the row does not exist. */
   change(before: Task | undefined, after: Task | undefined): void {
@@ -45,11 +45,11 @@ export class PendingQueue {
 
   /** Returns the tasks that are waiting for an address, oldest first. */
   addressless(): readonly TaskId[] {
-    return [...this.#addressless.values()].sort(byAge).map(({ id }) => id);
+    return [...this.#tasksWithoutAddress.values()].sort(byAge).map(({ id }) => id);
   }
 
   get hasAddressless(): boolean {
-    return this.#addressless.size > 0;
+    return this.#tasksWithoutAddress.size > 0;
   }
 
   /** Returns all tasks that are waiting for a node, by group name. */
@@ -68,7 +68,7 @@ export class PendingQueue {
     if (hosts !== "all" && hosts.size === 0) return false;
     const changed = hosts === "all" ? [] : [...hosts];
     let isWoken = false;
-    for (const group of [...this.#unschedulable]) {
+    for (const group of [...this.#unschedulableGroups]) {
       const isUnchanged = hosts !== "all" && changed.every((host) => group.failure?.isUnchanged(host) === true);
       if (isUnchanged) continue;
       this.reopen(group);
@@ -83,7 +83,7 @@ export class PendingQueue {
    * Requeues the unschedulable groups with affinity rules, after a service was added or removed or changed its rules.
    */
   wakeNeighbours(): void {
-    for (const group of [...this.#unschedulable]) if (group.failure?.hasNeighbours === true) this.reopen(group);
+    for (const group of [...this.#unschedulableGroups]) if (group.failure?.hasNeighbours === true) this.reopen(group);
   }
 
   /** Requeues the groups that depend on volumes, after volumes, nodes or services have changed. */
@@ -104,7 +104,7 @@ export class PendingQueue {
       this.#entries.delete(group);
       if (group.first()?.id === first.id) {
         group.isBeingPlaced = true;
-        this.#dequeued.push(group);
+        this.#dequeuedGroups.push(group);
         return group;
       }
       // The heap entry was ordered by a task that is no longer the oldest in the group, so requeue the group at its new
@@ -119,20 +119,20 @@ export class PendingQueue {
    * still have tasks are requeued.
    */
   finishRound(failures: ReadonlyMap<WaitingGroup, PlacementFailure>): void {
-    for (const group of this.#dequeued) {
+    for (const group of this.#dequeuedGroups) {
       group.isBeingPlaced = false;
       if (group.size === 0) continue;
       group.failure = failures.get(group);
       if (group.dependsOnVolumes) this.#volumeDependentGroups.add(group);
-      if (group.failure !== undefined) this.#unschedulable.add(group);
+      if (group.failure !== undefined) this.#unschedulableGroups.add(group);
       else if (!group.isAwaitingVolumes) this.reopen(group);
     }
-    this.#dequeued = [];
+    this.#dequeuedGroups = [];
   }
 
   #add(task: Task, waitReason: WaitReason): void {
     if (waitReason === "address") {
-      this.#addressless.set(task.id, getWaitingTask(task));
+      this.#tasksWithoutAddress.set(task.id, getWaitingTask(task));
       return;
     }
     const group = this.#findGroup(task) ?? this.#createGroup(task);
@@ -150,7 +150,7 @@ export class PendingQueue {
 
   #remove(task: Task, waitReason: WaitReason): void {
     if (waitReason === "address") {
-      this.#addressless.delete(task.id);
+      this.#tasksWithoutAddress.delete(task.id);
       return;
     }
     const group = this.#findGroup(task);
@@ -163,7 +163,7 @@ export class PendingQueue {
       this.#requeuePreassigned(task.nodeId);
     }
     if (group.size > 0) return;
-    this.#unschedulable.delete(group);
+    this.#unschedulableGroups.delete(group);
     this.#volumeDependentGroups.delete(group);
     this.#entries.delete(group);
     const remaining = this.#groups.get(task.serviceId)?.filter((other) => other !== group) ?? [];
@@ -188,7 +188,7 @@ export class PendingQueue {
    */
   reopen(group: WaitingGroup): void {
     if (group.isBeingPlaced) return;
-    this.#unschedulable.delete(group);
+    this.#unschedulableGroups.delete(group);
     this.#volumeDependentGroups.delete(group);
     group.isAwaitingVolumes = false;
     group.failure = undefined;

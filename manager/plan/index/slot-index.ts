@@ -17,17 +17,17 @@ export class SlotIndex {
    * Slots with a task that is waiting for its start time or for its node. They are included in every reconciliation of
    * the service.
    */
-  readonly #waiting = new Set<SlotKey>();
+  readonly #waitingSlots = new Set<SlotKey>();
   #filledCount = 0;
 
   constructor(tasks: Iterable<Task>) {
-    for (const task of tasks) this.#count(task, 1);
+    for (const task of tasks) this.#countTask(task, 1);
     this.touchAll();
   }
 
   change(before: Task | undefined, after: Task | undefined): void {
-    if (before !== undefined) this.#count(before, -1);
-    if (after !== undefined) this.#count(after, 1);
+    if (before !== undefined) this.#countTask(before, -1);
+    if (after !== undefined) this.#countTask(after, 1);
     for (const task of [before, after]) if (task !== undefined) this.touch(getSlot(task));
   }
 
@@ -51,7 +51,7 @@ export class SlotIndex {
 
   /** Returns the slots to reconcile. */
   getDirtySlots(): ReadonlySet<SlotKey> {
-    return new Set([...this.#dirtySlots, ...this.#waiting]);
+    return new Set([...this.#dirtySlots, ...this.#waitingSlots]);
   }
 
   has(slot: SlotKey): boolean {
@@ -67,7 +67,7 @@ export class SlotIndex {
     return [...slots].flatMap((slot) => [...(this.#slots.get(slot)?.ids ?? [])]);
   }
 
-  #count(task: Task, by: 1 | -1): void {
+  #countTask(task: Task, by: 1 | -1): void {
     const key = getSlot(task);
     const slot = this.#slots.get(key) ?? { ids: new Set<TaskId>(), staying: 0, ready: 0, away: 0, here: 0 };
     const wasFilled = slot.staying > 0;
@@ -78,8 +78,8 @@ export class SlotIndex {
     if (isLive(task) && task.away !== undefined && key === task.slot) slot.away += by;
     if (isLive(task) && task.away === undefined) slot.here += by;
     this.#filledCount += Number(slot.staying > 0) - Number(wasFilled);
-    if (slot.ready > 0 || (slot.away > 0 && slot.here === 0)) this.#waiting.add(key);
-    else this.#waiting.delete(key);
+    if (slot.ready > 0 || (slot.away > 0 && slot.here === 0)) this.#waitingSlots.add(key);
+    else this.#waitingSlots.delete(key);
     if (slot.ids.size > 0) this.#slots.set(key, slot);
     else this.#slots.delete(key);
   }

@@ -36,7 +36,11 @@ export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
  * Returns the `count` lowest unused slot numbers, starting at `first`. The result is limited to the number of tasks
  * that one planning cycle can place, and the next cycle creates the rest.
  */
-export function findLowestUnused(first: number, count: number, isUsed: (number: number) => boolean): readonly number[] {
+export function findLowestUnusedSlots(
+  first: number,
+  count: number,
+  isUsed: (number: number) => boolean,
+): readonly number[] {
   const wanted = Math.min(count, limits.placementsPerCycleMax);
   const numbers: number[] = [];
   for (let number = first; numbers.length < wanted; number += 1) if (!isUsed(number)) numbers.push(number);
@@ -48,10 +52,10 @@ export function findLowestUnused(first: number, count: number, isUsed: (number: 
  * always has a node.
  */
 export function slotsByNode(tasks: readonly Task[]): readonly Slot[] {
-  const placed = withoutRemovedTasks(tasks).flatMap((task) =>
+  const placedTasks = withoutRemovedTasks(tasks).flatMap((task) =>
     task.nodeId === undefined ? [] : [{ task, nodeId: task.nodeId }],
   );
-  return [...Map.groupBy(placed, ({ nodeId }) => nodeId)].map(([nodeId, entries]) => {
+  return [...Map.groupBy(placedTasks, ({ nodeId }) => nodeId)].map(([nodeId, entries]) => {
     const members = entries.map(({ task }) => task).sort(byAge);
     return { number: 0, nodeId, tasks: members, wanted: members.filter(isDesiredAlive) };
   });

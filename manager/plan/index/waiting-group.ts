@@ -33,12 +33,12 @@ export class WaitingGroup {
   isBeingPlaced = false;
   readonly #tasks = new Map<TaskId, WaitingTask>();
   /**
-   * The tasks, oldest first. Entries before index `#next` are obsolete. Tasks that were removed from the group stay in
+   * The tasks, oldest first. Entries before index `#nextIndex` are obsolete. Tasks that were removed from the group stay in
    * the array and are skipped when it is read.
    */
-  #ordered: WaitingTask[] = [];
-  #next = 0;
-  #isOrdered = true;
+  #sortedTasks: WaitingTask[] = [];
+  #nextIndex = 0;
+  #isSorted = true;
 
   readonly #key: GroupKey;
 
@@ -69,7 +69,7 @@ export class WaitingGroup {
   put(task: Task): void {
     if (this.#tasks.has(task.id)) return;
     this.#tasks.set(task.id, getWaitingTask(task));
-    this.#isOrdered = false;
+    this.#isSorted = false;
     if (this.isPreassigned) this.open.add(task.id);
   }
 
@@ -79,9 +79,9 @@ export class WaitingGroup {
   }
 
   first(): WaitingTask | undefined {
-    this.#order();
-    for (; this.#next < this.#ordered.length; this.#next += 1) {
-      const task = this.#ordered[this.#next];
+    this.#sortTasks();
+    for (; this.#nextIndex < this.#sortedTasks.length; this.#nextIndex += 1) {
+      const task = this.#sortedTasks[this.#nextIndex];
       if (task !== undefined && this.#tasks.has(task.id)) return task;
     }
     return undefined;
@@ -90,18 +90,18 @@ export class WaitingGroup {
   /** Iterates over the tasks, oldest first. Removing a task during iteration is safe, but adding a task is not. */
   *inOrder(): Generator<WaitingTask> {
     this.first();
-    const ordered = this.#ordered;
-    for (let at = this.#next; at < ordered.length; at += 1) {
+    const ordered = this.#sortedTasks;
+    for (let at = this.#nextIndex; at < ordered.length; at += 1) {
       const task = ordered[at];
       if (task !== undefined && this.#tasks.has(task.id)) yield task;
     }
   }
 
-  #order(): void {
-    if (this.#isOrdered) return;
-    this.#ordered = [...this.#tasks.values()].sort(byAge);
-    this.#next = 0;
-    this.#isOrdered = true;
+  #sortTasks(): void {
+    if (this.#isSorted) return;
+    this.#sortedTasks = [...this.#tasks.values()].sort(byAge);
+    this.#nextIndex = 0;
+    this.#isSorted = true;
   }
 }
 

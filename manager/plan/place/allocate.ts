@@ -92,28 +92,28 @@ export function withAttachments(draft: Draft, service: Service, task: Task, full
 
 function allocatePorts(draft: Draft, service: Service): readonly PortConfig[] {
   const before = service.endpoint.ports;
-  const chosen = new Set<string>();
+  const chosenPorts = new Set<string>();
   return (service.spec.EndpointSpec?.Ports ?? []).flatMap((port) => {
     // Host-mode ports are allocated per task, not per service. If no port number is specified, one is chosen when the
     // task is assigned to a node.
     if (port.PublishMode === "host") return [port];
-    const findKept = () => before.find((old) => isSameEntry(old, port) && !chosen.has(portKey(old)));
+    const findExistingPort = () => before.find((old) => isSamePortEntry(old, port) && !chosenPorts.has(portKey(old)));
     const requested = (port.PublishedPort ?? 0) > 0 ? port.PublishedPort : undefined;
-    const published = requested ?? findKept()?.PublishedPort ?? findFreePort(draft, port.Protocol, chosen);
+    const published = requested ?? findExistingPort()?.PublishedPort ?? findFreePort(draft, port.Protocol, chosenPorts);
     if (published === undefined) return [];
     const allocated = { ...port, PublishedPort: published };
-    chosen.add(portKey(allocated));
+    chosenPorts.add(portKey(allocated));
     return [allocated];
   });
 }
 
-function isSameEntry(old: PortConfig, port: PortConfig): boolean {
+function isSamePortEntry(old: PortConfig, port: PortConfig): boolean {
   return old.PublishMode === port.PublishMode && old.Protocol === port.Protocol && old.TargetPort === port.TargetPort;
 }
 
-function findFreePort(draft: Draft, protocol: string, chosen: ReadonlySet<string>): number | undefined {
+function findFreePort(draft: Draft, protocol: string, chosenPorts: ReadonlySet<string>): number | undefined {
   try {
-    return allocatePort(protocol, (key) => chosen.has(key) || isPortTaken(draft, key));
+    return allocatePort(protocol, (key) => chosenPorts.has(key) || isPortTaken(draft, key));
   } catch (error) {
     if (error instanceof SkeinError) return undefined; // No free port remains, so the port stays unpublished, as in Swarm.
     throw error;

@@ -11,11 +11,19 @@ import { withAttachments } from "./allocate.ts";
  */
 export function connect(draft: Draft, service: Service, task: Task): void {
   const Networks = getNetworks(service);
-  const kept = task.attachments.filter(({ networkId }) => Networks.some(({ Target }) => Target === networkId));
-  const added = Networks.filter(({ Target }) => !kept.some(({ networkId }) => networkId === Target));
-  const { attachments } = withAttachments(draft, withNetworks(service, added), { ...task, attachments: [] }, new Set());
-  if (attachments.length < added.length) draft.put("service", withNetworks(service, task.spec.Networks ?? []));
-  else draft.put("task", { ...task, spec: { ...task.spec, Networks }, attachments: [...kept, ...attachments] });
+  const keptAttachments = task.attachments.filter(({ networkId }) =>
+    Networks.some(({ Target }) => Target === networkId),
+  );
+  const addedNetworks = Networks.filter(({ Target }) => !keptAttachments.some(({ networkId }) => networkId === Target));
+  const { attachments } = withAttachments(
+    draft,
+    withNetworks(service, addedNetworks),
+    { ...task, attachments: [] },
+    new Set(),
+  );
+  if (attachments.length < addedNetworks.length) draft.put("service", withNetworks(service, task.spec.Networks ?? []));
+  else
+    draft.put("task", { ...task, spec: { ...task.spec, Networks }, attachments: [...keptAttachments, ...attachments] });
 }
 
 function withNetworks(service: Service, Networks: readonly NetworkAttachmentConfig[]): Service {

@@ -6,10 +6,10 @@ import type { GenericResource, PortConfig } from "../../../model/service/spec.ts
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
-import { claimGeneric, getName } from "../../../scheduler/generic-resources.ts";
+import { claimGenericResources, getName } from "../../../scheduler/generic-resources.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import { getDemand, getHostPorts } from "../../../scheduler/load.ts";
-import { buildRequirements, confirm, type Group, place } from "../../../scheduler/place.ts";
+import { buildRequirements, confirmPlacement, type Group, place } from "../../../scheduler/place.ts";
 import { PlacementFailure } from "../../../scheduler/placement-failure.ts";
 import type { ServiceLoad } from "../../../scheduler/service-load.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -229,7 +229,7 @@ class Placer {
     if (location.kind !== "anywhere") return located;
     const host = location.preferred
       .flatMap((nodeId) => this.#cycle.clusterIndex.fleet.get(nodeId) ?? [])
-      .find((candidate) => confirm(group, candidate, (nodeId) => serviceLoad.liveOn(nodeId)) === undefined);
+      .find((candidate) => confirmPlacement(group, candidate, (nodeId) => serviceLoad.liveOn(nodeId)) === undefined);
     return host === undefined ? located : this.#assign(located, host, assignedMessage);
   }
 
@@ -253,7 +253,11 @@ class Placer {
       if (host !== undefined) {
         const taskGroup = withPredecessor(group, this.#cycle.clusterIndex.predecessorOf(task));
         // Exclude the task itself from the service's live tasks on its node.
-        const explanation = confirm(taskGroup, host, (node) => serviceLoad.liveOn(node) - Number(node === task.nodeId));
+        const explanation = confirmPlacement(
+          taskGroup,
+          host,
+          (node) => serviceLoad.liveOn(node) - Number(node === task.nodeId),
+        );
         const next =
           explanation === undefined
             ? this.#assign(task, host, confirmedMessage)
@@ -332,7 +336,7 @@ function claimResources({ spec }: Task, { node, load }: Host, predecessor?: Task
   const rank = (candidate: GenericResource): number => Number(!names.has(getName(candidate) ?? ""));
   const isTaken = (name: string): boolean => (load.names.get(name) ?? 0) > Number(names.has(name));
   const ordered = offered.toSorted((left, right) => rank(left) - rank(right));
-  return claimGeneric(demand, ordered, isTaken);
+  return claimGenericResources(demand, ordered, isTaken);
 }
 
 /**

@@ -9,7 +9,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { Draft } from "../../store/draft.ts";
-import { abandonHint, followsVolumes, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
+import { followsVolumes, formatAbandonHint, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
@@ -26,13 +26,13 @@ import { withBlocked } from "./blocked.ts";
 export class SlotVolumeLocator {
   readonly #view: View;
   readonly #service: Service;
-  readonly #places: Pick<TasksBySlot, "in">;
+  readonly #tasksBySlot: Pick<TasksBySlot, "in">;
   readonly #locators = new Map<number, VolumeLocator>();
 
   constructor(view: View, service: Service, places: Pick<TasksBySlot, "in">) {
     this.#view = view;
     this.#service = service;
-    this.#places = places;
+    this.#tasksBySlot = places;
   }
 
   /** Returns the node on which the slot's new task must run. If there is none, the scheduler calls `locate` later. */
@@ -46,13 +46,13 @@ export class SlotVolumeLocator {
   locate({ slot, spec, specVersion }: Pick<Task, "slot" | "spec" | "specVersion">): VolumeLocation {
     const locator = this.#locators.get(specVersion) ?? new VolumeLocator(this.#view, this.#service, spec);
     this.#locators.set(specVersion, locator);
-    const tasks = this.#places.in(slot);
+    const tasks = this.#tasksBySlot.in(slot);
     const location = locator.locate(slot, findLatestHome(tasks) ?? this.#service.homes?.[slot]);
     if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
     // Do not prefer nodes that this slot has already tried. A failed start leaves an empty volume there, which would
     // otherwise draw the next attempt to the same node.
-    const tried = new Set(tasks.map(({ nodeId }) => nodeId));
-    return { ...location, preferred: location.preferred.filter((nodeId) => !tried.has(nodeId)) };
+    const triedNodes = new Set(tasks.map(({ nodeId }) => nodeId));
+    return { ...location, preferred: location.preferred.filter((nodeId) => !triedNodes.has(nodeId)) };
   }
 }
 
@@ -73,7 +73,7 @@ export function withLocation(task: Task, location: VolumeLocation): Task {
  * Relocates pending tasks that are pinned to a node which no longer has their data. Returns the number of changed
  * tasks, or undefined if the cycle's budget ran out.
  */
-export function relocateWaiting(
+export function relocateWaitingTasks(
   draft: Draft,
   service: Service,
   tasks: readonly Task[],
@@ -98,12 +98,12 @@ export function relocateWaiting(
  * lose that information. Returns undefined if there is nothing to save. `tasks` must contain all tasks of each slot.
  */
 export function getHomesToSave(
-  gone: readonly Task[],
+  deletedTasks: readonly Task[],
   { view, service, tasks }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
 ): Service["homes"] {
-  if (gone.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return undefined;
-  const known = new Set(tasks.filter((task) => !gone.includes(task) && getHome(task)).map(({ slot }) => slot));
-  const lost = [...Map.groupBy(gone, ({ slot }) => slot)].filter(([slot]) => !known.has(slot));
+  if (deletedTasks.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return undefined;
+  const known = new Set(tasks.filter((task) => !deletedTasks.includes(task) && getHome(task)).map(({ slot }) => slot));
+  const lost = [...Map.groupBy(deletedTasks, ({ slot }) => slot)].filter(([slot]) => !known.has(slot));
   const found = lost.flatMap(([slot, members]) => {
     const home = findLatestHome(members);
     return home === undefined || view.node(home) === undefined ? [] : [[String(slot), home] as const];
@@ -131,7 +131,7 @@ export function explainVolumeWait(task: Task, { node }: Host, reason: string): s
   const { status, spec } = node;
   const cause = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
   const names = getVolumeNames(task, getTemplateNode(node.id, node));
-  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${abandonHint(names, getHostname(node) || node.id)}`;
+  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${formatAbandonHint(names, getHostname(node) || node.id)}`;
 }
 
 /**

@@ -36,7 +36,7 @@ const [delayMsMin, delayMsMax] = [10_000, 600_000];
 /**
  * The maximum number of status messages that are updated per cycle. The limit applies separately to nodes and to tasks.
  */
-const statusUpdatesMax = 100;
+const maxStatusUpdates = 100;
 
 /**
  * Tracks the nodes and services that the planner skips because of a corrupt row or a bug. A quarantined node keeps its
@@ -77,7 +77,7 @@ export class Quarantine implements RowMask {
 
   /** Returns the draft as the planner sees it, with quarantined rows masked. */
   mask(draft: Draft): Draft {
-    if (this.#all().every(({ isQuarantined }) => !isQuarantined)) return draft;
+    if (this.#listEntries().every(({ isQuarantined }) => !isQuarantined)) return draft;
     if (this.#base?.of !== draft.base) this.#base = { of: draft.base, view: new MaskedView(draft.base, this) };
     return new MaskedDraft(draft, this, this.#base.view);
   }
@@ -102,12 +102,12 @@ export class Quarantine implements RowMask {
 
   /** Call at the end of every planning cycle. */
   endCycle(): void {
-    for (const entry of this.#all()) entry.isNew = false;
+    for (const entry of this.#listEntries()) entry.isNew = false;
   }
 
   /** The time of the next retry. */
   get next(): Instant {
-    return minOf(this.#all().map(({ isQuarantined, until }) => (isQuarantined ? until : never)));
+    return minOf(this.#listEntries().map(({ isQuarantined, until }) => (isQuarantined ? until : never)));
   }
 
   /** Writes the quarantine reasons into the user-visible status fields, and clears outdated reasons. */
@@ -115,7 +115,7 @@ export class Quarantine implements RowMask {
     const nodes = [...draft.nodes()].filter(({ id, status }) =>
       needsUpdate(status?.message, this.#getReason("node", id)),
     );
-    for (const node of nodes.slice(0, statusUpdatesMax)) {
+    for (const node of nodes.slice(0, maxStatusUpdates)) {
       draft.put("node", { ...node, status: { ...node.status, message: this.#getReason("node", node.id) ?? "" } });
     }
     const tasks = [...draft.tasks()].filter((task) => {
@@ -127,7 +127,7 @@ export class Quarantine implements RowMask {
         isLive(task) ? this.#getReason("service", serviceId) : undefined,
       );
     });
-    for (const task of tasks.slice(0, statusUpdatesMax)) {
+    for (const task of tasks.slice(0, maxStatusUpdates)) {
       const { error: _, blocked: __, ...status } = task.status;
       const error = this.#getReason("service", task.serviceId);
       draft.put("task", { ...task, status: error === undefined ? status : { ...status, error } });
@@ -151,7 +151,7 @@ export class Quarantine implements RowMask {
     return this.#entries.node.size + this.#entries.service.size;
   }
 
-  #all(): readonly Entry[] {
+  #listEntries(): readonly Entry[] {
     return this.#size === 0 ? [] : [...this.#entries.node.values(), ...this.#entries.service.values()];
   }
 

@@ -24,7 +24,7 @@ const tolerance = 0.1;
  * One scaling step may double the replica count or add this many replicas, whichever is more. This lets small services
  * grow quickly.
  */
-const stepMin = 4;
+const minScaleUpStep = 4;
 
 /**
  * Computes the replica count at which each task reaches its target CPU usage, like the Kubernetes Horizontal Pod
@@ -32,7 +32,7 @@ const stepMin = 4;
  * stabilization window, which a service label sets. Each service has its own Autoscaler.
  */
 export class Autoscaler {
-  #needs: { readonly at: Instant; readonly replicas: number }[] = [];
+  #recentRecommendations: { readonly at: Instant; readonly replicas: number }[] = [];
 
   /** Returns undefined if the replica count should not change. */
   evaluate({ spec }: Pick<Service, "spec">, load: Load, now: Instant): Rescale | undefined {
@@ -43,16 +43,18 @@ export class Autoscaler {
     if (replicas === 0) return undefined; // The user scaled to zero. The measured load is from before the last tasks stopped.
     // The demand before the first measurement is unknown, for example after a leader change, so assume that the current
     // count was needed.
-    if (this.#needs.length === 0) this.#needs.push({ at: now, replicas });
+    if (this.#recentRecommendations.length === 0) this.#recentRecommendations.push({ at: now, replicas });
     const cores = getCores(spec);
     const mean = load.cores.reduce((sum, usage) => sum + usage, 0) / load.cores.length;
-    const latest = clamp(computeNeededReplicas(replicas, load, cores * settings.cpu), settings);
+    const latestReplicas = clamp(computeNeededReplicas(replicas, load, cores * settings.cpu), settings);
     // Drop earlier recommendations that are no higher than the latest recommendation. They can never be the maximum
     // again, and dropping them keeps the list short.
-    this.#needs = this.#needs.filter((need) => need.at > now - settings.settleMs && need.replicas > latest);
-    this.#needs.push({ at: now, replicas: latest });
-    const most = this.#needs[0]?.replicas ?? latest;
-    const next = latest > replicas ? latest : Math.min(replicas, most);
+    this.#recentRecommendations = this.#recentRecommendations.filter(
+      (need) => need.at > now - settings.settleMs && need.replicas > latestReplicas,
+    );
+    this.#recentRecommendations.push({ at: now, replicas: latestReplicas });
+    const peakReplicas = this.#recentRecommendations[0]?.replicas ?? latestReplicas;
+    const next = latestReplicas > replicas ? latestReplicas : Math.min(replicas, peakReplicas);
     if (next === replicas) return undefined;
     const [used, target] = [mean / cores, settings.cpu].map((share) => `${Math.round(share * 100)}%`);
     return {
@@ -69,9 +71,10 @@ export class Autoscaler {
 function computeNeededReplicas(replicas: number, { running, sampled, cores }: Load, targetCores: number): number {
   const used = cores.reduce((sum, usage) => sum + usage, 0) / targetCores;
   const least = (used * running) / sampled;
-  if (least > replicas * (1 + tolerance)) return Math.min(roundUp(least), Math.max(replicas * 2, replicas + stepMin));
-  const most = ((used + sampled - cores.length) * running) / sampled + Math.max(0, replicas - running);
-  return most < replicas * (1 - tolerance) ? roundUp(most) : replicas;
+  if (least > replicas * (1 + tolerance))
+    return Math.min(roundUp(least), Math.max(replicas * 2, replicas + minScaleUpStep));
+  const peakReplicas = ((used + sampled - cores.length) * running) / sampled + Math.max(0, replicas - running);
+  return peakReplicas < replicas * (1 - tolerance) ? roundUp(peakReplicas) : replicas;
 }
 
 /** Rounds up, ignoring floating-point error. */

@@ -23,26 +23,26 @@ export function nextRestart(ended: Task, service: Service | undefined): NextRest
   const { state, error, message } = ended.status;
   if (state !== "failed" && state !== "rejected") return { delayMs };
   const backOff = service === undefined ? parseBackOff({}) : getServiceSettings(service.spec).backOff;
-  const isFresh = wasStable(ended, backOff) || ended.specVersion !== service?.specVersion;
-  const attempt = (isFresh ? 0 : (ended.restart?.attempt ?? 0)) + 1;
-  const restart = { attempt, error: (error ?? message).slice(0, errorLengthMax) };
+  const resetsAttempts = wasStable(ended, backOff) || ended.specVersion !== service?.specVersion;
+  const attempt = (resetsAttempts ? 0 : (ended.restart?.attempt ?? 0)) + 1;
+  const restart = { attempt, error: (error ?? message).slice(0, maxErrorLength) };
   const { MaxAttempts = 0, Window = 0 } = ended.spec.RestartPolicy ?? {};
   const isBounded = MaxAttempts > 0 && Window > 0;
   return { delayMs: backOff.isOn && !isBounded ? applyBackoff(delayMs, attempt, backOff) : delayMs, restart };
 }
 
-const errorLengthMax = 256;
+const maxErrorLength = 256;
 
 /** Returns the delay after repeated failures. It is never shorter than the policy's own delay. */
 function applyBackoff(delayMs: number, attempt: number, { maxDelayMs }: BackOff): number {
-  return Math.max(delayMs, backoffDelay({ first: delayMs, max: maxDelayMs }, Math.min(attempt - 1, doublingsMax)));
+  return Math.max(delayMs, backoffDelay({ first: delayMs, max: maxDelayMs }, Math.min(attempt - 1, maxDoublings)));
 }
 
 /**
  * Enough doublings to raise even a one-nanosecond delay above any maximum. The cap is needed because 2 ** 1024 is
  * Infinity, which would turn a zero delay into NaN.
  */
-const doublingsMax = 64;
+const maxDoublings = 64;
 
 /**
  * Returns the task's `startAfter`. Older versions could store NaN, which JSON turns into null. Such a task is due
@@ -55,8 +55,8 @@ export function getStartAfter({ startAfter }: Task): Instant | undefined {
 function wasStable({ status, spec }: Task, { stableAfterMs }: BackOff): boolean {
   if (status.runningAt === undefined) return false;
   const window = (spec.RestartPolicy?.Window ?? 0) / nanosPerMs;
-  const enough = stableAfterMs ?? (window > 0 ? window : times.stableAfterMs);
-  return status.timestamp - status.runningAt >= enough;
+  const stableThresholdMs = stableAfterMs ?? (window > 0 ? window : times.stableAfterMs);
+  return status.timestamp - status.runningAt >= stableThresholdMs;
 }
 
 /** The policy's delay in milliseconds. */

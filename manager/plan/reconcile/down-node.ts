@@ -24,7 +24,7 @@ export function isNodeRetained(service: Service, node: Node, now: Instant): bool
  * Sets `away` on tasks that may still be running on a down node, so that they receive no traffic. The next status
  * report for a task clears the field.
  */
-export function markAway(
+export function markAwayTasks(
   evaluations: readonly { readonly task: Task; readonly node: Node | undefined }[],
 ): readonly Action[] {
   return evaluations.flatMap(({ task, node }): readonly Action[] => {
@@ -38,7 +38,7 @@ export function markAway(
  * that is not marked `away` is kept, along with any task created to replace it. Older tasks that are still `away` are
  * also kept, because they take precedence if their node returns.
  */
-export function findSurplus(tasks: readonly Task[]): readonly Task[] {
+export function findSurplusTasks(tasks: readonly Task[]): readonly Task[] {
   const live = tasks.filter((task) => !isTerminal(task));
   const survivor = live.find((task) => task.status.state === "running" && task.away === undefined);
   if (survivor === undefined) return [];

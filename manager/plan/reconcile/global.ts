@@ -18,30 +18,32 @@ export function reconcileGlobal(
 ): ReconcileResult {
   const { service, tasks, nodes, view, now, disruptionBudget } = input;
   const slots = slotsByNode(tasks);
-  const suitable = getEligibleNodes(service, nodes);
-  const kept = slots.filter(({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
-  const ineligibleSlots = slots.filter((slot) => !kept.includes(slot));
-  const taken = new Set(
-    kept.filter((slot) => slot.wanted.length > 0 || hasExitedPermanently(slot)).map(({ nodeId }) => nodeId),
+  const eligibleNodes = getEligibleNodes(service, nodes);
+  const keptSlots = slots.filter(({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
+  const ineligibleSlots = slots.filter((slot) => !keptSlots.includes(slot));
+  const occupiedNodes = new Set(
+    keptSlots.filter((slot) => slot.wanted.length > 0 || hasExitedPermanently(slot)).map(({ nodeId }) => nodeId),
   );
-  const vacant = [...suitable.values()].filter((node) => acceptsNewTasks(node) && !taken.has(node.id));
-  const repairs = kept.map((slot) => ({ slot, ...repairSlot(slot, input) }));
-  const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
-  const paused = (slot: Slot) => isPaused(slot, suitable.get(slot.nodeId ?? ""));
-  const updatable = steady.filter((slot) => taken.has(slot.nodeId) && !paused(slot));
+  const vacantNodes = [...eligibleNodes.values()].filter(
+    (node) => acceptsNewTasks(node) && !occupiedNodes.has(node.id),
+  );
+  const repairs = keptSlots.map((slot) => ({ slot, ...repairSlot(slot, input) }));
+  const steadySlots = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
+  const isSlotPaused = (slot: Slot) => isPaused(slot, eligibleNodes.get(slot.nodeId ?? ""));
+  const updatableSlots = steadySlots.filter((slot) => occupiedNodes.has(slot.nodeId) && !isSlotPaused(slot));
   const actions: readonly Action[] = [
     ...ineligibleSlots.flatMap((slot) => stopSlot(slot, view)),
     ...repairs.flatMap((result) => result.actions),
-    ...vacant.map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "running" }) as const),
+    ...vacantNodes.map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "running" }) as const),
   ];
   return mergeResults([
     // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
-    promote(steady, tasks, input, "running"),
+    promote(steadySlots, tasks, input, "running"),
     updateSlots({
       service,
-      slots: kept.filter((slot) => !paused(slot)),
-      steady: updatable,
-      vacant: vacant.length,
+      slots: keptSlots.filter((slot) => !isSlotPaused(slot)),
+      steady: updatableSlots,
+      vacant: vacantNodes.length,
       view,
       now,
       disruptionBudget,
@@ -72,11 +74,11 @@ export function acceptsNewTasks(node: Node | undefined): boolean {
 export function getEligibleNodes(service: Service, nodes: Iterable<Node>): ReadonlyMap<string, Node> {
   const spec = service.spec.TaskTemplate;
   const constraints = getConstraints(spec);
-  const suitable = [...nodes]
+  const eligibleNodes = [...nodes]
     .filter((node) => node.spec.Availability !== "drain")
     .filter((node) => satisfiesConstraints(constraints, node) && matchesPlatform(spec, node))
     .sort((ineligibleSlots, right) => (ineligibleSlots.id < right.id ? -1 : 1));
-  return new Map(suitable.map((node) => [node.id, node]));
+  return new Map(eligibleNodes.map((node) => [node.id, node]));
 }
 
 /** Stops the tasks on a node that is no longer eligible. Their history is kept until the node is removed. */

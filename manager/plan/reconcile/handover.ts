@@ -28,8 +28,8 @@ function needsPredecessorAddress(successor: Task, old: Task, view: View): boolea
   const networks = old.attachments.flatMap(({ networkId }) => view.network(networkId) ?? []);
   if (successor.status.state === "new") return networks.some((network) => lacksAddressOn(network, successor));
   if (old.nodeId === undefined || !isRejectedBy("address", successor)) return false;
-  const held = [...view.tasksOfNode(old.nodeId)].filter((task) => isAssigned(task) && !isTerminal(task));
-  return held.length >= addressesPerNode;
+  const assignedTasks = [...view.tasksOfNode(old.nodeId)].filter((task) => isAssigned(task) && !isTerminal(task));
+  return assignedTasks.length >= addressesPerNode;
 }
 
 /**
@@ -41,8 +41,8 @@ export function isExcludedBy(old: Task, next: Task): boolean {
   if (next.desiredState !== "running" || next.status.state !== "pending" || old.status.state !== "running")
     return false;
   if (isRejectedBy("maxReplicas", next)) return true;
-  const held = getHostPorts(old.ports);
-  return isRejectedBy("hostPort", next) && getHostPorts(next.ports).some((port) => held.includes(port));
+  const assignedTasks = getHostPorts(old.ports);
+  return isRejectedBy("hostPort", next) && getHostPorts(next.ports).some((port) => assignedTasks.includes(port));
 }
 
 /**

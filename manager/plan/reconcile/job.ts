@@ -3,7 +3,7 @@ import { maxOf, minOf } from "../../../base/collections.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { RunResult } from "../../../model/service/job-run.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
-import { findLowestUnused, type Slot, slotsByNode, slotsByNumber } from "../index/slot.ts";
+import { findLowestUnusedSlots, type Slot, slotsByNode, slotsByNumber } from "../index/slot.ts";
 import { type Action, mergeResults, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { isNodeRetained } from "./down-node.ts";
 import { acceptsNewTasks, getEligibleNodes } from "./global.ts";
@@ -28,37 +28,41 @@ export function reconcileReplicatedJob(
 ): JobResult {
   const { current, outdated } = splitByIteration(input);
   const slots = slotsByNumber(current);
-  const known = new Set(slots.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ number }) => number));
-  const activeCount = slots.filter((slot) => slot.wanted.length > 0 && !isDone(slot)).length;
-  const open = input.completions - [...known].filter((number) => number < input.completions).length;
-  const starts = findLowestUnused(0, Math.min(open, input.concurrent - activeCount), (number) => known.has(number)).map(
-    (slot) => ({ kind: "start", slot, desired: "complete" }) as const,
+  const knownSlotNumbers = new Set(
+    slots.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ number }) => number),
   );
+  const activeCount = slots.filter((slot) => slot.wanted.length > 0 && !isSlotDone(slot)).length;
+  const open = input.completions - [...knownSlotNumbers].filter((number) => number < input.completions).length;
+  const starts = findLowestUnusedSlots(0, Math.min(open, input.concurrent - activeCount), (number) =>
+    knownSlotNumbers.has(number),
+  ).map((slot) => ({ kind: "start", slot, desired: "complete" }) as const);
   const past = retireTasks(outdated, ({ slot }) => slot < input.completions);
   const result = mergeResults([reconcileJobSlots(input, slots), { actions: [...past, ...starts], wakeAt: never }]);
-  const required = slots.filter(({ number }) => number < input.completions);
-  return required.length < input.completions ? result : { ...result, ...getRunOutcome(required) };
+  const requiredSlots = slots.filter(({ number }) => number < input.completions);
+  return requiredSlots.length < input.completions ? result : { ...result, ...getRunOutcome(requiredSlots) };
 }
 
 /** Reconciles a global job towards one completed task of this iteration on each eligible node. */
 export function reconcileGlobalJob(input: JobInput): JobResult {
   const { service, view } = input;
   const { current, outdated } = splitByIteration(input);
-  const suitable = getEligibleNodes(service, view.nodes());
+  const eligibleNodes = getEligibleNodes(service, view.nodes());
   const slots = slotsByNode(current);
-  const kept = slots.filter(({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
-  const left = slots.filter((slot) => !kept.includes(slot)).flatMap((slot) => slot.wanted.filter(isLive));
-  const known = new Set(kept.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ nodeId }) => nodeId));
-  const starts = [...suitable.values()]
-    .filter((node) => acceptsNewTasks(node) && !known.has(node.id))
+  const keptSlots = slots.filter(({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
+  const left = slots.filter((slot) => !keptSlots.includes(slot)).flatMap((slot) => slot.wanted.filter(isLive));
+  const knownSlotNumbers = new Set(
+    keptSlots.filter((slot) => slot.wanted.length > 0 || isFinished(slot)).map(({ nodeId }) => nodeId),
+  );
+  const starts = [...eligibleNodes.values()]
+    .filter((node) => acceptsNewTasks(node) && !knownSlotNumbers.has(node.id))
     .map(({ id }) => ({ kind: "start", slot: 0, nodeId: id, desired: "complete" }) as const);
-  const past = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && suitable.has(nodeId));
+  const past = retireTasks(outdated, ({ nodeId }) => nodeId !== undefined && eligibleNodes.has(nodeId));
   const actions: readonly Action[] = [...past, ...setDesiredStates(left, "shutdown"), ...starts];
-  const result = mergeResults([reconcileJobSlots(input, kept), { actions, wakeAt: never }]);
+  const result = mergeResults([reconcileJobSlots(input, keptSlots), { actions, wakeAt: never }]);
   // A job run can finish without the failed nodes. If such a node returns with its task still running, the task
   // continues.
-  const required = kept.filter(({ nodeId }) => isNodeExpected(suitable.get(nodeId ?? ""), input));
-  return required.length === 0 || starts.length > 0 ? result : { ...result, ...getRunOutcome(required) };
+  const requiredSlots = keptSlots.filter(({ nodeId }) => isNodeExpected(eligibleNodes.get(nodeId ?? ""), input));
+  return requiredSlots.length === 0 || starts.length > 0 ? result : { ...result, ...getRunOutcome(requiredSlots) };
 }
 
 function isNodeExpected(node: Node | undefined, { service, now }: JobInput): boolean {
@@ -69,7 +73,7 @@ function isNodeExpected(node: Node | undefined, { service, now }: JobInput): boo
  * Restarts failed tasks and starts waiting tasks. Once a task has completed, all other tasks in its slot are stopped.
  */
 function reconcileJobSlots(input: JobInput, slots: readonly Slot[]): ReconcileResult {
-  const [done, open] = [slots.filter(isDone), slots.filter((slot) => !isDone(slot))];
+  const [done, open] = [slots.filter(isSlotDone), slots.filter((slot) => !isSlotDone(slot))];
   const repairs = open.map((slot) => ({ slot, ...repairSlot(slot, input) }));
   const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
   // A failed node may later report that its task completed, after a replacement has already started.
@@ -79,7 +83,7 @@ function reconcileJobSlots(input: JobInput, slots: readonly Slot[]): ReconcileRe
   return mergeResults([{ actions, wakeAt }, promote(steady, input.tasks, input, "complete")]);
 }
 
-function isDone(slot: Slot): boolean {
+function isSlotDone(slot: Slot): boolean {
   return slot.tasks.some((task) => task.status.state === "complete");
 }
 
@@ -117,7 +121,7 @@ function retireTasks(tasks: readonly Task[], hasSlot: (task: Task) => boolean): 
 function isFinished(slot: Slot): boolean {
   const newest = slot.tasks.at(-1);
   if (newest === undefined) return false;
-  if (isDone(slot)) return true;
+  if (isSlotDone(slot)) return true;
   // The node was down and has returned, so the slot needs a new task.
   if (slot.nodeId !== undefined && newest.away !== undefined) return false;
   const hasFailed = newest.status.state === "failed" || newest.status.state === "rejected";

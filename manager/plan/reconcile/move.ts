@@ -25,19 +25,21 @@ export function move(
 ): MoveResult | undefined {
   // This includes tasks marked `away`, because they may still be running. Their node was down and has not reported them
   // since.
-  const displaced = evaluations
+  const displacedTasks = evaluations
     .filter(({ task, loss }) => isRunning(task) && isDisplaced(loss))
     .map(({ task }) => task);
-  const leaving = displaced.at(-1);
+  const leaving = displacedTasks.at(-1);
   if (leaving === undefined) return cancelUnneededMove(evaluations);
-  const isFirst = startsReplacementFirst(context.service.spec) && allowsReplacement(leaving, slot);
-  if (!isFirst && context.disruptionBudget.take(displaced)) return undefined;
-  const otherTasks = evaluations.filter(({ task }) => !displaced.includes(task));
+  const isStartFirst = startsReplacementFirst(context.service.spec) && allowsReplacement(leaving, slot);
+  if (!isStartFirst && context.disruptionBudget.take(displacedTasks)) return undefined;
+  const otherTasks = evaluations.filter(({ task }) => !displacedTasks.includes(task));
   if (otherTasks.some((evaluation) => isAvailable(evaluation.task) && !isLostAnyway(evaluation))) {
-    const spare = displaced.filter((task) => context.disruptionBudget.take([task]));
+    const spare = displacedTasks.filter((task) => context.disruptionBudget.take([task]));
     return movingResult(setDesiredStates(spare, "shutdown"));
   }
-  return isFirst ? ensureSuccessor(slot, leaving, otherTasks, context) : stopFailedSiblings(slot, otherTasks, context);
+  return isStartFirst
+    ? ensureSuccessor(slot, leaving, otherTasks, context)
+    : stopFailedSiblings(slot, otherTasks, context);
 }
 
 /**
@@ -69,8 +71,8 @@ function ensureSuccessor(
   const live = otherTasks.filter(isLive);
   // Discard outdated successors, and successors that wait for the old task to stop. With start-first, the old task
   // waits for its successor, so the two would deadlock.
-  const stale = live.filter((task) => isOutdated(task, service, view) || task.startAfterTask === leaving.id);
-  if (stale.length > 0) return movingResult(setDesiredStates(stale, "shutdown"));
+  const staleTasks = live.filter((task) => isOutdated(task, service, view) || task.startAfterTask === leaving.id);
+  if (staleTasks.length > 0) return movingResult(setDesiredStates(staleTasks, "shutdown"));
   if (live.length > 0) return movingResult([], wakeAt);
   const count = leaving.restart === undefined ? {} : { restart: leaving.restart };
   const start = { kind: "start", slot: slot.number, desired: "running", ...successor, ...count } as const;

@@ -9,7 +9,7 @@ import { getRebalanceBlocker, type Move, type RebalanceStatus } from "../../../m
 import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import { findRejectingFilter } from "../../../scheduler/filter.ts";
-import { activeFilters, buildRequirements, type Group } from "../../../scheduler/place.ts";
+import { buildRequirements, type Group, getActiveFilters } from "../../../scheduler/place.ts";
 import { rebalance } from "../../../scheduler/rebalance.ts";
 import { resolveAffinityRules } from "../index/affinity-rules.ts";
 import { ClusterIndex } from "../index/cluster-index.ts";
@@ -153,7 +153,7 @@ function isUneven(service: Service, context: RebalanceContext): boolean {
   const most = Math.max(0, ...[...serviceLoad.nodes()].map((node) => serviceLoad.stayingOn(node)));
   if (most < 2) return false;
   const requirements = buildRequirements(buildGroup(service, context), serviceLoad);
-  const staticFilters = activeFilters(requirements).filter((filter) => !filter.dependsOnLoad);
+  const staticFilters = getActiveFilters(requirements).filter((filter) => !filter.dependsOnLoad);
   for (const host of clusterIndex.fleet.all()) {
     if (
       most - serviceLoad.stayingOn(host.node.id) >= 2 &&

@@ -3,7 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
-import { findLowestUnused, type Slot, slotsByNumber } from "../index/slot.ts";
+import { findLowestUnusedSlots, type Slot, slotsByNumber } from "../index/slot.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
 import { evaluateSlot, isLostAnyway, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { move } from "./move.ts";
@@ -23,12 +23,17 @@ export function reconcileReplicated(
 ): ReconcileResult {
   const { service, replicas, tasks, cleanSlots, view, now, disruptionBudget } = input;
   const slots = slotsByNumber(tasks);
-  const filled = slots.filter((slot) => slot.wanted.length > 0 || hasExitedPermanently(slot, service));
+  const filledSlots = slots.filter((slot) => slot.wanted.length > 0 || hasExitedPermanently(slot, service));
   const remaining = replicas - cleanSlots.count;
-  const steadiest = filled.length <= remaining ? filled : sortByKeepPriority(filled).slice(0, remaining);
-  const kept = steadiest.toSorted((left, right) => left.number - right.number);
-  const used = new Set(kept.map(({ number }) => number));
-  const vacant = findLowestUnused(1, remaining - kept.length, (number) => used.has(number) || cleanSlots.has(number));
+  const slotsToKeep =
+    filledSlots.length <= remaining ? filledSlots : sortByKeepPriority(filledSlots).slice(0, remaining);
+  const kept = slotsToKeep.toSorted((left, right) => left.number - right.number);
+  const usedSlotNumbers = new Set(kept.map(({ number }) => number));
+  const vacant = findLowestUnusedSlots(
+    1,
+    remaining - kept.length,
+    (number) => usedSlotNumbers.has(number) || cleanSlots.has(number),
+  );
   const surplus = kept.length === slots.length ? [] : getSurplusSlots(slots, kept, vacant);
   const evaluations = kept.map((slot) => ({ slot, evaluations: evaluateSlot(slot, input) }));
   if (disruptionBudget.isLimited) {
@@ -37,9 +42,11 @@ export function reconcileReplicated(
     disruptionBudget.lose(lost.map(({ task }) => task));
   }
   const repairs = evaluations.map((slot) => repairOrMove(slot, input));
-  const steady = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
+  const steadySlots = repairs.filter(({ actions }) => actions.length === 0).map(({ slot }) => slot);
   const leaving = repairs.filter(({ isMoving }) => isMoving).map(({ slot }) => slot);
-  const updatable = repairs.filter((result) => result.actions.length === 0 && !result.isMoving).map(({ slot }) => slot);
+  const updatableSlots = repairs
+    .filter((result) => result.actions.length === 0 && !result.isMoving)
+    .map(({ slot }) => slot);
   const actions: readonly Action[] = [
     ...surplus.flatMap((slot) => setDesiredStates(slot.tasks, "remove")),
     ...repairs.flatMap((result) => result.actions),
@@ -47,11 +54,11 @@ export function reconcileReplicated(
   ];
   return mergeResults([
     // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
-    promote(steady, tasks, input, "running"),
+    promote(steadySlots, tasks, input, "running"),
     updateSlots({
       service,
       slots: kept,
-      steady: updatable,
+      steady: updatableSlots,
       leaving,
       vacant: vacant.length,
       view,
@@ -99,8 +106,8 @@ function sortByKeepPriority(slots: readonly Slot[]): readonly Slot[] {
   const ordered = [...slots].sort(
     (left, right) => Number(isRunning(right)) - Number(isRunning(left)) || left.number - right.number,
   );
-  const ranked = ordered.map((slot) => ({ slot, rank: getRank(slot, copies) }));
-  return ranked.sort((left, right) => left.rank - right.rank).map(({ slot }) => slot); // The sort is stable, so ties keep the order above.
+  const rankedSlots = ordered.map((slot) => ({ slot, rank: getRank(slot, copies) }));
+  return rankedSlots.sort((left, right) => left.rank - right.rank).map(({ slot }) => slot); // The sort is stable, so ties keep the order above.
 }
 
 function getRank(slot: Slot, copies: Map<NodeId, number>): number {

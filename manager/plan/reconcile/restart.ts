@@ -7,16 +7,16 @@ import { isPinnedByVolumes } from "../place/volume-affinity.ts";
 import { mergeResults, noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
 import { getStartAfter, nextRestart } from "./backoff.ts";
 import {
-  findSurplus,
+  findSurplusTasks,
   getPossibleWriters,
   getReplacementTime,
   isFenced,
   isNodeRetained,
-  markAway,
+  markAwayTasks,
 } from "./down-node.ts";
 import { inheritsResourcesFrom, isBlockedByUnkillableTask } from "./handover.ts";
 import { evaluateSlot, isDisplaced, type Loss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
-import { getPresumedStopTime, isStopping, waitsForAll } from "./stopping.ts";
+import { getPresumedStopTime, isStopping, waitsForAllTasks } from "./stopping.ts";
 
 /**
  * Stops the tasks in a replica slot that have terminated or must leave their node, and starts a replacement if the
@@ -32,20 +32,21 @@ export function repairSlot(
   // A task on a down node (`away`) keeps its desired state. If it is still running when the node returns, it is kept
   // instead of its replacement.
   const [ended, staying] = [evaluations.filter(mustStop), evaluations.filter((candidate) => !mustStop(candidate))];
-  const marks = markAway(staying);
+  const awayActions = markAwayTasks(staying);
   // Do not stop other tasks in the pass that marks a task as `away`.
   const surplus =
-    marks.length > 0
+    awayActions.length > 0
       ? []
-      : findSurplus(staying.map(({ task }) => task)).filter((task) => disruptionBudget.take([task]));
-  const actions = [...marks, ...setDesiredStates([...ended.map(({ task }) => task), ...surplus], "shutdown")];
+      : findSurplusTasks(staying.map(({ task }) => task)).filter((task) => disruptionBudget.take([task]));
+  const actions = [...awayActions, ...setDesiredStates([...ended.map(({ task }) => task), ...surplus], "shutdown")];
   const wakeAt = Math.min(never, ...evaluations.map((candidate) => getRecheckTime(candidate, context)));
   const newest = lost.at(-1);
-  const alive = lost.length < slot.wanted.length;
+  const hasLiveTask = lost.length < slot.wanted.length;
   // If a node returns and its global task is gone, do not restart the task here. `reconcileGlobal` treats the slot as
   // vacant and fills it.
   const isVacant = slot.nodeId !== undefined && newest?.loss === "gone";
-  if (newest === undefined || alive || isVacant || !shouldRestart(newest.task, slot.tasks)) return { actions, wakeAt };
+  if (newest === undefined || hasLiveTask || isVacant || !shouldRestart(newest.task, slot.tasks))
+    return { actions, wakeAt };
   const retryAt = getRetryTime(newest);
   if (retryAt > context.now) {
     const remaining = actions.filter((action) => action.kind !== "want" || action.task !== newest.task);
@@ -122,17 +123,17 @@ export function promote(
   context: ReconcileContext,
   goal: "running" | "complete",
 ): ReconcileResult {
-  const waiting = steady
+  const waitingTasks = steady
     .flatMap((slot) => slot.wanted)
     .filter((task) => task.desiredState === "ready" && !isTerminal(task));
   const { service } = context;
-  const writers = waiting.length === 0 ? undefined : getPossibleWriters(service, tasks);
+  const writers = waitingTasks.length === 0 ? undefined : getPossibleWriters(service, tasks);
   const stopping =
-    waiting.length === 0 || !waitsForAll(service)
+    waitingTasks.length === 0 || !waitsForAllTasks(service)
       ? undefined
       : Map.groupBy(tasks.filter(isStopping), (task) => getSlotKey(service, task));
   return mergeResults(
-    waiting.map((task) => {
+    waitingTasks.map((task) => {
       const place = getSlotKey(service, task);
       if ((writers?.get(place) ?? []).length > 0) return noActions;
       const dueAt = getStartTime(task, stopping?.get(place) ?? [], context);
@@ -156,8 +157,11 @@ function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileC
   if (old !== undefined && isLive(old) && isAwaited(task, old, context)) return never;
   // The new task needs the old task's resources, so it waits until the worker has stopped the old task.
   if (old !== undefined && inheritsResourcesFrom(task, old)) return never;
-  const awaited = old === undefined ? stopping : [...stopping, old];
-  return maxOf([delayedUntil, ...awaited.map((candidate) => getPresumedStopTime(candidate, context, task.homeId))]);
+  const awaitedTasks = old === undefined ? stopping : [...stopping, old];
+  return maxOf([
+    delayedUntil,
+    ...awaitedTasks.map((candidate) => getPresumedStopTime(candidate, context, task.homeId)),
+  ]);
 }
 
 /**

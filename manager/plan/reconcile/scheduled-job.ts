@@ -48,19 +48,19 @@ function handleDueRun(
   const isTooLate = last === undefined || (schedule.misfire === "skip" && now - last > times.misfireMs);
   const isMissed = isTooLate || first !== last;
   const history = isMissed ? appendRun(runs.history, { due: first, outcome: "missed" }) : runs.history;
-  const decided: JobRuns = { ...runs, ...(next === undefined ? {} : { due: next }), history };
-  if (isTooLate) return updateRuns(decided);
-  if (findActiveRun(runs) === undefined) return startRun(service, decided, last, now);
+  const updatedRuns: JobRuns = { ...runs, ...(next === undefined ? {} : { due: next }), history };
+  if (isTooLate) return updateRuns(updatedRuns);
+  if (findActiveRun(runs) === undefined) return startRun(service, updatedRuns, last, now);
   if (schedule.overlap === "replace") {
     return startRun(
       service,
-      { ...decided, history: endActiveRun(history, { outcome: "replaced", endedAt: now }) },
+      { ...updatedRuns, history: endActiveRun(history, { outcome: "replaced", endedAt: now }) },
       last,
       now,
     );
   }
-  if (schedule.overlap === "queue" && runs.queued === undefined) return updateRuns({ ...decided, queued: last });
-  return updateRuns({ ...decided, history: appendRun(history, { due: last, outcome: "skipped" }) });
+  if (schedule.overlap === "queue" && runs.queued === undefined) return updateRuns({ ...updatedRuns, queued: last });
+  return updateRuns({ ...updatedRuns, history: appendRun(history, { due: last, outcome: "skipped" }) });
 }
 
 function startRun(service: Service, runs: JobRuns, due: Instant, now: Instant): ReconcileResult {

@@ -19,7 +19,7 @@ interface ServiceContext {
 }
 
 /** Whether the service's new tasks wait for all stopping tasks in their slot. */
-export function waitsForAll({ spec, updateStatus }: Service): boolean {
+export function waitsForAllTasks({ spec, updateStatus }: Service): boolean {
   const isRollback = updateStatus?.state === "rollback_started" || updateStatus?.state === "rollback_paused";
   return getUpdateOrder(spec, isRollback ? spec.RollbackConfig : spec.UpdateConfig) !== "start-first";
 }

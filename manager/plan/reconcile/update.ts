@@ -79,17 +79,17 @@ function advanceUpdate(
   const failure = findFailure(config, input, { dirty, since: status.startedAt });
   if (failure !== undefined) return { actions: [handleFailure(service, status, config, failure)], wakeAt: never };
 
-  const busy = created.filter((task) => busyUntil(task, config) > now);
+  const busyTasks = created.filter((task) => getBusyUntil(task, config) > now);
   const freeSlots =
-    (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busy.length);
-  const chosen = free.map((slot) => buildUpdateStep(slot, config, input));
-  const started = selectSteps(chosen, freeSlots, input.disruptionBudget);
-  const announce: readonly Action[] = currentStatus === undefined ? [{ kind: "updateStatus", status }] : [];
+    (config.Parallelism ?? 1) === 0 ? dirty.length : Math.max(0, (config.Parallelism ?? 1) - busyTasks.length);
+  const candidateSteps = free.map((slot) => buildUpdateStep(slot, config, input));
+  const startedSteps = selectSteps(candidateSteps, freeSlots, input.disruptionBudget);
+  const statusActions: readonly Action[] = currentStatus === undefined ? [{ kind: "updateStatus", status }] : [];
   const steps = [
-    { actions: announce, wakeAt: never },
-    ...started,
-    ...chosen.filter((step) => step.actions.length === 0),
-    ...busy.map((task) => ({ actions: [], wakeAt: busyUntil(task, config) })),
+    { actions: statusActions, wakeAt: never },
+    ...startedSteps,
+    ...candidateSteps.filter((step) => step.actions.length === 0),
+    ...busyTasks.map((task) => ({ actions: [], wakeAt: getBusyUntil(task, config) })),
   ];
   return mergeResults(dirty.length > 0 ? steps : [...steps, completeUpdate(input, status, created, config)]);
 }
@@ -100,12 +100,13 @@ function selectSteps(
   freeSlots: number,
   disruptionBudget: DisruptionBudget,
 ): readonly ReconcileResult[] {
-  const chosen: ReconcileResult[] = [];
+  const candidateSteps: ReconcileResult[] = [];
   for (const step of steps) {
     const stopped = step.actions.flatMap((action) => (action.kind === "want" ? [action.task] : []));
-    if (chosen.length < freeSlots && step.actions.length > 0 && disruptionBudget.take(stopped)) chosen.push(step);
+    if (candidateSteps.length < freeSlots && step.actions.length > 0 && disruptionBudget.take(stopped))
+      candidateSteps.push(step);
   }
-  return chosen;
+  return candidateSteps;
 }
 
 /**
@@ -116,8 +117,8 @@ function selectSteps(
 function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: UpdateInput): readonly Action[] {
   const live = slot.wanted.filter(isLive);
   const old = live.filter((task) => isOutdated(task, service, view));
-  const clean = live.filter((task) => !old.includes(task));
-  const survivor = clean.find((task) => task.status.state === "running") ?? clean[0];
+  const upToDateTasks = live.filter((task) => !old.includes(task));
+  const survivor = upToDateTasks.find((task) => task.status.state === "running") ?? upToDateTasks[0];
   if (survivor === undefined) return setDesiredStates(findSupersededSuccessors(old), "shutdown");
   const obstacle = getServiceSettings(service.spec).isAllNeeded
     ? undefined
@@ -130,7 +131,7 @@ function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: Upda
       { ...buildSuccessor(slot), startAfterTask: obstacle.id, ...count },
     ];
   }
-  const spare = findSurplusTasks(clean, survivor);
+  const spare = findSurplusTasks(upToDateTasks, survivor);
   const config = getUpdateConfig(service, service.updateStatus);
   const mayStop = (task: Task): boolean => {
     if (survivor.status.state === "running") return true;
@@ -156,14 +157,14 @@ function findSupersededSuccessors(old: readonly Task[]): readonly Task[] {
  * successor is running. Without a move, all tasks except `survivor` stop. While any task is on a down node (`away`), it
  * is not yet known which task will be kept, so only a moved task may stop.
  */
-function findSurplusTasks(clean: readonly Task[], survivor: Task): readonly Task[] {
-  const reachable = clean.filter((task) => task.away === undefined);
+function findSurplusTasks(upToDateTasks: readonly Task[], survivor: Task): readonly Task[] {
+  const reachable = upToDateTasks.filter((task) => task.away === undefined);
   const successor = reachable.find(({ replaces }) => reachable.some(({ id }) => id === replaces));
-  if (reachable.length < clean.length) {
+  if (reachable.length < upToDateTasks.length) {
     return successor?.status.state === "running" ? reachable.filter(({ id }) => id === successor.replaces) : [];
   }
-  if (successor === undefined) return clean.filter((task) => task !== survivor);
-  return successor.status.state === "running" ? clean.filter((task) => task !== successor) : [];
+  if (successor === undefined) return upToDateTasks.filter((task) => task !== survivor);
+  return successor.status.state === "running" ? upToDateTasks.filter((task) => task !== successor) : [];
 }
 
 function isDirty(slot: Slot, { service, view }: UpdateInput): boolean {
@@ -175,8 +176,8 @@ function isDirty(slot: Slot, { service, view }: UpdateInput): boolean {
 function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: UpdateInput): ReconcileResult {
   const successor = buildSuccessor(slot);
   const live = slot.wanted.filter(isLive);
-  const present = getActiveTasks(slot);
-  const keep = present.findLast((task) => task.status.state === "running") ?? present.at(-1);
+  const activeTasks = getActiveTasks(slot);
+  const keep = activeTasks.findLast((task) => task.status.state === "running") ?? activeTasks.at(-1);
   if (keep === undefined) return { actions: [{ ...successor, desired: "running" }], wakeAt: never };
   const isStartFirst = config.Order === "start-first";
   if (!isStartFirst && keep.status.state !== "running") {
@@ -187,13 +188,13 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
   const { retryAt, restart } = getRetry(slot, keep, service);
   if (retryAt > now) return { actions: [], wakeAt: retryAt };
   // An unassigned task serves no traffic, and must not take the node that its successor could use.
-  const obsolete = live.filter((task) => task !== keep || !isAssigned(task));
+  const obsoleteTasks = live.filter((task) => task !== keep || !isAssigned(task));
   const count = restart === undefined ? {} : { restart };
   // Stop-first: the successor is prepared while the old task runs, and only then is the old task stopped.
   const next = isStartFirst
     ? ({ ...successor, desired: "running", ...count } as const)
     : { ...successor, startAfterTask: keep.id, ...count };
-  return { actions: [...setDesiredStates(obsolete, "shutdown"), next], wakeAt: never };
+  return { actions: [...setDesiredStates(obsoleteTasks, "shutdown"), next], wakeAt: never };
 }
 
 /** Builds a task with the new spec, which is prepared while its predecessor runs. */
@@ -230,27 +231,27 @@ function getNewestUpdateTask(slot: Slot, { service }: UpdateInput, since: Instan
   const current = slot.tasks.filter((task) => task.specVersion === service.specVersion && task.meta.createdAt >= since);
   const created = current.findLast((task) => task.byUpdate === true);
   if (created === undefined) return [];
-  const present = getActiveTasks(slot);
-  if (present.includes(created) || exitedOnItsOwn(created)) return [created];
-  return [current.findLast((task) => present.includes(task)) ?? created];
+  const activeTasks = getActiveTasks(slot);
+  if (activeTasks.includes(created) || exitedOnItsOwn(created)) return [created];
+  return [current.findLast((task) => activeTasks.includes(task)) ?? created];
 }
 
 /** Returns the slot's live tasks. Tasks on down nodes (`away`) are included only if the slot has no other live task. */
 function getActiveTasks(slot: Slot): readonly Task[] {
   const live = slot.wanted.filter(isLive);
-  const present = live.filter((task) => task.away === undefined);
-  return present.length > 0 ? present : live;
+  const activeTasks = live.filter((task) => task.away === undefined);
+  return activeTasks.length > 0 ? activeTasks : live;
 }
 
 /**
  * An updated slot counts towards `Parallelism` until its task is running or has terminated, and for `Delay` after that.
  */
-function busyUntil(task: Task, config: UpdateConfig): Instant {
+function getBusyUntil(task: Task, config: UpdateConfig): Instant {
   if (compareStates(task.status.state, "running") < 0) return isLive(task) ? never : 0;
-  return settledAt(task) + (config.Delay ?? 0) / nanosPerMs;
+  return getSettledTime(task) + (config.Delay ?? 0) / nanosPerMs;
 }
 
-function settledAt({ status }: Task): Instant {
+function getSettledTime({ status }: Task): Instant {
   return status.runningAt ?? status.timestamp;
 }
 
@@ -290,16 +291,16 @@ function getTasksCreatedByUpdate(slot: Slot, service: Service, since: Instant): 
 function failedEarly(task: Task, config: UpdateConfig): boolean {
   if (!exitedOnItsOwn(task)) return false;
   const { runningAt, timestamp } = task.status;
-  return runningAt === undefined || timestamp - runningAt <= monitorMs(config);
+  return runningAt === undefined || timestamp - runningAt <= getMonitorMs(config);
 }
 
 function handleFailure(service: Service, status: UpdateStatus, config: UpdateConfig, { id }: Task): Action {
   const cause = `due to failure or early termination of task ${id}`;
   const wantsRollback = config.FailureAction === "rollback";
-  const rollingBack = status.state === "rollback_started";
-  const message = `${wantsRollback && rollingBack ? "rollback" : "update"} paused ${cause}`;
-  const paused: UpdateStatus = { ...status, state: rollingBack ? "rollback_paused" : "paused", message };
-  if (wantsRollback && !rollingBack && service.previousSpec !== undefined) {
+  const isRollingBack = status.state === "rollback_started";
+  const message = `${wantsRollback && isRollingBack ? "rollback" : "update"} paused ${cause}`;
+  const paused: UpdateStatus = { ...status, state: isRollingBack ? "rollback_paused" : "paused", message };
+  if (wantsRollback && !isRollingBack && service.previousSpec !== undefined) {
     return { kind: "rollBack", message: `${rolledBack} ${cause}`, paused };
   }
   return { kind: "updateStatus", status: paused };
@@ -321,7 +322,7 @@ function completeUpdate(
     (task) => task.meta.createdAt >= status.startedAt && compareStates(task.status.state, "running") < 0,
   );
   if (outdated || starting) return noActions;
-  const dueAt = Math.max(0, maxOf(created.map((task) => settledAt(task) + monitorMs(config))));
+  const dueAt = Math.max(0, maxOf(created.map((task) => getSettledTime(task) + getMonitorMs(config))));
   if (dueAt > now) return { actions: [], wakeAt: dueAt };
   const rollback = status.state === "rollback_started";
   const done: UpdateStatus = {
@@ -350,6 +351,6 @@ function getUpdateConfig(service: Service, status: UpdateStatus | undefined): Up
   return { ...config, Order: getUpdateOrder(service.spec, config) };
 }
 
-function monitorMs(config: UpdateConfig): number {
+function getMonitorMs(config: UpdateConfig): number {
   return config.Monitor === undefined ? times.updateMonitorMs : config.Monitor / nanosPerMs;
 }

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import tls, { type TLSSocket } from "node:tls";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { asId } from "../../../base/id.ts";
-import { apiRelaysMax } from "../../../manager/io/rpc/api-relay.ts";
+import { maxApiRelays } from "../../../manager/io/rpc/api-relay.ts";
 import { type ApiRelayTarget, openApiRelay } from "../../../node/api/relay-client.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { joinSwarm, startSwarm } from "../harness/rotation.ts";
@@ -51,7 +51,7 @@ test("does not open an API relay when the node or the `reason` value is unknown"
 test("limits the number of open API relays, and still lets nodes join when the limit is reached", async () => {
   await until("the limit to be reached", async () => {
     await open();
-    return relays.length === apiRelaysMax;
+    return relays.length === maxApiRelays;
   });
   expect(await open()).toBeUndefined();
   const { Worker } = (await manager.request("GET", "/swarm")).body.JoinTokens;

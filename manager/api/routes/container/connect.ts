@@ -98,10 +98,10 @@ async function connect(change: NetworkChange, target: string): Promise<ApiRespon
     const reason = `container ${container.name} is a task: use "docker service update --network-add ${target}"`;
     throw new SkeinError("FORBIDDEN", { reason });
   }
-  const present = findConnection(container, target);
-  if (present !== undefined) {
+  const existingConnection = findConnection(container, target);
+  if (existingConnection !== undefined) {
     throw new SkeinError("FORBIDDEN", {
-      reason: `endpoint with name ${container.name} already exists in network ${present.network}`,
+      reason: `endpoint with name ${container.name} already exists in network ${existingConnection.network}`,
     });
   }
   const before = getSwarmNetworks(change);
@@ -139,9 +139,9 @@ const noNetworks: ContainerNetworking = { attachments: [], dns: [] };
 
 async function disconnect(change: NetworkChange, target: string): Promise<ApiResponse> {
   const { context, call, container, attachedTask, body } = change;
-  const present = findConnection(container, target);
+  const existingConnection = findConnection(container, target);
   if (attachedTask === undefined) return await relay(context, call);
-  const rest = getSwarmNetworks(change).filter(({ Target }) => Target !== present?.swarmId);
+  const rest = getSwarmNetworks(change).filter(({ Target }) => Target !== existingConnection?.swarmId);
   if (rest.length === attachedTask.task.attachments.length) return await relay(context, call);
   let networking: ContainerNetworking;
   try {
@@ -176,14 +176,19 @@ function findConnection({ connections }: Container, target: string): Container["
  */
 function getSwarmNetworks({ container, attachedTask }: NetworkChange): readonly NetworkAttachmentConfig[] {
   const swarmConnections = container.connections.filter(({ swarmId }) => swarmId !== "");
-  const known = (attachedTask?.task.spec.Networks ?? []).filter(({ Target }) =>
+  const knownNetworks = (attachedTask?.task.spec.Networks ?? []).filter(({ Target }) =>
     swarmConnections.some(({ swarmId }) => swarmId === Target),
   );
-  const unknown = swarmConnections.filter(({ swarmId }) => !known.some(({ Target }) => Target === swarmId));
+  const unknownConnections = swarmConnections.filter(
+    ({ swarmId }) => !knownNetworks.some(({ Target }) => Target === swarmId),
+  );
   const toRequest = container.isRunning ? toAttachmentRequest : toOriginalRequest;
   return [
-    ...known,
-    ...unknown.map((connection) => ({ Target: connection.swarmId, ...toRequest(connection, container.name) })),
+    ...knownNetworks,
+    ...unknownConnections.map((connection) => ({
+      Target: connection.swarmId,
+      ...toRequest(connection, container.name),
+    })),
   ];
 }
 

@@ -91,9 +91,9 @@ export async function findSwarmTargets(
 ): Promise<SwarmTargets> {
   if (context.node.state().local !== "active") return new Map();
   // Engine networks are resolved without the managers, so that they work when there is no leader.
-  const named = requestedEndpoints.filter(({ network }) => !predefinedNetworkNames.has(network));
+  const namedEndpoints = requestedEndpoints.filter(({ network }) => !predefinedNetworkNames.has(network));
   const found = await Promise.all(
-    named.map(async ({ network }): Promise<readonly [string, string][]> => {
+    namedEndpoints.map(async ({ network }): Promise<readonly [string, string][]> => {
       const local = await context.engine.get(`/networks/${encodeURIComponent(network)}`, call.signal);
       if (local.status !== 200) return [[network, network]];
       const isName = getField(local.value, "Name") === network;
@@ -229,13 +229,13 @@ async function createAndConnect(
   for (const { network, endpoint } of rest) {
     const path = `/networks/${encodeURIComponent(network)}/connect`;
     const request = withBody(call, { Container, EndpointConfig: endpoint });
-    const connected = await bufferResponse(context.engine.relay(request, path));
-    if (connected.status === 200) continue;
+    const connectResponse = await bufferResponse(context.engine.relay(request, path));
+    if (connectResponse.status === 200) continue;
     const removal = { method: "DELETE", body: new Uint8Array(), signal: AbortSignal.timeout(times.requestMs) };
     await context.engine.relay({ ...call, ...removal }, `/containers/${Container}?force=1`);
     // Never returns 404, even for a missing network, because clients would mistake it for a missing image.
     throw new SkeinError("UNKNOWN", {
-      reason: asString(getField(JSON.parse(connected.body.toString("utf8")), "message")),
+      reason: asString(getField(JSON.parse(connectResponse.body.toString("utf8")), "message")),
     });
   }
   return response;

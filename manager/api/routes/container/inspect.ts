@@ -1,5 +1,5 @@
 import { type ApiResponse, type BufferedResponse, bufferResponse, type Call } from "../../call.ts";
-import { parseExact } from "../../engine/exact-json.ts";
+import { parseJsonLossless } from "../../engine/exact-json.ts";
 import { parseBooleanFilter, parseFilters } from "../../filters.ts";
 import { asArray, asObject, asString, getField } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
@@ -39,7 +39,7 @@ async function listContainers({ engine, node }: LocalContext, call: Call): Promi
 
 function transformBody(response: BufferedResponse, change: (value: unknown) => unknown): BufferedResponse {
   if (response.status !== 200) return response;
-  return { ...response, body: Buffer.from(JSON.stringify(change(parseExact(response.body.toString("utf8"))))) };
+  return { ...response, body: Buffer.from(JSON.stringify(change(parseJsonLossless(response.body.toString("utf8"))))) };
 }
 
 /** The label on every container of a task, as in Docker Swarm. */
@@ -48,11 +48,11 @@ const taskLabel = "com.docker.swarm.task.id";
 async function getContainer({ engines, node }: LocalContext, call: Call): Promise<ApiResponse> {
   const { engine, url } = await engines.resolveTarget(call.url, call.caller, call.signal);
   const response = await bufferResponse(engine.relay(call, url));
-  const asRequested = (container: unknown): unknown =>
+  const toRequestedView = (container: unknown): unknown =>
     withRequestedEndpoints(withInspectedPorts(asObject(container), node.hostPorts()));
   const isManaged = response.body.includes('"skein.');
   return withSwarmIds(
-    isManaged ? transformBody(response, asRequested) : response,
+    isManaged ? transformBody(response, toRequestedView) : response,
     await listSwarmNetworksOnEngine(engine, call.signal),
   );
 }
@@ -75,19 +75,19 @@ function buildEngineUrl(
   networks: readonly unknown[],
   { isTask, filtersPorts }: { readonly isTask: boolean | undefined; readonly filtersPorts: boolean },
 ): string {
-  const omitted = ["is-task", ...(filtersPorts ? ["publish", "expose"] : [])];
+  const omittedFilters = ["is-task", ...(filtersPorts ? ["publish", "expose"] : [])];
   const filters = Object.fromEntries(
-    [...parseFilters(query.get("filters") ?? "")].filter(([key]) => !omitted.includes(key)),
+    [...parseFilters(query.get("filters") ?? "")].filter(([key]) => !omittedFilters.includes(key)),
   );
   const networkFilter = filters["network"];
   if (networkFilter === undefined && isTask === undefined && !filtersPorts) return url;
-  const matching = networks.filter((network) =>
+  const matchingNetworks = networks.filter((network) =>
     networkFilter?.some((key) => key !== "" && getSwarmId(network).startsWith(key)),
   );
   const translated = {
     ...filters,
     ...(networkFilter && {
-      network: [...networkFilter, ...matching.map((network) => asString(getField(network, "Id")))],
+      network: [...networkFilter, ...matchingNetworks.map((network) => asString(getField(network, "Id")))],
     }),
     ...(isTask === true && { label: [...(filters["label"] ?? []), taskLabel] }),
   };

@@ -19,7 +19,7 @@ import { inspectContainer, reconcileConnections } from "./connect.ts";
  * How long `docker start` waits for the leader if the container still has its addresses. Such a container can also
  * start without a leader.
  */
-const optionalReservationMs = 5_000;
+const optionalReservationTimeoutMs = 5_000;
 
 /**
  * Routes that change a container's state. For a standalone container on a swarm network, the response is delayed until
@@ -27,9 +27,9 @@ const optionalReservationMs = 5_000;
  * such as `docker network rm`.
  */
 export function lifecycleRoutes(): readonly LocalRoute[] {
-  const starting = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserve));
+  const startRoutes = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserve));
   const otherRoutes = ["stop", "kill", "rename"].map((verb) => route("POST", `/containers/:id/${verb}`));
-  return [...starting, ...otherRoutes, route("DELETE", "/containers/:id")];
+  return [...startRoutes, ...otherRoutes, route("DELETE", "/containers/:id")];
 }
 
 /** Runs before the request is sent to the engine. Returns the engine's response if a step failed. */
@@ -79,7 +79,7 @@ async function reserve(context: LocalContext, call: Call, container: Container):
     try {
       await requestAttachment(
         { Id: attachedTask.task.serviceId, Networks: attachedTask.task.spec.Networks ?? [] },
-        optionalReservationMs,
+        optionalReservationTimeoutMs,
       );
       return undefined;
     } catch (error) {
@@ -102,8 +102,8 @@ const leaderErrorCodes: ReadonlySet<string> = new Set(["NOT_FOUND", "UNKNOWN", "
  */
 function lacksStaticAddress({ task }: AttachedTask): boolean {
   return (task.spec.Networks ?? []).some(({ Address, DriverOpts }) => {
-    const wanted = toOriginalRequest({ network: "", endpoint: { DriverOpts } }, "");
-    return Address === undefined && (wanted.Address ?? wanted.IPv6Address) !== undefined;
+    const originalRequest = toOriginalRequest({ network: "", endpoint: { DriverOpts } }, "");
+    return Address === undefined && (originalRequest.Address ?? originalRequest.IPv6Address) !== undefined;
   });
 }
 

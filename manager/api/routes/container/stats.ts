@@ -18,7 +18,7 @@ const listWindowMs = 2_000;
  * The maximum number of containers on other nodes. The CLI opens one connection per container, and all of these
  * connections pass through the leader.
  */
-const remoteContainersMax = 200;
+const maxRemoteContainers = 200;
 
 /** An event stream that may belong to `docker stats`. */
 interface EventSubscription {
@@ -36,7 +36,7 @@ interface EventSubscription {
  * a new connection. The list request of `ps` never does.
  */
 export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): LocalRoute[] {
-  const watches = new Set<EventSubscription>();
+  const subscriptions = new Set<EventSubscription>();
   const watch = async (route: LocalRoute, context: LocalContext, call: Call): Promise<ApiResponse> => {
     const response = await route.handle(context, call);
     if (
@@ -46,23 +46,23 @@ export function withClusterStats(routes: readonly LocalRoute[], clock: Clock): L
       call.signal.aborted
     )
       return response;
-    const watched = { at: clock.monotonic(), call, events: new PassThrough() };
-    watches.add(watched);
-    call.signal.addEventListener("abort", () => watches.delete(watched), { once: true });
-    return { ...response, body: mergeStreams(response.body, watched.events) };
+    const subscription = { at: clock.monotonic(), call, events: new PassThrough() };
+    subscriptions.add(subscription);
+    call.signal.addEventListener("abort", () => subscriptions.delete(subscription), { once: true });
+    return { ...response, body: mergeStreams(response.body, subscription.events) };
   };
   const list = async (route: LocalRoute, context: LocalContext, call: Call): Promise<ApiResponse> => {
-    const watched = [...watches].findLast(
+    const watched = [...subscriptions].findLast(
       (subscription) =>
         clock.monotonic() - subscription.at <= listWindowMs && isListForSubscription(subscription.call, call),
     );
     if (watched === undefined) return await route.handle(context, call);
-    watches.delete(watched);
+    subscriptions.delete(watched);
     const localResponse = await bufferResponse(route.handle(context, call));
     const remoteTasks = [...(context.node.appliedRows()?.tasks() ?? [])].filter((task) =>
       runsOnOtherNode(task, context, call.caller),
     );
-    if (localResponse.status !== 200 || remoteTasks.length > remoteContainersMax) return localResponse;
+    if (localResponse.status !== 200 || remoteTasks.length > maxRemoteContainers) return localResponse;
     streamRemoteContainerEvents(context, watched, remoteTasks);
     return json(200, [...asArray(JSON.parse(localResponse.body.toString())), ...remoteTasks.map(toContainerSummary)]);
   };
@@ -114,7 +114,7 @@ function streamRemoteContainerEvents(
       if (row === undefined || !runsOnOtherNode(row, context, call.caller)) {
         if (shown.has(id)) emit("die", shown.get(id));
         shown.delete(id);
-      } else if (!shown.has(id) && shown.size < remoteContainersMax && !events.writableNeedDrain) {
+      } else if (!shown.has(id) && shown.size < maxRemoteContainers && !events.writableNeedDrain) {
         shown.set(id, row.status.containerId);
         emit("start", row.status.containerId);
       }

@@ -55,14 +55,14 @@ async function revoke(manager: ManagerBackend, call: Call): Promise<ApiResponse>
 async function getWhoami({ node }: LocalContext, { caller }: Call): Promise<ApiResponse> {
   const { name, role, stacks, privileged, grantId } = caller;
   const grants = grantId === undefined ? [] : [...(node.appliedRows()?.grants() ?? [])];
-  const own = grants.find(({ id }) => id === grantId);
+  const callerGrant = grants.find(({ id }) => id === grantId);
   const whoami = buildResponse<answer.Whoami>({
     Name: name,
     Role: role,
     Stacks: stacks,
     Privileged: privileged ? true : undefined,
-    Credential: own && getKind(own),
-    ExpiresAt: formatOptionalRfc3339(own?.expiresAt),
+    Credential: callerGrant && getKind(callerGrant),
+    ExpiresAt: formatOptionalRfc3339(callerGrant?.expiresAt),
   });
   return json(200, whoami);
 }

@@ -6,7 +6,7 @@ import { holdsData, type Volume, type VolumeUsage, volumeId } from "../../../../
 import { findCurrentEntries } from "../../../../model/node/rejoin.ts";
 import { parseVolumeUsage } from "../../../../model/parse/volume-message.ts";
 import { formatTaskName } from "../../../../model/service/service.ts";
-import { createUserLookup, getAvailability, listCopies, tasksMounting } from "../../../volume/copies.ts";
+import { createUserLookup, findMountingTasks, getAvailability, listCopies } from "../../../volume/copies.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { parseStrictBoolean } from "../../http/query.ts";
@@ -30,11 +30,11 @@ const usageTimeoutMs = 10_000;
  * from the nodes.
  */
 async function listVolumes(manager: ManagerBackend, { query, signal }: Call): Promise<ApiResponse> {
-  const isMeasured = parseStrictBoolean(query, "size");
+  const includesSize = parseStrictBoolean(query, "size");
   const all = listCopies(manager.view(), manager.now());
   const node = query.get("node") ?? "";
   const copies = node === "" ? all : filterCopiesOnCurrentNode(manager.view(), all, node);
-  const usage = isMeasured ? await requestUsage(manager, copies, { withContainers: false, signal }) : new Map();
+  const usage = includesSize ? await requestUsage(manager, copies, { withContainers: false, signal }) : new Map();
   return json(200, convertCopies(manager.view(), copies, usage));
 }
 
@@ -63,8 +63,8 @@ async function forgetVolume(manager: ManagerBackend, { params, query, signal }: 
   const node = requireNode(query);
   const found = filterCopiesOnNode(manager.view(), requireCopies(manager, name), node);
   // Prefer the copy that is unavailable, because a new host may have the same hostname as a removed host.
-  const lost = found.filter((copy) => holdsData(copy) && getAvailability(manager.view(), copy) !== "available");
-  const [copy, other] = lost.length > 0 ? lost : found;
+  const lostCopies = found.filter((copy) => holdsData(copy) && getAvailability(manager.view(), copy) !== "available");
+  const [copy, other] = lostCopies.length > 0 ? lostCopies : found;
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
   if (other !== undefined) {
     const reason = `several nodes named ${node} have volume ${name}: use a node id from "skein volume inspect ${name}"`;
@@ -114,13 +114,13 @@ async function requestUsage(
   const usage = new Map<string, VolumeUsage>();
   const request = async ([nodeId, onNode]: readonly [NodeId, readonly Volume[]]): Promise<void> => {
     const body = { names: onNode.map(({ name }) => name), withContainers };
-    const within = AbortSignal.any([signal, AbortSignal.timeout(usageTimeoutMs)]);
-    const reply = await manager.questionsOf(nodeId)?.ask("volume-usage", body, within);
+    const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(usageTimeoutMs)]);
+    const reply = await manager.questionsOf(nodeId)?.ask("volume-usage", body, timeoutSignal);
     for (const candidate of parseVolumeUsage(reply ?? [])) usage.set(volumeId(nodeId, candidate.name), candidate);
   };
-  const available = copies.filter((copy) => getAvailability(manager.view(), copy) === "available");
+  const availableCopies = copies.filter((copy) => getAvailability(manager.view(), copy) === "available");
   // Failures are ignored. If a node does not respond, its volumes are listed without a size.
-  await Promise.allSettled([...Map.groupBy(available, ({ nodeId }) => nodeId)].map(request));
+  await Promise.allSettled([...Map.groupBy(availableCopies, ({ nodeId }) => nodeId)].map(request));
   return usage;
 }
 
@@ -129,7 +129,7 @@ function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap
   return copies.map((copy) => {
     const { bytes, containers } = usage.get(copy.id) ?? {};
     const users = findUsers(copy);
-    const tasks = users.length === 0 ? [] : tasksMounting(view, copy);
+    const tasks = users.length === 0 ? [] : findMountingTasks(view, copy);
     return {
       Name: copy.name,
       NodeID: copy.nodeId,

@@ -31,14 +31,14 @@ const keepaliveMs = 10_000;
  * The maximum number of changed rows per table to queue for a slow client. Beyond this limit, the client gets a full
  * snapshot instead.
  */
-const pendingRowsMax = 20_000;
+const maxPendingRows = 20_000;
 
 async function follow(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {
   await context.node.waitUntilSettled();
   // On a worker, this throws the appropriate error.
   if (context.node.appliedRows() === undefined) await context.node.access(call.signal);
-  const stale = getStaleReason(context);
-  if (stale !== undefined) throw new SkeinError("UNAVAILABLE", { reason: stale });
+  const staleReason = getStaleReason(context);
+  if (staleReason !== undefined) throw new SkeinError("UNAVAILABLE", { reason: staleReason });
   const headers = { "content-type": "application/x-ndjson", "cache-control": "no-store" };
   return { status: 200, headers, body: streamLines(context, call, clock) };
 }
@@ -55,7 +55,7 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
     yield encodeLine({ kind: "caller", caller, version: context.version });
     let rows: View | undefined;
     let problems = "";
-    let managersAt = Number.NEGATIVE_INFINITY;
+    let managersFetchedAt = Number.NEGATIVE_INFINITY;
     for (;;) {
       const now = clock.now();
       const applied = context.node.appliedRows();
@@ -67,8 +67,8 @@ async function* streamLines(context: LocalContext, call: Call, clock: Clock): As
       const found = view && applied ? JSON.stringify(tracker.read(applied, view, now)) : "";
       if (found !== problems) yield encodeLine({ kind: "problems", problems: JSON.parse(found || "[]") });
       problems = found;
-      if (now - managersAt >= keepaliveMs) {
-        managersAt = now;
+      if (now - managersFetchedAt >= keepaliveMs) {
+        managersFetchedAt = now;
         yield encodeLine({ kind: "alive", now, ...(await fetchManagerStatus(context, call)) });
       }
       await changes.wait(keepaliveMs);
@@ -130,7 +130,7 @@ class PendingChanges {
       const table = change.table as SummaryTable; // The cast is safe because of the check above.
       const ids = this.#changedIds.get(table) ?? new Set();
       this.#changedIds.set(table, ids.add(change.id));
-      this.areTooMany = ids.size > pendingRowsMax;
+      this.areTooMany = ids.size > maxPendingRows;
     }
     if (this.#changedIds.size > 0 || committed.length === 0) this.#wake();
   }
@@ -174,8 +174,8 @@ function isRelevantTo(reader: Caller, { change, before }: CommittedChange): bool
 
 /** Returns the managers' leadership and reachability as seen by the leader. */
 async function fetchManagerStatus(context: LocalContext, call: Call): Promise<object> {
-  const stale = getStaleReason(context);
-  if (stale !== undefined) return { leaderless: stale };
+  const staleReason = getStaleReason(context);
+  if (staleReason !== undefined) return { leaderless: staleReason };
   const path = "/skein/v1/status";
   const statusCall = { ...call, path, url: path, params: {}, query: new URLSearchParams() };
   const { status, value } = await tryCluster(context, statusCall);

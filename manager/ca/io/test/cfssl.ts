@@ -10,7 +10,7 @@ import { Issuer, type Root, rootExtensions } from "../certificate.ts";
 import { oids, printable } from "../der.ts";
 import { generateKey } from "../key.ts";
 import { readRequestKey } from "../request.ts";
-import { encodeName, issue } from "../x509.ts";
+import { encodeName, issueX509Certificate } from "../x509.ts";
 
 interface SignRequest {
   readonly certificate_request: string;
@@ -88,5 +88,5 @@ function rebuildRoot(name: string, publicKey: Buffer): string {
   const subject = encodeName([[oids.commonName, name]], printable);
   const extensions = rootExtensions(publicKey);
   const body = { issuer: subject, subject, publicKey, validity: getRootValidity(realClock.now()), extensions };
-  return issue(body, createPrivateKey(generateKey()), realRandom); // The signing key is irrelevant, because the signature is replaced.
+  return issueX509Certificate(body, createPrivateKey(generateKey()), realRandom); // The signing key is irrelevant, because the signature is replaced.
 }
