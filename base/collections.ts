@@ -6,15 +6,15 @@ export function addToCount<Key>(counts: Map<Key, number>, key: Key, by: number):
 }
 
 /*
- * `minOf` and `maxOf` replace `Math.min(...numbers)` and `Math.max(...numbers)`, which throw on very long arrays, such
+ * `getMinimum` and `getMaximum` replace `Math.min(...numbers)` and `Math.max(...numbers)`, which throw on very long arrays, such
  * as one number per task of a large service.
  */
 
-export function minOf(numbers: readonly number[]): number {
+export function getMinimum(numbers: readonly number[]): number {
   return numbers.reduce((result, value) => Math.min(result, value), Number.POSITIVE_INFINITY);
 }
 
-export function maxOf(numbers: readonly number[]): number {
+export function getMaximum(numbers: readonly number[]): number {
   return numbers.reduce((result, value) => Math.max(result, value), Number.NEGATIVE_INFINITY);
 }
 
@@ -22,7 +22,7 @@ export function omit<Value extends object, Key extends keyof Value>(
   value: Value,
   keys: readonly Key[],
 ): Omit<Value, Key> {
-  const kept = Object.entries(value).filter(([key]) => !keys.some((dropped) => dropped === key));
+  const keptEntries = Object.entries(value).filter(([key]) => !keys.some((dropped) => dropped === key));
   // The cast is safe because the remaining entries are exactly the fields of Value without the omitted keys.
-  return Object.fromEntries(kept) as Omit<Value, Key>;
+  return Object.fromEntries(keptEntries) as Omit<Value, Key>;
 }

@@ -40,9 +40,12 @@ export function advancePosition(
  * Returns the time to resume from, in nanoseconds. It is one second before the last line received, because stdout and
  * stderr lines may be written out of timestamp order.
  */
-export function resumeNanos({ first, stdout, stderr }: LogPosition): bigint {
-  const last = maxNanos(timestampNanos(stdout?.timestamp ?? first), timestampNanos(stderr?.timestamp ?? first));
-  return maxNanos(timestampNanos(first), last - nanosPerSecond);
+export function getResumeNanos({ first, stdout, stderr }: LogPosition): bigint {
+  const last = maxNanos(
+    parseTimestampNanos(stdout?.timestamp ?? first),
+    parseTimestampNanos(stderr?.timestamp ?? first),
+  );
+  return maxNanos(parseTimestampNanos(first), last - nanosPerSecond);
 }
 
 export function maxNanos(left: bigint, right: bigint): bigint {
@@ -54,7 +57,7 @@ export function minNanos(left: bigint, right: bigint): bigint {
 }
 
 /** Nanoseconds since 1970; 0 for an invalid timestamp. */
-export function timestampNanos(timestamp: string): bigint {
+export function parseTimestampNanos(timestamp: string): bigint {
   const fraction = /\.(\d+)/.exec(timestamp)?.[1] ?? "";
   const ms = Date.parse(timestamp.replace(/\.\d+/, ""));
   return ms > 0 ? parseSince(`${ms / 1_000}.${fraction}`) : 0n;
@@ -73,25 +76,25 @@ export function formatSince(nanos: bigint): string {
 /** Drops the part of a resumed log that the reader has already received. */
 export class ReplayFilter {
   /** The streams (stdout, stderr) that are still repeating lines that the reader has already received. */
-  readonly #pending = new Map<TimedLine["stream"], { readonly nanos: bigint; bytes: number }>();
+  readonly #pendingPositions = new Map<TimedLine["stream"], { readonly nanos: bigint; bytes: number }>();
 
   constructor(position: LogPosition) {
     for (const stream of ["stdout", "stderr"] as const) {
       const { timestamp, bytes } = position[stream] ?? { timestamp: position.first, bytes: 0 };
-      this.#pending.set(stream, { nanos: timestampNanos(timestamp), bytes });
+      this.#pendingPositions.set(stream, { nanos: parseTimestampNanos(timestamp), bytes });
     }
   }
 
   /** Returns the bytes of the line that have not been received yet, or undefined if there are none. */
   filter({ stream, timestamp, text }: TimedLine): Uint8Array | undefined {
-    const pending = this.#pending.get(stream);
+    const pending = this.#pendingPositions.get(stream);
     if (pending === undefined) return text;
-    const nanos = timestampNanos(timestamp);
+    const nanos = parseTimestampNanos(timestamp);
     if (nanos < pending.nanos) return undefined;
-    const skipped = nanos === pending.nanos ? Math.min(pending.bytes, text.length) : 0;
-    pending.bytes -= skipped;
+    const skippedBytes = nanos === pending.nanos ? Math.min(pending.bytes, text.length) : 0;
+    pending.bytes -= skippedBytes;
     // Stop filtering a stream once it has caught up, so that later lines pass even if the node's clock is set back.
-    if (nanos > pending.nanos || pending.bytes === 0) this.#pending.delete(stream);
-    return skipped === text.length ? undefined : text.subarray(skipped);
+    if (nanos > pending.nanos || pending.bytes === 0) this.#pendingPositions.delete(stream);
+    return skippedBytes === text.length ? undefined : text.subarray(skippedBytes);
   }
 }

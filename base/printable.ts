@@ -2,12 +2,12 @@
  * Control characters (C0, DEL, C1) and characters that change the direction of text. On a terminal they could change other text on the
  * screen.
  */
-const unprintable = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
+const unprintablePattern = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 
 /**
  * Makes a string safe to print as one line. Line breaks and tabs become spaces, and other control characters become
  * "\uFFFD".
  */
 export function toPrintable(text: string): string {
-  return text.replace(unprintable, (character) => (/\s/.test(character) ? " " : "\uFFFD"));
+  return text.replace(unprintablePattern, (character) => (/\s/.test(character) ? " " : "\uFFFD"));
 }

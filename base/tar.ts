@@ -7,12 +7,12 @@ export type TarEntry =
   | { readonly kind: "link"; readonly path: string; readonly target: string };
 
 const blockSize = 512;
-const pathMax = 100;
+const maxPathLength = 100;
 
 /** Creates a reproducible POSIX tar archive: entries are sorted, dated 1970 and owned by root. */
 export function createTar(entries: readonly TarEntry[]): Buffer {
-  const sorted = [...entries].sort((left, right) => (left.path < right.path ? -1 : 1));
-  const blocks = sorted.flatMap((entry) => {
+  const sortedEntries = [...entries].sort((left, right) => (left.path < right.path ? -1 : 1));
+  const blocks = sortedEntries.flatMap((entry) => {
     if (entry.kind !== "file") return [createHeader(entry, 0)];
     const padding = (blockSize - (entry.content.length % blockSize)) % blockSize;
     return [createHeader(entry, entry.content.length), entry.content, Buffer.alloc(padding)];
@@ -22,19 +22,22 @@ export function createTar(entries: readonly TarEntry[]): Buffer {
 
 /** Returns entries for all parent directories of the given paths. */
 export function listParentDirectories(paths: readonly string[]): readonly TarEntry[] {
-  const found = new Set<string>();
+  const directories = new Set<string>();
   for (const path of paths) {
     const parts = path.split("/").slice(0, -1);
-    for (const [index] of parts.entries()) found.add(parts.slice(0, index + 1).join("/"));
+    for (const [index] of parts.entries()) directories.add(parts.slice(0, index + 1).join("/"));
   }
-  return [...found].map((path) => ({ kind: "directory", path }));
+  return [...directories].map((path) => ({ kind: "directory", path }));
 }
 
 function createHeader(entry: TarEntry, size: number): Buffer {
   const block = Buffer.alloc(blockSize);
   const path = entry.kind === "directory" ? `${entry.path}/` : entry.path;
   const target = entry.kind === "link" ? entry.target : "";
-  assert(Buffer.byteLength(path) < pathMax && Buffer.byteLength(target) < pathMax, `${path} fits in a tar header`);
+  assert(
+    Buffer.byteLength(path) < maxPathLength && Buffer.byteLength(target) < maxPathLength,
+    `${path} fits in a tar header`,
+  );
   block.write(path, 0);
   block.write(toOctal(getMode(entry), 7), 100);
   block.write(toOctal(0, 7), 108); // User and group id: root.

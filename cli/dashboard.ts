@@ -20,10 +20,10 @@ export const dashboard = command({
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, signal }, values) => {
     await api.get("/version"); // Fail early if the daemon is unreachable.
-    const pages = findUiDirectory();
-    if (pages === undefined) throw new CliError("the dashboard has not been built: run 'npm run build'");
+    const uiDirectory = findUiDirectory();
+    if (uiDirectory === undefined) throw new CliError("the dashboard has not been built: run 'npm run build'");
     const open = await openDashboard({
-      uiDirectory: pages,
+      uiDirectory,
       api,
       generateSecret: () => randomBytes(24).toString("base64url"),
     });

@@ -49,7 +49,7 @@ export const durationFlag = singleValueFlag("duration", parseDuration);
 export const bytesFlag = singleValueFlag("bytes", parseBytes);
 export const cpusFlag = singleValueFlag("decimal", parseCpus);
 
-const occurrencesMax = 10_000;
+const maxOccurrences = 10_000;
 
 /** A repeatable flag. */
 export function stringListFlag(
@@ -70,7 +70,7 @@ export function parsedListFlag<Value>(
     ...options,
     initial: [],
     read: (input, before) => {
-      if (before.length === occurrencesMax) throw new CliError(`specified more than ${occurrencesMax} times`);
+      if (before.length === maxOccurrences) throw new CliError(`specified more than ${maxOccurrences} times`);
       return [...before, read(input)];
     },
   };
@@ -131,9 +131,10 @@ function parseShortFlags(flags: Flags, arg: string, consumeFlag: FlagConsumer): 
   let letters = arg.slice(1);
   while (letters !== "") {
     const letter = letters.slice(0, 1);
-    const found = Object.entries(flags).find(([, flag]) => flag.short === letter);
-    if (found === undefined) throw unknownFlagError(`unknown shorthand flag: '${letter}' in ${arg}`, letters, flags);
-    const [name, flag] = found;
+    const flagEntry = Object.entries(flags).find(([, flag]) => flag.short === letter);
+    if (flagEntry === undefined)
+      throw unknownFlagError(`unknown shorthand flag: '${letter}' in ${arg}`, letters, flags);
+    const [name, flag] = flagEntry;
     letters = letters.slice(1);
     const inlineValue = letters === "" ? undefined : letters.replace(/^=/, "");
     if (flag.placeholder !== undefined || letters.startsWith("=")) {

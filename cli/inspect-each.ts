@@ -12,7 +12,7 @@ interface InspectOptions {
   readonly fetch: (name: string) => Promise<unknown>;
   readonly format: string | undefined;
   /** Formats the object for --pretty. */
-  readonly pretty?: ((found: unknown) => string) | undefined;
+  readonly pretty?: ((objects: unknown) => string) | undefined;
 }
 
 /**
@@ -20,24 +20,24 @@ interface InspectOptions {
  * fetched.
  */
 export async function inspectEach({ terminal }: Context, inspection: InspectOptions): Promise<number> {
-  const found: unknown[] = [];
+  const objects: unknown[] = [];
   const failures: CliError[] = [];
   for (const name of inspection.names) {
     try {
-      found.push(await inspection.fetch(name));
+      objects.push(await inspection.fetch(name));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       failures.push(error);
     }
   }
-  print(terminal, found, inspection);
+  print(terminal, objects, inspection);
   for (const failure of failures) terminal.warn(`${failure.message}\n`);
   return failures.length === 0 ? 0 : 1;
 }
 
-function print(terminal: Terminal, found: readonly unknown[], { format, pretty }: InspectOptions): void {
-  if (pretty !== undefined) terminal.print(found.map((object) => `${pretty(object)}\n`).join("\n"));
-  else if (format === undefined) terminal.print(`${JSON.stringify(found, undefined, 4)}\n`);
-  else if (format === "json") terminal.print(`${JSON.stringify(found)}\n`);
-  else for (const object of found) printTemplate(terminal, format, object);
+function print(terminal: Terminal, objects: readonly unknown[], { format, pretty }: InspectOptions): void {
+  if (pretty !== undefined) terminal.print(objects.map((object) => `${pretty(object)}\n`).join("\n"));
+  else if (format === undefined) terminal.print(`${JSON.stringify(objects, undefined, 4)}\n`);
+  else if (format === "json") terminal.print(`${JSON.stringify(objects)}\n`);
+  else for (const object of objects) printTemplate(terminal, format, object);
 }

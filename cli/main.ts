@@ -3,10 +3,10 @@ import { run } from "./run.ts";
 import { createProcessTerminal } from "./terminal.ts";
 
 /** Entry point of the `skein` CLI. */
-const interrupted = new AbortController();
+const interruptController = new AbortController();
 const graceMs = 500;
 process.once("SIGINT", () => {
-  interrupted.abort(new Error("interrupted"));
+  interruptController.abort(new Error("interrupted"));
   setTimeout(() => process.exit(130), graceMs).unref(); // Exit even if a pending call cannot be aborted.
 });
 
@@ -17,7 +17,7 @@ const command = run(process.argv.slice(2), {
   environment: process.env,
   directory: process.cwd(),
   now: Date.now,
-  signal: interrupted.signal,
+  signal: interruptController.signal,
 });
 
 // Top-level `await` is unavailable because the CLI is bundled as CommonJS.

@@ -11,12 +11,12 @@ export async function readPassword(prompt: string, terminal: Terminal, signal: A
   // Discard readline's output, which would echo the password.
   const discardedOutput = new Writable({ write: (_chunk, _encoding, done) => done() });
   const lineReader = createInterface({ input: process.stdin, output: discardedOutput, terminal: true });
-  const interrupted = new AbortController();
-  lineReader.on("SIGINT", () => interrupted.abort());
+  const interruptController = new AbortController();
+  lineReader.on("SIGINT", () => interruptController.abort());
   try {
-    return (await lineReader.question("", { signal: AbortSignal.any([signal, interrupted.signal]) })).trim();
+    return (await lineReader.question("", { signal: AbortSignal.any([signal, interruptController.signal]) })).trim();
   } catch (error) {
-    if (!interrupted.signal.aborted) throw error;
+    if (!interruptController.signal.aborted) throw error;
     throw new CliError("Interrupted. No request was sent", 130);
   } finally {
     lineReader.close();

@@ -52,19 +52,22 @@ async function dispatch(argv: readonly string[], runtime: Runtime): Promise<numb
   if (first === undefined || first === "help") return printAndSucceed(runtime.terminal, formatMainHelp());
   const found = findCommand(commands, first, []);
   if (!isGroup(found)) return execute(found, args, values, runtime);
-  const [second, ...more] = args;
+  const [second, ...helpHint] = args;
   if (second === undefined || second === "--help" || second === "-h")
     return printAndSucceed(runtime.terminal, formatGroupHelp(first, found));
   const entry = findCommand(found.commands, second, [first]);
   if (isGroup(entry)) throw new CliError(`skein: '${first} ${second}' requires a subcommand`);
-  return execute(entry, more, values, runtime);
+  return execute(entry, helpHint, values, runtime);
 }
 
 async function execute(entry: CommandEntry, argv: readonly string[], options: GlobalOptions, runtime: Runtime) {
   const endpoint = chooseEndpoint(options.host, runtime.environment, options);
   const { connect, ...rest } = runtime;
-  const loaded = await entry.load();
-  return loaded.execute({ ...rest, api: connect(endpoint, { warn: rest.terminal.warn, signal: rest.signal }) }, argv);
+  const loadedCommand = await entry.load();
+  return loadedCommand.execute(
+    { ...rest, api: connect(endpoint, { warn: rest.terminal.warn, signal: rest.signal }) },
+    argv,
+  );
 }
 
 function parseGlobalOptions(argv: readonly string[]) {
@@ -77,18 +80,19 @@ function parseGlobalOptions(argv: readonly string[]) {
 }
 
 function findCommand(
-  known: Readonly<Record<string, CommandEntry | CommandGroup>>,
+  knownCommands: Readonly<Record<string, CommandEntry | CommandGroup>>,
   word: string,
   before: readonly string[],
 ): CommandEntry | CommandGroup {
-  const direct = Object.hasOwn(known, word) ? known[word] : undefined;
-  const found = direct ?? Object.values(known).find((entry) => !isGroup(entry) && entry.aliases?.includes(word));
+  const exactMatch = Object.hasOwn(knownCommands, word) ? knownCommands[word] : undefined;
+  const found =
+    exactMatch ?? Object.values(knownCommands).find((entry) => !isGroup(entry) && entry.aliases?.includes(word));
   if (found !== undefined) return found;
-  const suggestion = findClosestWord(word, Object.keys(known));
-  const shown = [...before, word].join(" ");
+  const suggestion = findClosestWord(word, Object.keys(knownCommands));
+  const commandName = [...before, word].join(" ");
   const hint = suggestion === undefined ? "" : ` (did you mean ${suggestion}?)`;
-  const more = `Run 'skein ${[...before, ""].join(" ")}--help' for more information`;
-  throw new CliError(`skein: unknown command: skein ${shown}${hint}\n\n${more}`);
+  const helpHint = `Run 'skein ${[...before, ""].join(" ")}--help' for more information`;
+  throw new CliError(`skein: unknown command: skein ${commandName}${hint}\n\n${helpHint}`);
 }
 
 function printAndSucceed(terminal: Terminal, text: string): number {
@@ -98,8 +102,8 @@ function printAndSucceed(terminal: Terminal, text: string): number {
 
 function formatGroupHelp(name: string, group: CommandGroup): string {
   const rows = Object.entries(group.commands).map(([word, entry]) => [`  ${word}`, entry.summary] as const);
-  const more = `Run 'skein ${name} COMMAND --help' for more information on a command.`;
-  return `Usage:  skein ${name} COMMAND\n\n${group.summary}\n\nCommands:\n${formatColumns(rows).join("\n")}\n\n${more}\n`;
+  const helpHint = `Run 'skein ${name} COMMAND --help' for more information on a command.`;
+  return `Usage:  skein ${name} COMMAND\n\n${group.summary}\n\nCommands:\n${formatColumns(rows).join("\n")}\n\n${helpHint}\n`;
 }
 
 function formatMainHelp(): string {

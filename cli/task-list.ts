@@ -25,7 +25,7 @@ export async function printTasks(
   printList(terminal, listing, values);
 }
 
-const errorWidthMax = 30;
+const maxErrorWidth = 30;
 
 /** Flags shared by all commands that list tasks. */
 export const taskListFlags = {
@@ -50,7 +50,7 @@ interface TaskListOptions {
 
 /** Builds the same table as `docker service ps`: sorted by name, newest task first, with older tasks marked ` \_ `. */
 function buildTaskListing(tasks: readonly Task[], options: TaskListOptions): Listing {
-  const named = tasks
+  const namedTasks = tasks
     .map((task) => ({ task, name: getTaskName(task, options.serviceNames) }))
     .toSorted(
       (left, right) =>
@@ -68,16 +68,16 @@ function buildTaskListing(tasks: readonly Task[], options: TaskListOptions): Lis
       Ports: "PORTS",
     },
     table: "{{.ID}}\t{{.Name}}\t{{.Image}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}\t{{.Ports}}",
-    rows: named.map(({ task, name }, index) => {
-      const isOlder = options.isTable && named[index - 1]?.name === name;
+    rows: namedTasks.map(({ task, name }, index) => {
+      const isOlder = options.isTable && namedTasks[index - 1]?.name === name;
       return toRow(task, isOlder ? ` \\_ ${name}` : name, options);
     }),
   };
 }
 
 /** Resolves the service and node names for the tasks. Removed services and nodes are shown by ID. */
-export async function resolveNames(api: Api, tasks: readonly Task[], isResolved: boolean) {
-  if (!isResolved || tasks.length === 0)
+export async function resolveNames(api: Api, tasks: readonly Task[], resolvesNames: boolean) {
+  if (!resolvesNames || tasks.length === 0)
     return { serviceNames: new Map<string, string>(), nodeNames: new Map<string, string>() };
   const ids = [...new Set(tasks.map((task) => task.ServiceID))];
   const services = await api.get<readonly Service[]>("/services", { filters: encodeFilters([], { id: ids }) });
@@ -96,13 +96,13 @@ export function getTaskName(task: Task, serviceNames: ReadonlyMap<string, string
 
 function toRow(task: Task, name: string, options: TaskListOptions): Row {
   const error = task.Status.Err ?? "";
-  const cutError = options.isTruncated ? truncate(error, errorWidthMax) : error;
+  const truncatedError = options.isTruncated ? truncate(error, maxErrorWidth) : error;
   const image = task.Spec.ContainerSpec?.Image ?? "";
   const since = formatApproximateDuration(options.now - Date.parse(task.Status.Timestamp)).toLowerCase();
   return {
     CurrentState: `${capitalize(task.Status.State)} ${since} ago`,
     DesiredState: capitalize(task.DesiredState),
-    Error: cutError === "" ? "" : `"${cutError}"`,
+    Error: truncatedError === "" ? "" : `"${truncatedError}"`,
     ID: options.isTruncated ? shortId(task.ID) : task.ID,
     Image: options.isTruncated ? withoutDigest(image) : image,
     Name: name,

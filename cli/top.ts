@@ -13,7 +13,7 @@ import { compareNatural } from "./text/strings.ts";
 import { truncate } from "./text/table.ts";
 
 /** An engine takes two seconds to measure a container, so stats requests run concurrently. */
-const concurrentStatsMax = 64;
+const maxConcurrentStatsRequests = 64;
 /** The refresh interval. It prevents a busy loop when there are no running tasks to measure. */
 const refreshMs = 2_000;
 
@@ -58,8 +58,8 @@ interface TaskUsageRow {
   readonly used: (Pick<TaskUsageSummary, "cpu" | "memory" | "memoryLimit"> & Partial<TaskUsageSummary>) | undefined;
 }
 
-function buildUsageListing(found: readonly TaskUsageRow[]): Listing {
-  const rows = found.toSorted(
+function buildUsageListing(usageRows: readonly TaskUsageRow[]): Listing {
+  const rows = usageRows.toSorted(
     (left, right) => (right.used?.cpu ?? -1) - (left.used?.cpu ?? -1) || compareNatural(left.name, right.name),
   );
   return {
@@ -100,18 +100,19 @@ async function fetchUsage({ api }: Context, names: readonly string[]): Promise<r
     ({ Status }) => Status.State === "running",
   );
   const { serviceNames, nodeNames } = await resolveNames(api, tasks, true);
-  const measured = new Map((await fetchCollectedUsage(api, ids)).map((use) => [use.id, use]));
-  const found: TaskUsageRow[] = [];
-  for (let offset = 0; offset < tasks.length; offset += concurrentStatsMax) {
-    const batch = tasks.slice(offset, offset + concurrentStatsMax).map(async (task) => ({
+  const collectedUsage = new Map((await fetchCollectedUsage(api, ids)).map((use) => [use.id, use]));
+  const usageRows: TaskUsageRow[] = [];
+  for (let offset = 0; offset < tasks.length; offset += maxConcurrentStatsRequests) {
+    const batch = tasks.slice(offset, offset + maxConcurrentStatsRequests).map(async (task) => ({
       id: task.ID,
       name: getTaskName(task, serviceNames),
       node: nodeNames.get(task.NodeID ?? "") ?? "",
-      used: measured.get(task.ID) ?? (await fetchContainerUsage(api, task.Status.ContainerStatus?.ContainerID ?? "")),
+      used:
+        collectedUsage.get(task.ID) ?? (await fetchContainerUsage(api, task.Status.ContainerStatus?.ContainerID ?? "")),
     }));
-    found.push(...(await Promise.all(batch)));
+    usageRows.push(...(await Promise.all(batch)));
   }
-  return found;
+  return usageRows;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The oldest supported API version: 1.41 (Docker Engine 20.10). */
-export const engineMinorMin = 41;
+export const minEngineApiMinor = 41;
 /** The newest API version that Skein implements: 1.52 (Docker Engine 29). Also used with newer engines. */
-const engineMinorMax = 52;
+const maxEngineApiMinor = 52;
 
 /**
  * Negotiates the API minor version from the Api-Version header of the engine's ping response. Returns undefined if the
@@ -9,5 +9,5 @@ const engineMinorMax = 52;
  */
 export function negotiateMinorVersion(apiVersion: unknown): number | undefined {
   const [, minor] = /^1\.(\d+)$/.exec(String(apiVersion)) ?? [];
-  return minor === undefined ? undefined : Math.min(Number(minor), engineMinorMax);
+  return minor === undefined ? undefined : Math.min(Number(minor), maxEngineApiMinor);
 }

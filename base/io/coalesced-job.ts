@@ -4,8 +4,8 @@
  */
 export class CoalescedJob {
   readonly #job: () => Promise<void>;
-  #running: Promise<void> | undefined;
-  #next: Promise<void> | undefined;
+  #currentRun: Promise<void> | undefined;
+  #nextRun: Promise<void> | undefined;
 
   constructor(job: () => Promise<void>) {
     this.#job = job;
@@ -13,30 +13,30 @@ export class CoalescedJob {
 
   /** Resolves when a run that started after this call has finished. Rejects if that run failed. */
   request(): Promise<void> {
-    // Check `#next` first, because between two runs there is a moment when no run is active but the next run is already
+    // Check `#nextRun` first, because between two runs there is a moment when no run is active but the next run is already
     // scheduled.
-    if (this.#next !== undefined) return this.#next;
-    if (this.#running === undefined) return this.#run();
+    if (this.#nextRun !== undefined) return this.#nextRun;
+    if (this.#currentRun === undefined) return this.#run();
     // An error goes to the callers that requested the current run. The next run starts regardless.
-    this.#next = this.#running.catch(() => undefined).then(() => this.#run());
-    return this.#next;
+    this.#nextRun = this.#currentRun.catch(() => undefined).then(() => this.#run());
+    return this.#nextRun;
   }
 
   /** Resolves when no run is active, even if the last run failed. */
   async idle(): Promise<void> {
     for (;;) {
-      const last = this.#next ?? this.#running;
+      const last = this.#nextRun ?? this.#currentRun;
       if (last === undefined) return;
       await last.catch(() => undefined);
     }
   }
 
   #run(): Promise<void> {
-    this.#next = undefined;
+    this.#nextRun = undefined;
     const run = this.#job().finally(() => {
-      if (this.#running === run) this.#running = undefined;
+      if (this.#currentRun === run) this.#currentRun = undefined;
     });
-    this.#running = run;
+    this.#currentRun = run;
     return run;
   }
 }

@@ -29,6 +29,6 @@ export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
 
 /** Finishes the coalesced waits that are almost due. Call this from a periodic wakeup, such as the heartbeat. */
 export function finishDueWaits(): void {
-  const until = performance.now() + slackMs;
-  for (const { dueAt, end } of pendingWaits) if (dueAt <= until) end();
+  const dueCutoff = performance.now() + slackMs;
+  for (const { dueAt, end } of pendingWaits) if (dueAt <= dueCutoff) end();
 }

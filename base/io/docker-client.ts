@@ -1,5 +1,5 @@
 import { Agent, type ClientRequest, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
-import { engineMinorMin, negotiateMinorVersion } from "../docker/api-version.ts";
+import { minEngineApiMinor, negotiateMinorVersion } from "../docker/api-version.ts";
 import { EngineError, type EngineFailure } from "../docker/error.ts";
 import { retryableDriverError } from "../docker/retryable-error.ts";
 import { getErrorMessage } from "../error.ts";
@@ -46,7 +46,7 @@ export interface HttpRequest {
 export class DockerHttp {
   readonly #socketPath: string;
   readonly #idleTimeouts: IdleTimeouts;
-  #minor: Promise<number> | undefined;
+  #apiMinorVersion: Promise<number> | undefined;
   readonly #agent = new Agent({ keepAlive: true, scheduling: "lifo" });
 
   constructor(socketPath: string, idleTimeouts: Partial<IdleTimeouts> = {}) {
@@ -81,33 +81,33 @@ export class DockerHttp {
 
   /** Returns the negotiated API minor version. Throws a "refused" error if the engine is too old. */
   async minorVersion(): Promise<number> {
-    const minor = this.#minor ?? this.#negotiate();
-    this.#minor = minor;
+    const minor = this.#apiMinorVersion ?? this.#negotiateVersion();
+    this.#apiMinorVersion = minor;
     try {
       return await minor;
     } catch (error) {
-      if (this.#minor === minor) this.#minor = undefined;
+      if (this.#apiMinorVersion === minor) this.#apiMinorVersion = undefined;
       throw error;
     }
   }
 
   /** Makes the next call renegotiate the API version, because the engine may have been replaced. */
   resetVersion(): void {
-    this.#minor = undefined;
+    this.#apiMinorVersion = undefined;
   }
 
   close(): void {
     this.#agent.destroy();
   }
 
-  async #negotiate(): Promise<number> {
+  async #negotiateVersion(): Promise<number> {
     const headers = await this.ping();
     const minor = negotiateMinorVersion(headers["api-version"]);
     if (minor === undefined) throw new EngineError("away", "the engine is not ready");
-    if (minor >= engineMinorMin) return minor;
+    if (minor >= minEngineApiMinor) return minor;
     throw new EngineError(
       "refused",
-      `the engine supports API 1.${minor}, but 1.${engineMinorMin} (Docker 20.10) or later is required`,
+      `the engine supports API 1.${minor}, but 1.${minEngineApiMinor} (Docker 20.10) or later is required`,
     );
   }
 
@@ -131,27 +131,27 @@ export class DockerHttp {
       ...(signal !== undefined && { signal }),
     } as const;
     return new Promise((resolve, reject) => {
-      const outgoing = request(options, (response) => {
-        if (isLongLived) outgoing.setTimeout(0);
+      const outgoingRequest = request(options, (response) => {
+        if (isLongLived) outgoingRequest.setTimeout(0);
         resolve(response);
       });
-      this.#applyTimeout(outgoing, httpRequest);
-      outgoing.on("error", (error) => reject(toUnavailableError(error)));
-      outgoing.end(payload);
+      this.#applyTimeout(outgoingRequest, httpRequest);
+      outgoingRequest.on("error", (error) => reject(toUnavailableError(error)));
+      outgoingRequest.end(payload);
     });
   }
 
   /** Aborts the request if it is idle for too long. */
-  #applyTimeout(outgoing: ClientRequest, { timeout = "callMs", keepWaiting }: HttpRequest): void {
+  #applyTimeout(outgoingRequest: ClientRequest, { timeout = "callMs", keepWaiting }: HttpRequest): void {
     const timeoutMs = this.#idleTimeouts[timeout];
-    const abortRequest = (): void => void outgoing.destroy(new Error("the engine did not respond"));
-    if (keepWaiting === undefined) return void outgoing.setTimeout(timeoutMs, abortRequest);
+    const abortRequest = (): void => void outgoingRequest.destroy(new Error("the engine did not respond"));
+    if (keepWaiting === undefined) return void outgoingRequest.setTimeout(timeoutMs, abortRequest);
     const pingTimer = setInterval(() => {
       if (keepWaiting.aborted) return abortRequest();
       keepWaiting.addEventListener("abort", abortRequest, { once: true });
       this.ping().catch(abortRequest);
     }, timeoutMs);
-    outgoing.once("close", () => {
+    outgoingRequest.once("close", () => {
       clearInterval(pingTimer);
       keepWaiting.removeEventListener("abort", abortRequest);
     });

@@ -8,8 +8,8 @@ import { dirname, resolve } from "node:path";
 export async function createDurableDirectory(path: string): Promise<void> {
   const firstCreated = await mkdir(resolve(path), { recursive: true, mode: 0o700 });
   if (firstCreated === undefined) return;
-  for (let created = resolve(path); created.length >= firstCreated.length; created = dirname(created)) {
-    await syncDirectory(dirname(created));
+  for (let createdPath = resolve(path); createdPath.length >= firstCreated.length; createdPath = dirname(createdPath)) {
+    await syncDirectory(dirname(createdPath));
   }
 }
 

@@ -8,13 +8,13 @@ type Environment = Readonly<Record<string, string | undefined>>;
  * Docker.
  */
 export function selectProxy(target: URL, environment: Environment): URL | undefined {
-  const read = (name: string): string => (environment[name] || environment[name.toUpperCase()] || "").trim();
+  const readVariable = (name: string): string => (environment[name] || environment[name.toUpperCase()] || "").trim();
   const variable = target.protocol === "https:" ? "https_proxy" : "http_proxy";
-  const value = read(variable);
+  const value = readVariable(variable);
   if (value === "") return undefined;
   const exclusions = [
-    ...loopback,
-    ...read("no_proxy")
+    ...loopbackHosts,
+    ...readVariable("no_proxy")
       .toLowerCase()
       .split(/[\s,]+/),
   ];
@@ -26,7 +26,7 @@ export function selectProxy(target: URL, environment: Environment): URL | undefi
   return proxy;
 }
 
-const loopback: readonly string[] = ["localhost", "127.0.0.0/8", "::1"];
+const loopbackHosts: readonly string[] = ["localhost", "127.0.0.0/8", "::1"];
 
 function matchesExclusion(target: URL, entry: string): boolean {
   if (entry === "*") return true;

@@ -15,7 +15,7 @@ let pool = randomBytes(poolBytes);
 /** Takes bytes from the pool. No byte is returned twice. */
 function takeBytes(count: number): Uint8Array {
   if (count > pool.length) pool = randomBytes(Math.max(count, poolBytes));
-  const taken = pool.subarray(0, count);
+  const takenBytes = pool.subarray(0, count);
   pool = pool.subarray(count);
-  return taken;
+  return takenBytes;
 }

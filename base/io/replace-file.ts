@@ -7,13 +7,13 @@ import { syncDirectory } from "./durable-directory.ts";
  * new content is durable once the promise resolves. Calls for the same path must not overlap.
  */
 export async function replaceFile(path: string, text: string): Promise<void> {
-  const temporary = getTemporaryPath(path);
+  const temporaryPath = getTemporaryPath(path);
   try {
-    await writeFile(temporary, text, { mode: 0o600, flush: true });
-    await rename(temporary, path);
+    await writeFile(temporaryPath, text, { mode: 0o600, flush: true });
+    await rename(temporaryPath, path);
   } catch (error) {
     // Remove the partial file, because it may contain a key, and because the disk may be full.
-    await rm(temporary, { force: true });
+    await rm(temporaryPath, { force: true });
     throw error;
   }
   await syncDirectory(dirname(path));

@@ -8,16 +8,16 @@ export async function withTimeout<Result>(
   outer: AbortSignal,
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
-  const inner = new AbortController();
-  const abort = (): void => inner.abort(outer.reason);
+  const timeoutController = new AbortController();
+  const abort = (): void => timeoutController.abort(outer.reason);
   if (outer.aborted) abort();
   else outer.addEventListener("abort", abort, { once: true });
   const timer = setTimeout(
-    () => inner.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError")),
+    () => timeoutController.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError")),
     ms,
   );
   try {
-    return await work(inner.signal);
+    return await work(timeoutController.signal);
   } finally {
     clearTimeout(timer);
   }

@@ -72,10 +72,10 @@ class Evaluator<Data> {
       }
       case "if":
       case "with": {
-        const inner = this.#enterBlock(scope);
-        const value = this.#evaluatePipe(part.pipe, inner);
-        if (!this.#dialect.isTrue(value)) return this.render(part.otherwise, inner);
-        return this.render(part.body, part.kind === "with" ? { ...inner, dot: value } : inner);
+        const innerScope = this.#enterBlock(scope);
+        const value = this.#evaluatePipe(part.pipe, innerScope);
+        if (!this.#dialect.isTrue(value)) return this.render(part.otherwise, innerScope);
+        return this.render(part.body, part.kind === "with" ? { ...innerScope, dot: value } : innerScope);
       }
       case "range":
         return this.#renderRange(part, scope);
@@ -87,9 +87,9 @@ class Evaluator<Data> {
     if (entries.length === 0) return this.render(otherwise, this.#enterBlock(scope));
     this.#dialect.countSteps(entries.length);
     const iterations = entries.map(([key, value]) => {
-      const inner = this.#enterBlock({ ...scope, dot: value });
-      assignVariables(pipe, pipe.variables.length === 2 ? [key, value] : [value], inner);
-      return this.render(body, inner);
+      const innerScope = this.#enterBlock({ ...scope, dot: value });
+      assignVariables(pipe, pipe.variables.length === 2 ? [key, value] : [value], innerScope);
+      return this.render(body, innerScope);
     });
     return iterations.join("");
   }
@@ -106,14 +106,14 @@ class Evaluator<Data> {
 
   /** The result of each command becomes the last argument of the next command. */
   #evaluatePipe(pipe: Pipe, scope: Scope<Data | Literal>): Data | Literal {
-    let piped: Argument<Data | Literal> | undefined;
+    let pipedArgument: Argument<Data | Literal> | undefined;
     for (const [head, ...terms] of pipe.commands) {
       if (head === undefined) break;
       const args = terms.map((term) => ({
         value: this.#evaluateTerm(term, scope),
         isLiteral: term.kind === "literal",
       }));
-      if (piped !== undefined) args.push(piped);
+      if (pipedArgument !== undefined) args.push(pipedArgument);
       const value =
         head.kind === "call"
           ? this.#dialect.callFunction(head.name, args)
@@ -121,10 +121,10 @@ class Evaluator<Data> {
               this.#evaluateTerm(head, scope),
               args.map((arg) => arg.value),
             );
-      piped = { value, isLiteral: false };
+      pipedArgument = { value, isLiteral: false };
     }
-    if (piped === undefined) throw new TemplateError("missing value for command");
-    const { value } = piped;
+    if (pipedArgument === undefined) throw new TemplateError("missing value for command");
+    const { value } = pipedArgument;
     assignVariables(
       pipe,
       pipe.variables.map(() => value),

@@ -28,17 +28,17 @@ export function lex(source: string, budget: TokenBudget): readonly Segment[] {
   }
   const segments: Segment[] = [];
   let at = 0;
-  let trimmed = false;
+  let trimsLeadingSpace = false;
   for (;;) {
     const open = source.indexOf("{{", at);
-    const copied = source.slice(at, open < 0 ? undefined : open);
-    const text = trimmed ? copied.replace(leadingSpace, "") : copied;
+    const rawText = source.slice(at, open < 0 ? undefined : open);
+    const text = trimsLeadingSpace ? rawText.replace(leadingSpace, "") : rawText;
     const action = open < 0 ? undefined : readAction(source, open + 2, budget);
     segments.push({ kind: "text", text: action?.trimsBefore ? trimTrailingSpace(text) : text });
     if (action === undefined) return segments;
     if (action.words !== undefined) segments.push({ kind: "action", words: action.words });
     at = action.end;
-    trimmed = action.trimsAfter;
+    trimsLeadingSpace = action.trimsAfter;
   }
 }
 
@@ -66,12 +66,12 @@ function readAction(source: string, start: number, budget: TokenBudget): Action 
   const comment = matchAt(/\s*\/\*.*?\*\/(\s-)?\}\}/sy, source, first);
   if (comment !== undefined)
     return { trimsBefore, trimsAfter: comment[1] !== undefined, end: first + comment[0].length };
-  const words: Token[] = [];
+  const tokens: Token[] = [];
   let at = first;
   for (;;) {
     const close = matchAt(/(?:\s+(-)?)?\}\}/y, source, at);
     if (close !== undefined) {
-      return { trimsBefore, trimsAfter: close[1] !== undefined, words, end: at + close[0].length };
+      return { trimsBefore, trimsAfter: close[1] !== undefined, words: tokens, end: at + close[0].length };
     }
     const space = matchAt(/\s+/y, source, at);
     if (space !== undefined) {
@@ -80,7 +80,7 @@ function readAction(source: string, start: number, budget: TokenBudget): Action 
     }
     consumeToken(budget);
     const { word, length } = readToken(source, at);
-    words.push(word);
+    tokens.push(word);
     at += length;
   }
 }
@@ -103,9 +103,9 @@ const tokenPatterns: readonly (readonly [Token["kind"], RegExp])[] = [
 function readToken(source: string, at: number): { readonly word: Token; readonly length: number } {
   if (at >= source.length) throw new TemplateError("unclosed action");
   for (const [kind, pattern] of tokenPatterns) {
-    const found = matchAt(pattern, source, at)?.[0];
-    if (found === undefined) continue;
-    return { word: { kind, text: kind === "string" ? unquote(found) : found }, length: found.length };
+    const matchedText = matchAt(pattern, source, at)?.[0];
+    if (matchedText === undefined) continue;
+    return { word: { kind, text: kind === "string" ? unquote(matchedText) : matchedText }, length: matchedText.length };
   }
   throw new TemplateError(`unexpected "${source[at]}" in an action`);
 }

@@ -142,11 +142,11 @@ function readAssignment(cursor: Cursor<Token>): Pick<Pipe, "variables" | "declar
 function readCommands(cursor: Cursor<Token>, assignment: Pick<Pipe, "variables" | "declares">): Pipe {
   const commands: (readonly Term[])[] = [];
   do commands.push(readTerms(cursor));
-  while (accept(cursor, "|"));
+  while (acceptPunctuation(cursor, "|"));
   return { ...assignment, commands };
 }
 
-function accept(cursor: Cursor<Token>, mark: string): boolean {
+function acceptPunctuation(cursor: Cursor<Token>, mark: string): boolean {
   const token = cursor.peek();
   if (token?.kind !== "mark" || token.text !== mark) return false;
   cursor.next();

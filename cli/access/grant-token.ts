@@ -20,10 +20,10 @@ export async function grantToken(context: Context, request: GrantRequest): Promi
 }
 
 /** The token prefix lets secret scanners recognize a leaked token. */
-const prefix = "skein_";
+const tokenPrefix = "skein_";
 
 /** Generates a 256-bit bearer token and its hex SHA-256 digest. Managers receive only the digest. */
 function generateToken(): { readonly token: string; readonly digest: string } {
-  const token = `${prefix}${randomBytes(32).toString("hex")}`;
+  const token = `${tokenPrefix}${randomBytes(32).toString("hex")}`;
   return { token, digest: createHash("sha256").update(token).digest("hex") };
 }

@@ -68,21 +68,21 @@ function parseLifetime(text: string): number {
   const [, days = "0", rest = ""] = /^(?:(\d{1,5})d)?(.*)$/s.exec(text) ?? [];
   const nanos = rest === "" ? 0 : parseDurationNanos(rest);
   const totalNanos = nanos === undefined || nanos < 0 ? 0 : Number(days) * 24 * (nanosPerUnit["h"] ?? 0) + nanos;
-  if (totalNanos <= 0 || totalNanos > lifetimeMax)
+  if (totalNanos <= 0 || totalNanos > maxLifetimeNanos)
     throw new CliError("expected a duration such as 12h, 90d or 1d12h (maximum 36500d)");
   return totalNanos;
 }
 
-const lifetimeMax = 36_500 * 24 * 3_600e9;
+const maxLifetimeNanos = 36_500 * 24 * 3_600e9;
 
 /** Formats the text that follows a user name: "has the role deploy in stack shop until 2027-03-23 07:00 UTC". */
 export function formatPermissions({ Role, Stacks = [], Privileged, ExpiresAt }: Omit<Whoami, "Name">): string {
   const scope = Stacks.length === 0 ? "" : ` in ${Stacks.length === 1 ? "stack" : "stacks"} ${Stacks.join(", ")}`;
   const privilegedNote = Privileged ? " (privileged)" : "";
-  return `has the role ${Role}${scope}${privilegedNote}${ExpiresAt === undefined ? "" : ` until ${formatMinute(ExpiresAt)}`}`;
+  return `has the role ${Role}${scope}${privilegedNote}${ExpiresAt === undefined ? "" : ` until ${formatTimeToMinute(ExpiresAt)}`}`;
 }
 
 /** Formats an RFC 3339 time as "2027-03-23 07:00 UTC". */
-function formatMinute(time: string): string {
+function formatTimeToMinute(time: string): string {
   return `${time.slice(0, 16).replace("T", " ")} UTC`;
 }

@@ -15,9 +15,9 @@ export const whoami = command({
   flags: { format: stringFlag("Format output: 'json' or a Go template such as '{{.Role}}'", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, { format }) => {
-    const found = await api.get<Whoami>("/skein/v1/access/whoami");
-    if (format === undefined) terminal.printLine(`${found.Name} ${formatPermissions(found)}`);
-    else printTemplate(terminal, format === "json" ? "{{json .}}" : format, found);
+    const identity = await api.get<Whoami>("/skein/v1/access/whoami");
+    if (format === undefined) terminal.printLine(`${identity.Name} ${formatPermissions(identity)}`);
+    else printTemplate(terminal, format === "json" ? "{{json .}}" : format, identity);
     return 0;
   },
 });

@@ -1,6 +1,6 @@
 import { noticeOrganization } from "../../base/certificate-notice.ts";
 
-const handshakeMs = 5_000;
+const handshakeTimeoutMs = 5_000;
 
 /**
  * A node that has no trusted certificate presents a placeholder certificate, with the reason in the issuer name.
@@ -16,7 +16,7 @@ export function readCertificateNotice({
 }): Promise<string | undefined> {
   const { connect } = process.getBuiltinModule("node:tls");
   return new Promise((resolve) => {
-    const socket = connect({ host, port, rejectUnauthorized: false, timeout: handshakeMs }, () => {
+    const socket = connect({ host, port, rejectUnauthorized: false, timeout: handshakeTimeoutMs }, () => {
       const { issuer } = socket.getPeerCertificate();
       resolve(issuer?.O === noticeOrganization ? String(issuer.CN) : undefined);
       socket.destroy();

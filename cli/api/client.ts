@@ -67,7 +67,7 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
   const send = async (method: string, path: string, options: SendOptions): Promise<IncomingMessage> => {
     capabilities ??=
       pinnedVersion === undefined
-        ? negotiate(endpoint)
+        ? negotiateCapabilities(endpoint)
         : Promise.resolve({ prefix: `/v${pinnedVersion}`, supportsIdempotencyKeys: false });
     const response = await sendRequest(
       endpoint,
@@ -95,21 +95,21 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
     options: SendOptions,
   ): Promise<ResponseBody> => {
     const isChange = method !== "GET";
-    const keyedOptions = isChange && isManagerRequest(path) ? withIdempotencyKey(options) : options;
+    const idempotentOptions = isChange && isManagerRequest(path) ? withIdempotencyKey(options) : options;
     let shouldWait = false;
     for (;;) {
       try {
-        return await requestOnce(method, path, keyedOptions);
+        return await requestOnce(method, path, idempotentOptions);
       } catch (error) {
         if (!(error instanceof UnavailableError)) throw error;
-        const isSafe =
+        const isSafeToRetry =
           !isChange ||
           error.isUnapplied ||
-          (keyedOptions !== options && (await capabilities)?.supportsIdempotencyKeys === true);
+          (idempotentOptions !== options && (await capabilities)?.supportsIdempotencyKeys === true);
         // Wait and retry only if the managers responded earlier in this command, or if they may already be applying the
         // change.
         shouldWait ||= hasResponded || (isChange && !error.isUnapplied);
-        if (!isSafe || !shouldWait) throw error;
+        if (!isSafeToRetry || !shouldWait) throw error;
         await outage.wait(error);
       }
     }
@@ -147,7 +147,7 @@ function withIdempotencyKey(options: SendOptions): SendOptions {
   return { ...options, headers: { ...options.headers, "idempotency-key": randomBytes(16).toString("hex") } };
 }
 
-async function negotiate(endpoint: Endpoint): Promise<DaemonCapabilities> {
+async function negotiateCapabilities(endpoint: Endpoint): Promise<DaemonCapabilities> {
   const response = await sendRequest(endpoint, "HEAD", "/_ping", {});
   await readBody(response); // Drain the response so that the connection can be reused.
   const daemonVersion = String(response.headers["api-version"] ?? "");
@@ -236,8 +236,8 @@ function getConnectionOptions(endpoint: Endpoint): Pick<RequestOptions, "agent" 
   if (endpoint.kind === "unix" || endpoint.tls === undefined) return { createConnection: () => connect(endpoint) };
   const { host, port, tls } = endpoint;
   const protocol = "https:";
-  const known = agents.get(endpoint);
-  if (known !== undefined) return { agent: known, protocol };
+  const cachedAgent = agents.get(endpoint);
+  if (cachedAgent !== undefined) return { agent: cachedAgent, protocol };
   // A TLS handshake takes three times as long as a request, so all requests share one connection.
   const { Agent: TlsAgent } = process.getBuiltinModule("node:https");
   const agent = new TlsAgent({ keepAlive: true, host, port, ...tls(), ...(isIP(host) === 0 && { servername: host }) });

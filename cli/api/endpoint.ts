@@ -41,11 +41,11 @@ export function chooseEndpoint(
 ): Endpoint {
   if (host !== undefined && flags.context !== undefined)
     throw new CliError("conflicting options: cannot specify both --host and --context", 125);
-  const configured = host || environment["SKEIN_HOST"] || environment["DOCKER_HOST"];
-  const context = flags.context ?? (configured ? defaultContext : findImplicitContext(environment, isNode));
+  const configuredHost = host || environment["SKEIN_HOST"] || environment["DOCKER_HOST"];
+  const context = flags.context ?? (configuredHost ? defaultContext : findImplicitContext(environment, isNode));
   const endpoint =
     context === defaultContext
-      ? endpointFromHost(configured || defaultEndpoint, environment, flags)
+      ? endpointFromHost(configuredHost || defaultEndpoint, environment, flags)
       : endpointFromContext(context, environment);
   const token = environment["SKEIN_TOKEN"] ?? "";
   if (endpoint.kind === "unix" || token === "") return endpoint;
@@ -61,9 +61,11 @@ export function chooseEndpoint(
  * ignored so that local scripts cannot accidentally manage a different swarm.
  */
 function findImplicitContext(environment: Environment, isNode: () => boolean): string {
-  const configured = environment["DOCKER_CONTEXT"] ?? "";
-  if (configured !== "")
-    return configured !== defaultContext && isTcpContext(configured, environment) ? configured : defaultContext;
+  const configuredHost = environment["DOCKER_CONTEXT"] ?? "";
+  if (configuredHost !== "")
+    return configuredHost !== defaultContext && isTcpContext(configuredHost, environment)
+      ? configuredHost
+      : defaultContext;
   return (isNode() ? undefined : currentContext(environment)) ?? defaultContext;
 }
 

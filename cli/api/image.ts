@@ -19,16 +19,16 @@ export async function pinImage(api: Api, task: TaskSpec, auth: string | undefine
   const image = withTag(task.ContainerSpec.Image);
   // Skip the registry lookup for an invalid image reference, so that the daemon rejects it with a clearer message.
   if (!isImageReference(image)) return { task };
-  const found = await inspectDistribution(api, image, auth);
-  if (found instanceof ApiError)
+  const distribution = await inspectDistribution(api, image, auth);
+  if (distribution instanceof ApiError)
     return {
       task: withPinnedImage(task, image, []),
-      warning: `${formatUnpinnedWarning(image)}Cause: ${indentContinuationLines(found.reason)}\n`,
+      warning: `${formatUnpinnedWarning(image)}Cause: ${indentContinuationLines(distribution.reason)}\n`,
     };
-  const digest = found?.Descriptor?.digest;
+  const digest = distribution?.Descriptor?.digest;
   if (digest === undefined)
     return { task: withPinnedImage(task, image, []), warning: `${formatUnpinnedWarning(image)}\n` };
-  const platforms = (found?.Platforms ?? []).map(({ architecture, os }) => ({
+  const platforms = (distribution?.Platforms ?? []).map(({ architecture, os }) => ({
     ...(architecture === undefined || architecture === "arm" ? {} : { Architecture: architecture }),
     ...(os === undefined ? {} : { OS: os }),
   }));

@@ -25,7 +25,7 @@ const retryDelayMs = 500;
 /** Tracks a manager outage that begins while a command is running. */
 export class OutageTracker {
   readonly #options: OutageOptions;
-  #since: number | undefined;
+  #outageStartedAt: number | undefined;
 
   constructor(options: OutageOptions) {
     this.#options = options;
@@ -33,13 +33,13 @@ export class OutageTracker {
 
   /** Marks the outage as over. Call this when the managers respond. */
   end(): void {
-    this.#since = undefined;
+    this.#outageStartedAt = undefined;
   }
 
   /** Warns once per outage that the managers are unavailable. */
   report(error: UnavailableError): void {
-    if (this.#since !== undefined) return;
-    this.#since = performance.now();
+    if (this.#outageStartedAt !== undefined) return;
+    this.#outageStartedAt = performance.now();
     this.#options.warn(`waiting for the managers: ${error.message}\n`);
   }
 
@@ -47,7 +47,7 @@ export class OutageTracker {
   async wait(error: UnavailableError): Promise<void> {
     const { timeoutMs = defaultTimeoutMs, signal } = this.#options;
     this.report(error);
-    if (performance.now() - (this.#since ?? 0) > timeoutMs) throw error;
+    if (performance.now() - (this.#outageStartedAt ?? 0) > timeoutMs) throw error;
     // Loaded lazily, because few commands wait and the module slows startup.
     await process.getBuiltinModule("node:timers/promises").setTimeout(retryDelayMs, undefined, { signal });
   }

@@ -54,11 +54,11 @@ type AllowUndefined<Fields> = { readonly [Key in keyof Fields]: Fields[Key] | un
 
 /** Drops the values that the docker CLI omits: undefined, "", 0, false and empty arrays. Empty objects are kept. */
 export function omitEmpty<Fields extends object>(fields: AllowUndefined<Fields>): Fields {
-  const kept = Object.entries(fields).filter(([, value]) => {
+  const nonEmptyEntries = Object.entries(fields).filter(([, value]) => {
     if (value === undefined || value === "" || value === 0 || value === false) return false;
     return !Array.isArray(value) || value.length > 0;
   });
-  return Object.fromEntries(kept) as Fields; // The cast is safe, because only optional fields can be empty here.
+  return Object.fromEntries(nonEmptyEntries) as Fields; // The cast is safe, because only optional fields can be empty here.
 }
 
 /** Returns undefined for an empty map, which would otherwise be sent as {}. */

@@ -22,10 +22,10 @@ export interface TlsFlags {
  */
 export function readTls(flags: TlsFlags, environment: Readonly<Record<string, string | undefined>>): Tls {
   const directory = environment["DOCKER_CERT_PATH"] || getDockerConfigDirectory(environment);
-  const optional = (input: string | undefined, name: string): string | undefined =>
+  const readOptionalPem = (input: string | undefined, name: string): string | undefined =>
     input === undefined ? readFileIfExists(join(directory, name)) : readPem(input);
-  const cert = optional(flags.tlscert, "cert.pem");
-  const key = optional(flags.tlskey, "key.pem");
+  const cert = readOptionalPem(flags.tlscert, "cert.pem");
+  const key = readOptionalPem(flags.tlskey, "key.pem");
   return {
     ca: readPem(flags.tlscacert ?? join(directory, "ca.pem")),
     ...(cert !== undefined && { cert }),

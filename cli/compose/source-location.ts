@@ -45,8 +45,8 @@ export function createDiagnostics(): Diagnostics {
 }
 
 /** Limits the number of messages, because finding the line for each message is slow. */
-const messagesMax = 1_000;
-const messageLengthMax = 2_000;
+const maxMessages = 1_000;
+const maxMessageLength = 2_000;
 
 /** A compose file that is being loaded. */
 export interface SourceFile extends LoadContext, Diagnostics {
@@ -86,8 +86,8 @@ export function recordLocation<Value>(value: Value, location: SourceLocation): V
 export function findLocation(files: readonly SourceFile[], path: Path, part?: unknown): SourceLocation {
   const [first, ...rest] = files.toReversed();
   assert(first !== undefined, "a stack must have at least one file");
-  const recorded = typeof part === "object" && part !== null ? first.origins.get(part) : undefined;
-  if (recorded !== undefined) return recorded;
+  const recordedLocation = typeof part === "object" && part !== null ? first.origins.get(part) : undefined;
+  if (recordedLocation !== undefined) return recordedLocation;
   const getMatchDepth = (source: SourceFile): number => source.locate(path).depth;
   const source = rest.reduce((best, other) => (getMatchDepth(other) > getMatchDepth(best) ? other : best), first);
   return { path, source };
@@ -105,12 +105,12 @@ export function fail(location: SourceLocation, message: string): never {
 
 /** Records a warning about a setting that has no effect or an unexpected effect. */
 export function warn(location: SourceLocation, message: string): void {
-  if (location.source.warnings.length < messagesMax) location.source.warnings.push(formatMessage(location, message));
+  if (location.source.warnings.length < maxMessages) location.source.warnings.push(formatMessage(location, message));
 }
 
 /** Runs `read`. On failure, records the error and returns undefined. */
 export function attempt<Value>(location: SourceLocation, read: () => Value): Value | undefined {
-  if (location.source.errors.length >= messagesMax) {
+  if (location.source.errors.length >= maxMessages) {
     throw new ParseLimitError([...location.source.errors, "too many errors; stopped checking"].join("\n"));
   }
   try {
@@ -131,7 +131,7 @@ export function formatLocation({ source, path }: SourceLocation): string {
 }
 
 function formatMessage(location: SourceLocation, message: string): string {
-  return `${formatLocation(location)} ${formatPath(location.path)}: ${truncate(message, messageLengthMax)}`;
+  return `${formatLocation(location)} ${formatPath(location.path)}: ${truncate(message, maxMessageLength)}`;
 }
 
 /** Formats a path as `services.web.ports[0]`. An empty path refers to the whole file. */

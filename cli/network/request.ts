@@ -54,8 +54,9 @@ function buildIpamPools(values: FlagValues<typeof networkFlags>): readonly Pool[
     ...gateways.map(labelAddress("gateway")),
     ...auxAddresses.map(labelAuxAddress),
   ];
-  const unmatched = input.find(({ address }) => !subnets.some((subnet) => subnetContains(subnet, address)));
-  if (unmatched !== undefined) throw new CliError(`no matching subnet for ${unmatched.kind} ${unmatched.address}`);
+  const unmatchedAddress = input.find(({ address }) => !subnets.some((subnet) => subnetContains(subnet, address)));
+  if (unmatchedAddress !== undefined)
+    throw new CliError(`no matching subnet for ${unmatchedAddress.kind} ${unmatchedAddress.address}`);
   return subnets.map((subnet) => ({
     Subnet: subnet,
     ...optionalField("IPRange", findSingleInSubnet(subnet, ranges, "ranges")),

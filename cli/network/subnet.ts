@@ -3,14 +3,14 @@ import { CliError } from "../error.ts";
 /** Whether the CIDR `subnet` contains an address, or the first address of another CIDR. */
 export function subnetContains(subnet: string, address: string): boolean {
   const [network = "", prefix] = subnet.split("/");
-  const outer = toBitString(network);
+  const subnetBits = toBitString(network);
   const length = Number(prefix);
-  if (outer === undefined || prefix === undefined || !/^\d+$/.test(prefix) || length > outer.length) {
+  if (subnetBits === undefined || prefix === undefined || !/^\d+$/.test(prefix) || length > subnetBits.length) {
     throw new CliError(`invalid subnet ${subnet}: expected CIDR notation, such as 10.9.0.0/24`);
   }
-  const inner = toBitString(address.split("/")[0] ?? "");
-  if (inner === undefined) throw new CliError(`invalid address ${address}`);
-  return inner.length === outer.length && inner.startsWith(outer.slice(0, length));
+  const addressBits = toBitString(address.split("/")[0] ?? "");
+  if (addressBits === undefined) throw new CliError(`invalid address ${address}`);
+  return addressBits.length === subnetBits.length && addressBits.startsWith(subnetBits.slice(0, length));
 }
 
 /** Converts an address to a string of 32 or 128 binary digits. */
@@ -23,9 +23,9 @@ function toBitString(address: string): string | undefined {
   const [head = "", tail] = address.split("::");
   const left = head === "" ? [] : head.split(":");
   const right = tail === undefined || tail === "" ? [] : tail.split(":");
-  const missing = 8 - left.length - right.length;
-  if (tail === undefined ? missing !== 0 : missing < 1) return undefined;
-  const groups = [...left, ...Array<string>(tail === undefined ? 0 : missing).fill("0"), ...right];
+  const omittedGroupCount = 8 - left.length - right.length;
+  if (tail === undefined ? omittedGroupCount !== 0 : omittedGroupCount < 1) return undefined;
+  const groups = [...left, ...Array<string>(tail === undefined ? 0 : omittedGroupCount).fill("0"), ...right];
   return groups.map((group) => toBinary(Number.parseInt(group, 16), 16)).join("");
 }
 

@@ -41,9 +41,9 @@ const dockerTable =
 
 /** Builds the same table as `docker node ls`, sorted by hostname. Adds a version column during a rolling upgrade. */
 export function buildNodeListing(nodes: readonly Node[], self: Info["Swarm"] | undefined): Listing {
-  const isVersioned = nodes.some((node) => getSkeinVersion(node) !== "");
+  const hasSkeinVersions = nodes.some((node) => getSkeinVersion(node) !== "");
   const hasProblems = nodes.some((node) => getProblem(node) !== "");
-  const optionalColumns = [isVersioned ? "\t{{.SkeinVersion}}" : "", hasProblems ? "\t{{.Problem}}" : ""];
+  const optionalColumns = [hasSkeinVersions ? "\t{{.SkeinVersion}}" : "", hasProblems ? "\t{{.Problem}}" : ""];
   return {
     titles: {
       ID: "ID",
@@ -67,7 +67,7 @@ export function buildNodeListing(nodes: readonly Node[], self: Info["Swarm"] | u
         ID: node.ID,
         ManagerStatus: formatManagerStatus(node),
         ...(hasProblems && { Problem: getProblem(node) }),
-        ...(isVersioned && { SkeinVersion: getSkeinVersion(node) }),
+        ...(hasSkeinVersions && { SkeinVersion: getSkeinVersion(node) }),
         Self: node.ID === self?.NodeID,
         Status: capitalize(node.Status.State),
         TLSStatus: formatTlsStatus(node, self),

@@ -26,16 +26,16 @@ export const outage = command({
   run: async ({ api, terminal }, values, [name = ""]) => {
     const reference = encodeURIComponent(await resolveNodeName(api, name));
     const query = values.drain === true ? { drain: "true" } : {};
-    const found = await api.get<Outage>(`/skein/v1/nodes/${reference}/outage`, query);
-    if (values.drain === true && found.Drain !== true)
+    const impact = await api.get<Outage>(`/skein/v1/nodes/${reference}/outage`, query);
+    if (values.drain === true && impact.Drain !== true)
       throw new CliError("the leader's version does not support --drain: upgrade the managers");
-    printList(terminal, buildOutageListing(found.Services), values);
-    if (!found.KeepsMajority) {
+    printList(terminal, buildOutageListing(impact.Services), values);
+    if (!impact.KeepsMajority) {
       terminal.warn(
-        `The managers would lose quorum. Running tasks would continue, but until ${escapeLine(found.Hostname)} ` +
+        `The managers would lose quorum. Running tasks would continue, but until ${escapeLine(impact.Hostname)} ` +
           "returns, the cluster could not be changed and failed tasks would not be rescheduled.\n",
       );
-      for (const manager of found.UnhealthyManagers ?? []) terminal.warn(`Unhealthy manager ${escapeLine(manager)}\n`);
+      for (const manager of impact.UnhealthyManagers ?? []) terminal.warn(`Unhealthy manager ${escapeLine(manager)}\n`);
     }
     return 0;
   },

@@ -16,14 +16,14 @@ export const tasks = command({
   flags: taskListFlags,
   arguments: { min: 0 },
   run: async (context, values, names) => {
-    const found: Task[] = [];
+    const nodeTasks: Task[] = [];
     for (const name of names.length === 0 ? ["self"] : names) {
       const reference = await resolveNodeName(context.api, name);
       const node = await context.api.get<Node>(`/nodes/${encodeURIComponent(reference)}`);
       const filters = encodeFilters(values.filter, { node: [node.ID] });
-      found.push(...(await context.api.get<readonly Task[]>("/tasks", { filters })));
+      nodeTasks.push(...(await context.api.get<readonly Task[]>("/tasks", { filters })));
     }
-    await printTasks(context, found, values);
+    await printTasks(context, nodeTasks, values);
     return 0;
   },
 });

@@ -42,10 +42,10 @@ export function applyNodeFlags(spec: NodeSpec, values: FlagValues<typeof flags>)
     current: Object.keys(currentLabels),
     added: Object.keys(added),
   });
-  const kept = Object.entries(currentLabels).filter(([key]) => !removed.includes(key));
+  const keptLabels = Object.entries(currentLabels).filter(([key]) => !removed.includes(key));
   return {
     ...spec,
-    Labels: { ...Object.fromEntries(kept), ...added },
+    Labels: { ...Object.fromEntries(keptLabels), ...added },
     Role: values.role?.toLowerCase() ?? spec.Role,
     Availability: values.availability?.toLowerCase() ?? spec.Availability,
   };

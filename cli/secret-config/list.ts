@@ -32,7 +32,7 @@ export function defineListCommand(kind: "secret" | "config") {
 
 /** Builds the same table as `docker secret ls` or `docker config ls`. */
 function buildListing(kind: "secret" | "config", stored: readonly SecretOrConfig[], now: number): Listing {
-  const ago = (time: string): string => `${formatApproximateDuration(now - Date.parse(time))} ago`;
+  const formatAge = (time: string): string => `${formatApproximateDuration(now - Date.parse(time))} ago`;
   const isSecret = kind === "secret";
   return {
     titles: {
@@ -47,14 +47,14 @@ function buildListing(kind: "secret" | "config", stored: readonly SecretOrConfig
     rows: stored
       .toSorted((left, right) => compareNatural(left.Spec.Name, right.Spec.Name))
       .map((object) => ({
-        CreatedAt: ago(object.CreatedAt),
+        CreatedAt: formatAge(object.CreatedAt),
         ...(isSecret ? { Driver: object.Spec.Driver?.Name ?? "" } : {}),
         ID: object.ID,
         Labels: Object.entries(object.Spec.Labels)
           .map(([key, value]) => `${key}=${value}`)
           .join(","),
         Name: object.Spec.Name,
-        UpdatedAt: ago(object.UpdatedAt),
+        UpdatedAt: formatAge(object.UpdatedAt),
       })),
   };
 }

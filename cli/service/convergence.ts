@@ -58,9 +58,10 @@ export function computeConvergence(input: {
   readonly nodes: readonly Node[];
 }): Convergence {
   const { nodes, target } = input;
-  const isOld = target.olderUpdate !== undefined && input.service.UpdateStatus?.StartedAt === target.olderUpdate;
+  const isPreviousUpdate =
+    target.olderUpdate !== undefined && input.service.UpdateStatus?.StartedAt === target.olderUpdate;
   const { UpdateStatus: _, ...withoutStatus } = input.service;
-  const service = isOld ? withoutStatus : input.service;
+  const service = isPreviousUpdate ? withoutStatus : input.service;
   const tasks = input.tasks.filter((task) => isCurrentIteration(service, task));
   const slots = buildSlotViews(service, tasks, nodes);
   const { running, desired } = countTasks(service, tasks, slots);
@@ -105,8 +106,8 @@ function isJob(service: Service): boolean {
 }
 
 function isCurrentIteration(service: Service, task: Task): boolean {
-  const now = service.JobStatus?.JobIteration?.Index;
-  return now === undefined || task.JobIteration?.Index === now;
+  const currentIteration = service.JobStatus?.JobIteration?.Index;
+  return currentIteration === undefined || task.JobIteration?.Index === currentIteration;
 }
 
 function buildSlotViews(service: Service, tasks: readonly Task[], nodes: readonly Node[]): readonly SlotView[] {

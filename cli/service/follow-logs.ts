@@ -3,14 +3,14 @@ import { nanosPerMs } from "../../base/clock.ts";
 import {
   advancePosition,
   formatSince,
+  getResumeNanos,
   type LogPosition,
   maxNanos,
   minNanos,
   parseSince,
+  parseTimestampNanos,
   ReplayFilter,
-  resumeNanos,
   type TimedLine,
-  timestampNanos,
 } from "../../base/log-position.ts";
 import { readChunks } from "../api/client.ts";
 import { UnavailableError } from "../api/outage.ts";
@@ -80,7 +80,7 @@ class LogProgress {
     this.#replays = new Map([...this.#positions].map(([taskId, position]) => [taskId, new ReplayFilter(position)]));
     if (this.#query["tail"] === "all") return {};
     this.#floorNanos = maxNanos(this.#startNanos, parseSince(this.#query["since"] ?? ""));
-    const times = [...this.#positions.values()].map(resumeNanos);
+    const times = [...this.#positions.values()].map(getResumeNanos);
     return {
       tail: "all",
       since: formatSince(times.reduce(minNanos, this.#floorNanos)),
@@ -109,7 +109,7 @@ class LogProgress {
 
   #advance(taskId: string, line: TimedLine): string | undefined {
     const position = this.#positions.get(taskId);
-    if (position === undefined && timestampNanos(line.timestamp) < this.#floorNanos) return undefined;
+    if (position === undefined && parseTimestampNanos(line.timestamp) < this.#floorNanos) return undefined;
     const replay = this.#replays.get(taskId);
     const text = replay === undefined ? line.text : replay.filter(line);
     if (text === undefined) return undefined;

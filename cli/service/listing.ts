@@ -94,12 +94,13 @@ function formatReplicas(service: Service): string {
     DesiredTasks: 0,
     CompletedTasks: 0,
   };
-  const now = `${RunningTasks}/${DesiredTasks}`;
+  const replicaCounts = `${RunningTasks}/${DesiredTasks}`;
   const { Mode, TaskTemplate } = service.Spec;
   if (Mode.ReplicatedJob !== undefined) {
-    return `${now} (${CompletedTasks}/${Mode.ReplicatedJob.TotalCompletions ?? 1} completed)`;
+    return `${replicaCounts} (${CompletedTasks}/${Mode.ReplicatedJob.TotalCompletions ?? 1} completed)`;
   }
-  if (Mode.GlobalJob !== undefined) return `${now} (${CompletedTasks}/${DesiredTasks + CompletedTasks} completed)`;
+  if (Mode.GlobalJob !== undefined)
+    return `${replicaCounts} (${CompletedTasks}/${DesiredTasks + CompletedTasks} completed)`;
   const max = TaskTemplate.Placement?.MaxReplicas ?? 0;
-  return Mode.Global === undefined && max > 0 ? `${now} (max ${max} per node)` : now;
+  return Mode.Global === undefined && max > 0 ? `${replicaCounts} (max ${max} per node)` : replicaCounts;
 }

@@ -1,7 +1,7 @@
 import { type LogFrame, LogFrameDecoder } from "../../base/docker/log-frames.ts";
 import { CliError } from "../error.ts";
 
-const detailsLengthMax = 64 * 1024;
+const maxDetailsLength = 64 * 1024;
 const textDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export interface Frame {
@@ -33,7 +33,7 @@ export function parseLogLine(line: string, hasTimestamp: boolean): LogLine {
   const pattern = hasTimestamp ? /^(\S+) (\S*) ([\s\S]*)$/ : /^()(\S*) ([\s\S]*)$/;
   const [, timestamp, details = "", text = ""] = pattern.exec(line) ?? [];
   if (timestamp === undefined) throw new CliError(`invalid context in log message: ${line}`);
-  if (details.length > detailsLengthMax) throw new CliError("invalid log message: the details are too long");
+  if (details.length > maxDetailsLength) throw new CliError("invalid log message: the details are too long");
   const detailsByKey = new Map(
     details.split(",").map((pair): [string, string] => {
       const [key = "", value = ""] = pair.split("=");

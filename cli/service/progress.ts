@@ -2,7 +2,7 @@ import { escapeLine } from "../text/escape.ts";
 import { truncate } from "../text/table.ts";
 import type { Convergence, SlotView } from "./convergence.ts";
 
-const slotsShownMax = 20;
+const maxVisibleSlots = 20;
 
 /**
  * Renders progress for an interactive terminal: one line per service, followed by one per task. The output never
@@ -13,13 +13,19 @@ export function renderProgress(
   { width, height }: { readonly width: number; readonly height: number },
 ): readonly string[] {
   const lines = views.flatMap((view) => {
-    const hidden = view.slots.length - slotsShownMax;
-    const slots = view.slots.slice(0, slotsShownMax).map((slot) => truncate(`  ${formatSlotLine(slot)}`, width));
-    return [truncate(formatServiceLine(view), width), ...slots, ...(hidden > 0 ? [`  and ${hidden} more`] : [])];
+    const hiddenSlotCount = view.slots.length - maxVisibleSlots;
+    const slots = view.slots.slice(0, maxVisibleSlots).map((slot) => truncate(`  ${formatSlotLine(slot)}`, width));
+    return [
+      truncate(formatServiceLine(view), width),
+      ...slots,
+      ...(hiddenSlotCount > 0 ? [`  and ${hiddenSlotCount} more`] : []),
+    ];
   });
   if (lines.length <= height) return lines;
-  const heads = views.map((view) => truncate(formatServiceLine(view), width));
-  return heads.length <= height ? heads : [...heads.slice(0, height - 1), `and ${heads.length - height + 1} more`];
+  const serviceLines = views.map((view) => truncate(formatServiceLine(view), width));
+  return serviceLines.length <= height
+    ? serviceLines
+    : [...serviceLines.slice(0, height - 1), `and ${serviceLines.length - height + 1} more`];
 }
 
 /** Formats the changes between two polls, for non-interactive output that cannot be redrawn. */
@@ -29,26 +35,28 @@ export function formatProgressChanges(
 ): readonly string[] {
   const byName = new Map(before.map((view) => [view.name, view]));
   return after.flatMap((view) => {
-    const old = byName.get(view.name);
-    const oldErrors = new Set(old?.slots.map((slot) => withoutCountdown(formatSlotError(slot))));
+    const previousView = byName.get(view.name);
+    const oldErrors = new Set(previousView?.slots.map((slot) => withoutCountdown(formatSlotError(slot))));
     const errors = view.slots
       .map(formatSlotError)
       .filter((line) => line !== undefined && !oldErrors.has(withoutCountdown(line)));
-    const oldProgress = new Map(old?.slots.map((slot) => [slot.name, slot.pullProgress]));
+    const oldProgress = new Map(previousView?.slots.map((slot) => [slot.name, slot.pullProgress]));
     const pulls = view.slots.filter(({ name, pullProgress }) => pullProgress && pullProgress !== oldProgress.get(name));
-    const head = formatServiceLine(view);
+    const serviceLine = formatServiceLine(view);
     return [
-      ...(old !== undefined && formatServiceLine(old) === head ? [] : [head]),
+      ...(previousView !== undefined && formatServiceLine(previousView) === serviceLine ? [] : [serviceLine]),
       ...errors.filter((line) => line !== undefined),
-      ...pulls.slice(0, slotsShownMax).map((slot) => escapeLine(`${slot.name}: ${slot.pullProgress}`)),
+      ...pulls.slice(0, maxVisibleSlots).map((slot) => escapeLine(`${slot.name}: ${slot.pullProgress}`)),
     ];
   });
 }
 
 /** Explains why a service has not converged, for the timeout error. */
-export function describeUnconverged(view: Convergence): string {
-  const waiting = view.slots.filter((slot) => !slot.isRunning).map((slot) => `  ${formatSlotLine(slot)}`);
-  return [escapeLine(`${view.name}: ${view.running} of ${view.desired} ${view.targetState}`), ...waiting].join("\n");
+export function describeUnconvergedService(view: Convergence): string {
+  const pendingSlots = view.slots.filter((slot) => !slot.isRunning).map((slot) => `  ${formatSlotLine(slot)}`);
+  return [escapeLine(`${view.name}: ${view.running} of ${view.desired} ${view.targetState}`), ...pendingSlots].join(
+    "\n",
+  );
 }
 
 function formatServiceLine(view: Convergence): string {

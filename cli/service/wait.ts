@@ -8,13 +8,13 @@ import { createRedrawer } from "../terminal.ts";
 import { escapeLine } from "../text/escape.ts";
 import { type Convergence, computeConvergence, type WaitTarget } from "./convergence.ts";
 import { reportKeptImages, warnAboutCachedImages } from "./kept-images.ts";
-import { describeUnconverged, formatProgressChanges, renderProgress } from "./progress.ts";
+import { describeUnconvergedService, formatProgressChanges, renderProgress } from "./progress.ts";
 
 const pollMs = 200;
 const failureGraceMs = 2_000;
 const finalResponseGraceMs = 1_000;
 /** The maximum delay that Node.js timers support. */
-const timerMsMax = 2 ** 31 - 1;
+const maxTimerMs = 2 ** 31 - 1;
 const defaultTimeoutNanos = 600e9;
 
 export interface WaitOptions {
@@ -40,7 +40,7 @@ export async function waitForServices(
   const targets = waitTargets.map((target) => (typeof target === "string" ? { id: target } : target));
   if (targets.length === 0) return 0;
   try {
-    return await watch(context, targets, options);
+    return await watchServices(context, targets, options);
   } catch (error) {
     if (context.signal.aborted)
       context.terminal.warn(
@@ -50,7 +50,7 @@ export async function waitForServices(
   }
 }
 
-async function watch(context: Context, targets: readonly WaitTarget[], options: WaitOptions): Promise<number> {
+async function watchServices(context: Context, targets: readonly WaitTarget[], options: WaitOptions): Promise<number> {
   const timeoutMs = (options.timeout ?? defaultTimeoutNanos) / 1e6;
   const isQuiet = options.quiet === true;
   const skipsMonitor = options.skipsMonitor === true;
@@ -72,8 +72,8 @@ async function watch(context: Context, targets: readonly WaitTarget[], options: 
       const states = views.map((view, index) =>
         classifyProgress(skipsMonitor ? { ...view, monitorMs: 0 } : view, clocks.get(targets[index]?.id ?? ""), now),
       );
-      const failed = views.find((_, index) => states[index] === "failed");
-      if (failed !== undefined) return reportFailure(context, failed);
+      const failedView = views.find((_, index) => states[index] === "failed");
+      if (failedView !== undefined) return reportFailure(context, failedView);
       if (states.every((state) => state === "converged")) {
         if (skipsMonitor) return 0;
         warnAboutCachedImages(context, views);
@@ -126,28 +126,28 @@ function createPoller(
   timeoutMs: number,
 ): () => Promise<readonly Convergence[] | UnavailableError> {
   const ids = targets.map(({ id }) => id);
-  const known = new Map<string, Node>();
+  const nodesById = new Map<string, Node>();
   // Allow the last response to arrive slightly after the timeout. Managers that have no leader delay their responses
   // while they wait for an election.
   const deadlineMs = Math.ceil(timeoutMs) + finalResponseGraceMs;
-  const deadline = timeoutMs > 0 && deadlineMs < timerMsMax ? AbortSignal.timeout(deadlineMs) : undefined;
-  const until = deadline === undefined ? signal : AbortSignal.any([signal, deadline]);
+  const deadline = timeoutMs > 0 && deadlineMs < maxTimerMs ? AbortSignal.timeout(deadlineMs) : undefined;
+  const pollSignal = deadline === undefined ? signal : AbortSignal.any([signal, deadline]);
   const fetchViews = async (): Promise<readonly Convergence[]> => {
     const services = await api.poll<readonly Service[]>(
       "/services",
       { filters: encodeFilters([], { id: ids }) },
-      until,
+      pollSignal,
     );
     const filters = encodeFilters([], { "_up-to-date": ["true"], service: ids });
-    const tasks = await api.poll<readonly Task[]>("/tasks", { filters }, until);
-    if (tasks.some((task) => (task.NodeID ?? "") !== "" && !known.has(task.NodeID ?? ""))) {
-      for (const node of await api.poll<readonly Node[]>("/nodes", {}, until)) known.set(node.ID, node);
+    const tasks = await api.poll<readonly Task[]>("/tasks", { filters }, pollSignal);
+    if (tasks.some((task) => (task.NodeID ?? "") !== "" && !nodesById.has(task.NodeID ?? ""))) {
+      for (const node of await api.poll<readonly Node[]>("/nodes", {}, pollSignal)) nodesById.set(node.ID, node);
     }
     return targets.map((target) => {
       const service = services.find(({ ID }) => ID === target.id);
       if (service === undefined) throw new CliError(`service ${target.id} was removed before it converged`);
       const serviceTasks = tasks.filter((task) => task.ServiceID === target.id);
-      return computeConvergence({ target, service, tasks: serviceTasks, nodes: [...known.values()] });
+      return computeConvergence({ target, service, tasks: serviceTasks, nodes: [...nodesById.values()] });
     });
   };
   return () =>
@@ -185,7 +185,7 @@ function reportFailure({ terminal }: Context, view: Convergence): number {
 }
 
 function reportTimeout({ terminal }: Context, { views, states, outage }: PollResult, timeoutMs: number): number {
-  const unconverged = views.filter((_, index) => states[index] !== "converged").map(describeUnconverged);
+  const unconverged = views.filter((_, index) => states[index] !== "converged").map(describeUnconvergedService);
   const reasons =
     outage === undefined ? unconverged : [`the managers are unavailable: ${outage.message}`, ...unconverged];
   terminal.warn(

@@ -7,11 +7,11 @@ import { CliError } from "../error.ts";
 import type { WaitTarget } from "../service/convergence.ts";
 import { type Deployment, type DeployProgress, deployServices, listStackServices } from "./deploy-services.ts";
 import { findDifferingKeys } from "./networks.ts";
-import { removeOutdated, storeFiles } from "./secret-config.ts";
+import { removeOutdatedVersions, storeFiles } from "./secret-config.ts";
 
 export type DeployRequest = Omit<Deployment, "secrets" | "configs" | "progress"> & { readonly plan: StackPlan };
 
-const attemptsMax = 5;
+const maxAttempts = 5;
 
 /**
  * Creates or updates all objects of a stack. Returns undefined if a dependency fails to start. Other clients may deploy
@@ -23,13 +23,17 @@ export async function applyStack(context: Context, request: DeployRequest): Prom
     const progress: DeployProgress = { touchedPaths: [], hasWaited: false };
     // If the stack is removed while this deploy waits for a service, the removal is the newer command, so do not
     // recreate the stack.
-    const isLast = (): boolean => progress.hasWaited || attempts === attemptsMax;
+    const isLastAttempt = (): boolean => progress.hasWaited || attempts === maxAttempts;
     try {
       const waitTargets = await applyOnce(context, request, progress);
-      if (waitTargets === undefined || isLast() || !(await isPartiallyRemoved(context.api, request.stack, waitTargets)))
+      if (
+        waitTargets === undefined ||
+        isLastAttempt() ||
+        !(await isPartiallyRemoved(context.api, request.stack, waitTargets))
+      )
         return waitTargets;
     } catch (error) {
-      if (!(error instanceof CliError) || isLast() || !(await isAnyRemoved(context.api, progress.touchedPaths)))
+      if (!(error instanceof CliError) || isLastAttempt() || !(await isAnyRemoved(context.api, progress.touchedPaths)))
         throw error;
     }
     context.terminal.printLine(`Stack ${request.stack} was removed during the deploy; deploying it again`);
@@ -46,15 +50,15 @@ async function applyOnce(context: Context, { plan, ...request }: DeployRequest, 
   }
   const waitTargets = await deployServices(context, { ...request, secrets, configs, progress });
   if (waitTargets !== undefined)
-    for (const storedVersions of [secrets, configs]) await removeOutdated(context, storedVersions);
+    for (const storedVersions of [secrets, configs]) await removeOutdatedVersions(context, storedVersions);
   return waitTargets;
 }
 
 async function createNetworks(context: Context, stack: string, requested: readonly NetworkRequest[]): Promise<void> {
   const existing = await fetchNetworksByName(context.api, stack);
   for (const network of requested) {
-    const found = existing.get(network.Name);
-    const keys = found === undefined ? "" : findDifferingKeys(found, network).join(", ");
+    const existingNetwork = existing.get(network.Name);
+    const keys = existingNetwork === undefined ? "" : findDifferingKeys(existingNetwork, network).join(", ");
     if (keys === "") continue;
     context.terminal.warn(
       `network ${network.Name} differs from the file in ${keys}, but networks cannot be updated: rename it to create a new network\n`,
@@ -66,8 +70,8 @@ async function createNetworks(context: Context, stack: string, requested: readon
       await context.api.post("/networks/create", { body: network });
     } catch (error) {
       // A concurrent deploy created the network first. Reuse it unchanged, like any existing network.
-      const isTaken = error instanceof ApiError && error.status === 409;
-      if (!isTaken || !(await fetchNetworksByName(context.api, stack)).has(network.Name)) throw error;
+      const isNameTaken = error instanceof ApiError && error.status === 409;
+      if (!isNameTaken || !(await fetchNetworksByName(context.api, stack)).has(network.Name)) throw error;
     }
   }
 }
@@ -83,8 +87,8 @@ async function fetchNetworksByName(api: Api, stack: string): Promise<ReadonlyMap
  */
 async function isPartiallyRemoved(api: Api, stack: string, waitTargets: readonly WaitTarget[]): Promise<boolean> {
   const existingIds = new Set((await listStackServices(api, stack)).map(({ ID }) => ID));
-  const left = waitTargets.filter(({ id }) => existingIds.has(id));
-  return left.length > 0 && left.length < waitTargets.length;
+  const remainingTargets = waitTargets.filter(({ id }) => existingIds.has(id));
+  return remainingTargets.length > 0 && remainingTargets.length < waitTargets.length;
 }
 
 async function isAnyRemoved(api: Api, paths: readonly string[]): Promise<boolean> {

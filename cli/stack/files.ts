@@ -97,8 +97,8 @@ const defaultFileNames = ["compose.yaml", "compose.yml", "docker-compose.yaml", 
  * Finds the default files of docker compose. Parent directories are not searched, to avoid deploying the wrong stack.
  */
 function findDefaultFiles(directory: string, variables: Variables): readonly string[] {
-  const listed = variables["COMPOSE_FILE"] ?? "";
-  if (listed !== "") return listed.split(variables["COMPOSE_PATH_SEPARATOR"] || ":");
+  const composeFileVariable = variables["COMPOSE_FILE"] ?? "";
+  if (composeFileVariable !== "") return composeFileVariable.split(variables["COMPOSE_PATH_SEPARATOR"] || ":");
   const exists = (name: string): boolean => existsSync(join(directory, name));
   const base = defaultFileNames.find(exists);
   if (base === undefined) {

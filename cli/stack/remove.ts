@@ -14,7 +14,7 @@ const pollMs = 200;
  * The maximum number of passes that remove the stack's objects. It is lower than the number of attempts that a deploy
  * makes. A concurrent deploy therefore finishes last and leaves a complete stack.
  */
-const roundsMax = 3;
+const maxRounds = 3;
 
 export const remove = command({
   usage: "stack rm [OPTIONS] STACK [STACK...]",
@@ -45,20 +45,20 @@ export const remove = command({
  */
 export async function removeStack(context: Context, stack: string): Promise<"removed" | "deployed" | "failed"> {
   const { api, terminal } = context;
-  const seen = new Set<string>();
+  const seenIds = new Set<string>();
   let failures: readonly string[] = [];
   for (let rounds = 0; ; rounds += 1) {
     const objects = await listStackObjects(api, stack);
     if (objects.length === 0 && rounds === 0) terminal.warn(`Nothing found in stack: ${stack}\n`);
     if (objects.length === 0) return "removed";
-    const isNew = objects.some(({ id }) => !seen.has(id));
-    if (isNew && rounds === roundsMax) {
+    const hasNewObjects = objects.some(({ id }) => !seenIds.has(id));
+    if (hasNewObjects && rounds === maxRounds) {
       terminal.warn(`Stack ${stack} was recreated by a concurrent deploy\n`);
       return "deployed";
     }
-    if (!isNew) break;
+    if (!hasNewObjects) break;
     failures = await removeAll(context, objects);
-    for (const { id } of objects) seen.add(id);
+    for (const { id } of objects) seenIds.add(id);
   }
   for (const failure of failures) terminal.warn(`${failure}\n`);
   if (failures.length === 0) return "removed";

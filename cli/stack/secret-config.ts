@@ -103,7 +103,10 @@ export function withNewestVersions(
 }
 
 /** Removes outdated versions after all services have been updated. Versions that another stack still uses are kept. */
-export async function removeOutdated({ api, terminal }: Context, { kind, outdated }: StoredVersions): Promise<void> {
+export async function removeOutdatedVersions(
+  { api, terminal }: Context,
+  { kind, outdated }: StoredVersions,
+): Promise<void> {
   for (const { ID, Spec } of outdated) {
     try {
       await removeIfExists(api, `/${kind}s/${ID}`);
@@ -121,8 +124,8 @@ export async function removeOutdated({ api, terminal }: Context, { kind, outdate
 async function listVersions(api: Api, kind: Kind, name: string): Promise<readonly SecretOrConfig[]> {
   const first = await findByName(api, kind, name);
   const filters = encodeFilters([], { label: [`${versionLabel}=${name}`] });
-  const later = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters });
-  const laterVersions = later.filter(({ Spec }) => Spec.Labels[versionLabel] === name);
+  const labeledVersions = await api.get<readonly SecretOrConfig[]>(`/${kind}s`, { filters });
+  const laterVersions = labeledVersions.filter(({ Spec }) => Spec.Labels[versionLabel] === name);
   return [...(first === undefined ? [] : [first]), ...laterVersions].toSorted(
     (left, right) => getVersionNumber(left) - getVersionNumber(right),
   );

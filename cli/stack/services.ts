@@ -19,9 +19,9 @@ export const services = command({
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [stack = ""]) => {
     const filters = encodeFilters(values.filter, { label: [`${namespaceLabel}=${stack}`] });
-    const found = await api.get<readonly Service[]>("/services", { filters, status: "true" });
-    if (found.length === 0) terminal.warn(`Nothing found in stack: ${stack}\n`);
-    else printList(terminal, buildServiceListing(found), values);
+    const stackServices = await api.get<readonly Service[]>("/services", { filters, status: "true" });
+    if (stackServices.length === 0) terminal.warn(`Nothing found in stack: ${stack}\n`);
+    else printList(terminal, buildServiceListing(stackServices), values);
     return 0;
   },
 });

@@ -21,9 +21,9 @@ export const tasks = command({
     const filters = encodeFilters(await resolveSelfFilter(context.api, values.filter), {
       label: [`${namespaceLabel}=${stack}`],
     });
-    const found = await context.api.get<readonly Task[]>("/tasks", { filters });
-    if (found.length === 0) throw new CliError(`nothing found in stack: ${stack}`);
-    await printTasks(context, found, values);
+    const stackTasks = await context.api.get<readonly Task[]>("/tasks", { filters });
+    if (stackTasks.length === 0) throw new CliError(`nothing found in stack: ${stack}`);
+    await printTasks(context, stackTasks, values);
     return 0;
   },
 });

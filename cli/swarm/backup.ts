@@ -53,17 +53,17 @@ export const backup = command({
  * file.
  */
 async function writeAtomically(path: string, content: AsyncIterable<Buffer>): Promise<void> {
-  const temporary = `${path}.${process.pid}.tmp`;
+  const temporaryPath = `${path}.${process.pid}.tmp`;
   try {
     if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) {
       throw new CliError(`${path} is not a regular file: specify a file name, or - for standard output`);
     }
-    await writeFile(temporary, content, { flag: "wx", mode: 0o600, flush: true });
-    await rename(temporary, path);
+    await writeFile(temporaryPath, content, { flag: "wx", mode: 0o600, flush: true });
+    await rename(temporaryPath, path);
     const parent = await open(dirname(path));
     await parent.sync().finally(() => parent.close());
   } catch (error) {
-    await rm(temporary, { force: true }).catch(() => undefined); // Report the original error, not a cleanup error.
+    await rm(temporaryPath, { force: true }).catch(() => undefined); // Report the original error, not a cleanup error.
     throw error instanceof CliError ? error : new CliError(`failed to write ${path}: ${getErrorMessage(error)}`);
   }
 }

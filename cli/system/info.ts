@@ -20,13 +20,13 @@ export const info = command({
   flags: { format: stringFlag("Format output: 'json' or a Go template such as '{{.Swarm.NodeID}}'", "f") },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
-    const found = await api.get<Info>("/info");
+    const systemInfo = await api.get<Info>("/info");
     if (values.format !== undefined) {
-      printTemplate(terminal, values.format === "json" ? "{{json .}}" : values.format, found);
+      printTemplate(terminal, values.format === "json" ? "{{json .}}" : values.format, systemInfo);
       return 0;
     }
-    terminal.print(`${formatInfo(found)}\n`);
-    for (const warning of found.Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
+    terminal.print(`${formatInfo(systemInfo)}\n`);
+    for (const warning of systemInfo.Warnings ?? []) terminal.warn(`${indentContinuationLines(warning)}\n`);
     return 0;
   },
 });
@@ -57,6 +57,6 @@ export function formatInfo(info: Info): string {
     ["CPUs:", info.NCPU],
     ["Total Memory:", info.MemTotal === undefined ? undefined : formatBytes(info.MemTotal)],
   ];
-  const shown = lines.filter(([, value]) => value !== undefined && value !== "");
-  return shown.map(([title, value]) => ` ${title} ${escapeLine(String(value))}`).join("\n");
+  const visibleLines = lines.filter(([, value]) => value !== undefined && value !== "");
+  return visibleLines.map(([title, value]) => ` ${title} ${escapeLine(String(value))}`).join("\n");
 }

@@ -4,7 +4,7 @@ import { formatGoValue, isTrue } from "./value.ts";
 
 type Inputs = readonly unknown[];
 
-const stringLengthMax = 100_000_000;
+const maxStringLength = 100_000_000;
 
 /** Calls a template function by name. Supports Docker's --format functions and Go's comparison functions. */
 export function callTemplateFunction(name: string, inputs: Inputs): unknown {
@@ -65,17 +65,17 @@ function formatPrintf(format: string, inputs: Inputs): string {
   });
 }
 
-const widthMax = 1_000_000; // Validates a padding width against the same limit as Go.
+const maxWidth = 1_000_000; // Validates a padding width against the same limit as Go.
 
 function toWidth(input: unknown): number {
   const width = Math.trunc(toNumber(input)) || 0;
-  if (width >= 0 && width <= widthMax) return width;
-  throw new CliError(`template: invalid width ${toText(input)}: must be between 0 and ${widthMax}`, 64);
+  if (width >= 0 && width <= maxWidth) return width;
+  throw new CliError(`template: invalid width ${toText(input)}: must be between 0 and ${maxWidth}`, 64);
 }
 
 function joinWithLimit(parts: readonly string[], separator: string): string {
   const length = parts.reduce((sum, part) => sum + part.length + separator.length, 0);
-  if (length > stringLengthMax)
+  if (length > maxStringLength)
     throw new CliError(`template: the result of join is too large (${length} characters)`, 64);
   return parts.join(separator);
 }

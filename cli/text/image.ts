@@ -3,8 +3,8 @@
  * digest.
  */
 export function withTag(image: string): string {
-  const short = toFamiliarName(image);
-  return short.includes("@") || hasTag(short) ? short : `${short}:latest`;
+  const familiarName = toFamiliarName(image);
+  return familiarName.includes("@") || hasTag(familiarName) ? familiarName : `${familiarName}:latest`;
 }
 
 /** Formats an image for tables. The digest is dropped unless the image has no tag. */

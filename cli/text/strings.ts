@@ -83,13 +83,13 @@ export function compareStrings(left: string, right: string): number {
 
 /** Returns the known word closest to a misspelled `word`, if any is close enough. */
 export function findClosestWord(word: string, known: Iterable<string>): string | undefined {
-  const distanceMax = Math.max(1, Math.floor(word.length / 3));
-  const ranked = [...known]
-    .filter((candidate) => Math.abs(candidate.length - word.length) <= distanceMax)
+  const maxDistance = Math.max(1, Math.floor(word.length / 3));
+  const rankedCandidates = [...known]
+    .filter((candidate) => Math.abs(candidate.length - word.length) <= maxDistance)
     .map((candidate) => ({ candidate, distance: editDistance(word, candidate) }))
-    .filter((entry) => entry.distance <= distanceMax)
+    .filter((entry) => entry.distance <= maxDistance)
     .sort((left, right) => left.distance - right.distance || compareStrings(left.candidate, right.candidate));
-  return ranked[0]?.candidate;
+  return rankedCandidates[0]?.candidate;
 }
 
 /** Computes the edit distance, counting insertions, deletions, substitutions and adjacent transpositions. */
@@ -98,15 +98,15 @@ function editDistance(left: string, right: string): number {
   for (let row = 1; row <= left.length; row += 1) {
     const line = [row];
     for (let column = 1; column <= right.length; column += 1) {
-      const same = left[row - 1] === right[column - 1];
-      const above = rows[row - 1] ?? [];
+      const isSameCharacter = left[row - 1] === right[column - 1];
+      const previousRow = rows[row - 1] ?? [];
       const options = [
-        (above[column] ?? 0) + 1,
+        (previousRow[column] ?? 0) + 1,
         (line[column - 1] ?? 0) + 1,
-        (above[column - 1] ?? 0) + (same ? 0 : 1),
+        (previousRow[column - 1] ?? 0) + (isSameCharacter ? 0 : 1),
       ];
-      const swapped = left[row - 1] === right[column - 2] && left[row - 2] === right[column - 1];
-      if (swapped) options.push((rows[row - 2]?.[column - 2] ?? 0) + 1);
+      const isTransposition = left[row - 1] === right[column - 2] && left[row - 2] === right[column - 1];
+      if (isTransposition) options.push((rows[row - 2]?.[column - 2] ?? 0) + 1);
       line.push(Math.min(...options));
     }
     rows.push(line);

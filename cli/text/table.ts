@@ -1,7 +1,7 @@
 import { escapeLine } from "./escape.ts";
 
 const gap = 3;
-const columnMin = 10;
+const minColumnWidth = 10;
 
 /** Aligns tab-separated cells in columns, as the docker CLI does. */
 export function alignColumns(lines: readonly string[]): string {
@@ -9,7 +9,7 @@ export function alignColumns(lines: readonly string[]): string {
   const widths: number[] = [];
   for (const row of rows) {
     for (const [column, cell] of row.slice(0, -1).entries()) {
-      widths[column] = Math.max(widths[column] ?? columnMin, getWidth(cell) + gap);
+      widths[column] = Math.max(widths[column] ?? minColumnWidth, getWidth(cell) + gap);
     }
   }
   const pad = (cell: string, column: number, last: boolean): string =>

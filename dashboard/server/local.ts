@@ -52,13 +52,13 @@ export async function openDashboard({ uiDirectory, api, generateSecret }: Dashbo
   };
 }
 
-const ticketBytesMax = 100;
+const maxTicketBytes = 100;
 
 function redeemTicket(request: IncomingMessage, response: ServerResponse, browserSession: BrowserSession): void {
   let ticket = "";
   request.setEncoding("utf8").on("data", (part: string) => {
     ticket += part;
-    if (ticket.length > ticketBytesMax) request.destroy();
+    if (ticket.length > maxTicketBytes) request.destroy();
   });
   request.on("end", () => {
     const session = browserSession.redeem(ticket);

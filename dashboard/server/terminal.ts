@@ -5,9 +5,9 @@ import { createWebSocketStream, type WebSocket, WebSocketServer } from "ws";
 import { type ApiAccess, ConnectionPerRequestAgent } from "./api-proxy.ts";
 
 /** Large enough for any typed or pasted input. */
-const messageBytesMax = 1024 * 1024;
+const maxMessageBytes = 1024 * 1024;
 
-const sockets = new WebSocketServer({ noServer: true, maxPayload: messageBytesMax });
+const sockets = new WebSocketServer({ noServer: true, maxPayload: maxMessageBytes });
 
 /**
  * Bridges a browser's WebSocket to an exec session, because browsers cannot hijack a connection as the docker CLI does.
@@ -16,11 +16,11 @@ const sockets = new WebSocketServer({ noServer: true, maxPayload: messageBytesMa
 export function openTerminal(request: IncomingMessage, socket: Duplex, head: Buffer, api: ApiAccess): boolean {
   const [, session] = /^\/terminal\/(\w+)$/.exec(request.url ?? "") ?? [];
   if (session === undefined) return false;
-  sockets.handleUpgrade(request, socket, head, (browser) => start(browser, session, api));
+  sockets.handleUpgrade(request, socket, head, (browser) => startExecSession(browser, session, api));
   return true;
 }
 
-function start(browser: WebSocket, session: string, api: ApiAccess): void {
+function startExecSession(browser: WebSocket, session: string, api: ApiAccess): void {
   const browserStream = createWebSocketStream(browser); // Create the stream first, so that it buffers input typed before the shell starts.
   const body = JSON.stringify({ Detach: false, Tty: true });
   const execRequest = httpRequest({

@@ -23,9 +23,9 @@ export async function buildDemoImages(reportProgress: (message: string) => void)
 }
 
 async function build(directory: string, busybox: Buffer): Promise<void> {
-  const partial = `${directory}.part`;
-  rmSync(partial, { recursive: true, force: true });
-  mkdirSync(partial, { recursive: true });
+  const partialDirectory = `${directory}.part`;
+  rmSync(partialDirectory, { recursive: true, force: true });
+  mkdirSync(partialDirectory, { recursive: true });
   const applets = (await run(["busybox", "--list"])).stdout.split("\n").filter((name) => name !== "");
   const base = createBusyboxLayer(busybox, applets);
   const recipes = [
@@ -36,16 +36,16 @@ async function build(directory: string, busybox: Buffer): Promise<void> {
   const images = recipes.map((recipe): ImageFile => {
     const { archive, content } = buildImageArchive(recipe);
     const path = `${recipe.name.replaceAll(/[^a-z0-9]+/g, "-")}.tar`;
-    writeFileSync(`${partial}/${path}`, archive);
+    writeFileSync(`${partialDirectory}/${path}`, archive);
     return { name: recipe.name, path, content };
   });
-  writeFileSync(`${partial}/images.json`, JSON.stringify(images, null, 2));
+  writeFileSync(`${partialDirectory}/images.json`, JSON.stringify(images, null, 2));
   for (const name of readdirSync(cacheDirectory)) {
-    if (name.startsWith("images-") && `${cacheDirectory}/${name}` !== partial) {
+    if (name.startsWith("images-") && `${cacheDirectory}/${name}` !== partialDirectory) {
       rmSync(`${cacheDirectory}/${name}`, { recursive: true });
     }
   }
-  renameSync(partial, directory); // Rename only when complete, because the next run uses the directory without validating it.
+  renameSync(partialDirectory, directory); // Rename only when complete, because the next run uses the directory without validating it.
 }
 
 /** Returns a digest of the image inputs: the sources in this directory and the host's busybox binary. */

@@ -12,19 +12,20 @@ const programs = ["redis-server", "redis-cli"];
 export async function prepareRedisFiles(cache: string): Promise<string> {
   const directory = `${cache}/redis-${process.arch}`;
   if (existsSync(directory)) return directory;
-  const partial = `${directory}.part`;
-  const unpacked = `${directory}.packages`;
-  for (const path of [partial, unpacked]) rmSync(path, { recursive: true, force: true });
-  mkdirSync(partial, { recursive: true });
-  const source = existsSync("/usr/bin/redis-server") ? "" : unpacked;
-  if (source !== "") await unpackPackages(["redis-server", "redis-tools"], unpacked);
+  const partialDirectory = `${directory}.part`;
+  const unpackedDirectory = `${directory}.packages`;
+  for (const path of [partialDirectory, unpackedDirectory]) rmSync(path, { recursive: true, force: true });
+  mkdirSync(partialDirectory, { recursive: true });
+  const source = existsSync("/usr/bin/redis-server") ? "" : unpackedDirectory;
+  if (source !== "") await unpackPackages(["redis-server", "redis-tools"], unpackedDirectory);
   for (const program of programs) {
     const file = `${source}/usr/bin/${program}`;
-    copyWithParents(file, `${partial}/usr/bin/${program}`);
-    for (const [name, library] of await listLibraries(file, source)) copyWithParents(library, `${partial}${name}`);
+    copyWithParents(file, `${partialDirectory}/usr/bin/${program}`);
+    for (const [name, library] of await listLibraries(file, source))
+      copyWithParents(library, `${partialDirectory}${name}`);
   }
-  rmSync(unpacked, { recursive: true, force: true });
-  renameSync(partial, directory); // Rename only when complete, because the next run uses the directory without validating it.
+  rmSync(unpackedDirectory, { recursive: true, force: true });
+  renameSync(partialDirectory, directory); // Rename only when complete, because the next run uses the directory without validating it.
   return directory;
 }
 
@@ -50,8 +51,8 @@ export function parseLibraries(lddOutput: string): readonly (readonly [string, s
     const missing = /^\s*(\S+) => not found/.exec(line);
     if (missing !== null)
       throw new Error(`redis requires the library ${missing[1]}, which is not installed on this host`);
-    const found = /^\s*\S+ => (\/\S+) \(/.exec(line)?.[1];
-    if (found !== undefined) return [[`/lib/${basename(found)}`, found]];
+    const libraryPath = /^\s*\S+ => (\/\S+) \(/.exec(line)?.[1];
+    if (libraryPath !== undefined) return [[`/lib/${basename(libraryPath)}`, libraryPath]];
     const loader = /^\s*(\/\S+) \(/.exec(line)?.[1];
     return loader === undefined ? [] : [[loader, loader]];
   });

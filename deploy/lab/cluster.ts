@@ -35,8 +35,10 @@ export async function skein(host: HostPlan, args: readonly string[]): Promise<st
   const output = await run(command, { env: { DOCKER_HOST: `unix://${host.skeinSocket}` } }).catch((error: unknown) => {
     if (!(error instanceof CommandError)) throw error;
     // Hides the join token, which is a secret.
-    const shown = args.map((word) => (word.startsWith("SWMTKN-") ? "SWMTKN-…" : word)).join(" ");
-    throw new Error(`skein ${shown} (on ${host.name}): ${error.output.stderr.trim() || error.output.stdout.trim()}`);
+    const redactedArgs = args.map((word) => (word.startsWith("SWMTKN-") ? "SWMTKN-…" : word)).join(" ");
+    throw new Error(
+      `skein ${redactedArgs} (on ${host.name}): ${error.output.stderr.trim() || error.output.stdout.trim()}`,
+    );
   });
   return output.stdout;
 }

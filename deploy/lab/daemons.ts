@@ -12,7 +12,7 @@ const agentTimeoutMs = 30_000;
  * A daemon is considered to have exited if its process is missing in this many consecutive checks, which are 50 ms
  * apart.
  */
-const missedChecksMax = 40;
+const maxMissedChecks = 40;
 
 /** Starts the host's daemons that are not running. Both start at once, because the engine needs skeind's network driver. */
 export async function startDaemons(
@@ -20,10 +20,10 @@ export async function startDaemons(
   agents: boolean,
   reportProgress: ProgressReporter = () => undefined,
 ): Promise<void> {
-  const running = findHostProcesses(readProcesses(), host);
+  const runningProcesses = findHostProcesses(readProcesses(), host);
   const start: Promise<void>[] = [];
-  if (agents && running.agent === undefined) start.push(launch(host, buildAgentCommand(host), host.skeinLog));
-  if (running.engine === undefined) start.push(launch(host, buildEngineCommand(host), host.engineLog));
+  if (agents && runningProcesses.agent === undefined) start.push(launch(host, buildAgentCommand(host), host.skeinLog));
+  if (runningProcesses.engine === undefined) start.push(launch(host, buildEngineCommand(host), host.engineLog));
   await Promise.all(start);
   await waitForDaemons(host, agents, reportProgress);
 }
@@ -112,11 +112,11 @@ async function waitForDaemon(
   await until({ what: description, timeoutMs, progress: () => Math.floor(cpuTime / cpuProgressStep) }, async () => {
     if (await respondsToPing(socket)) return true;
     reportProgress(`waiting for the ${daemon} on ${host.name}`);
-    const found = findHostProcesses(readProcesses(), host)[daemon];
-    cpuTime = found === undefined ? cpuTime : readCpuTime(found.pid);
-    missedChecks = found === undefined ? missedChecks + 1 : 0;
+    const daemonProcess = findHostProcesses(readProcesses(), host)[daemon];
+    cpuTime = daemonProcess === undefined ? cpuTime : readCpuTime(daemonProcess.pid);
+    missedChecks = daemonProcess === undefined ? missedChecks + 1 : 0;
     // Several misses are tolerated because the shell that starts the daemon may not have called exec yet.
-    if (missedChecks < missedChecksMax) return false;
+    if (missedChecks < maxMissedChecks) return false;
     throw new Error(
       `the ${daemon} on ${host.name} exited during startup; last lines of ${log}:\n${readLastLines(log, 20)}`,
     );

@@ -77,8 +77,8 @@ export class Lab {
       await step("hosts", async (reportProgress) => {
         // The first host starts alone, because it creates the underlay network that all hosts connect to.
         const [first, ...rest] = this.hosts;
-        if (first !== undefined) await this.#revive(first);
-        await Promise.all(rest.map((host) => this.#revive(host)));
+        if (first !== undefined) await this.#reviveHost(first);
+        await Promise.all(rest.map((host) => this.#reviveHost(host)));
         reportProgress(count);
       });
       await step(size.agents ? "engines and agents" : "engines", async (reportProgress) => {
@@ -86,7 +86,7 @@ export class Lab {
         reportProgress("");
       });
       if (options.images.length > 0)
-        await step("loading images", (reportProgress) => this.#loadAll(options.images, reportProgress));
+        await step("loading images", (reportProgress) => this.#loadImages(options.images, reportProgress));
       if (size.agents) await step("cluster", (reportProgress) => formCluster(this.nodes, reportProgress));
     });
   }
@@ -103,9 +103,9 @@ export class Lab {
       await Promise.all(listNetns(this.name).map(removeNetns));
       await removeCgroups(getLabPaths(this.name).cgroup);
       removeDirectories(this.name);
-      const remains = findLeftovers(this.name);
-      if (remains.length > 0)
-        throw new Error(`failed to remove lab ${this.name} completely; left over:\n${remains.join("\n")}`);
+      const leftovers = findLeftovers(this.name);
+      if (leftovers.length > 0)
+        throw new Error(`failed to remove lab ${this.name} completely; left over:\n${leftovers.join("\n")}`);
     });
   }
 
@@ -196,7 +196,7 @@ export class Lab {
     await Promise.all(running.map((host) => loadImage(host, file)));
   }
 
-  async #revive(host: HostPlan): Promise<void> {
+  async #reviveHost(host: HostPlan): Promise<void> {
     this.#signal(host, "SIGCONT");
     await powerOn(host, this.hosts);
     await setCable(host, "healed");
@@ -207,7 +207,7 @@ export class Lab {
     await Promise.all(this.nodes.map((host) => startDaemons(host, agents, reportProgress)));
   }
 
-  async #loadAll(images: readonly ImageFile[], reportProgress: (message: string) => void): Promise<void> {
+  async #loadImages(images: readonly ImageFile[], reportProgress: (message: string) => void): Promise<void> {
     let loaded = 0;
     const loadInto = async (host: HostPlan): Promise<void> => {
       // Each engine loads the images sequentially, because they share their first layer.
@@ -218,13 +218,13 @@ export class Lab {
   }
 
   #signal(host: HostPlan, signal: "SIGSTOP" | "SIGCONT"): void {
-    const signalled = new Set<number>();
+    const signalledPids = new Set<number>();
     // Repeats until no new process is found, because a process may fork during the scan.
-    for (let before = -1; before !== signalled.size; ) {
-      before = signalled.size;
+    for (let before = -1; before !== signalledPids.size; ) {
+      before = signalledPids.size;
       for (const row of findHostProcesses(readProcesses(), host).all) {
-        if (signalled.has(row.pid)) continue;
-        signalled.add(row.pid);
+        if (signalledPids.has(row.pid)) continue;
+        signalledPids.add(row.pid);
         sendSignal(row.pid, signal);
       }
     }
@@ -285,9 +285,9 @@ async function signalAgent(host: HostPlan, signal: "SIGKILL" | "SIGTERM"): Promi
 /** Checks that the directory contains the engine binaries and returns its absolute path. */
 function resolveEngineDirectory(directory: string): string {
   const path = resolve(directory);
-  const missing = ["dockerd", "containerd"].filter((program) => !existsSync(`${path}/${program}`));
-  if (missing.length === 0) return path;
-  throw new Error(`--engine ${directory}: the directory does not contain ${missing.join(" or ")}`);
+  const missingBinaries = ["dockerd", "containerd"].filter((program) => !existsSync(`${path}/${program}`));
+  if (missingBinaries.length === 0) return path;
+  throw new Error(`--engine ${directory}: the directory does not contain ${missingBinaries.join(" or ")}`);
 }
 
 function pluralize(count: number, noun: string): string {

@@ -60,23 +60,29 @@ function registerLifecycleCommands(): void {
 }
 
 function registerFaultCommands(): void {
-  const fault = (name: string, description: string, act: (lab: Lab, host: string) => Promise<void>): void => {
+  const addFaultCommand = (name: string, description: string, act: (lab: Lab, host: string) => Promise<void>): void => {
     program
       .command(`${name} <host>`)
       .description(description)
       .action((host: string) => act(getSelectedLab(), host));
   };
-  fault("kill", "simulate a power failure: kill all processes on the host and remove its network", (lab, host) =>
-    lab.kill(host),
+  addFaultCommand(
+    "kill",
+    "simulate a power failure: kill all processes on the host and remove its network",
+    (lab, host) => lab.kill(host),
   );
-  fault("kill-agent", "send SIGKILL to the host's skeind; the engine and containers keep running", (lab, host) =>
-    lab.killAgent(host),
+  addFaultCommand(
+    "kill-agent",
+    "send SIGKILL to the host's skeind; the engine and containers keep running",
+    (lab, host) => lab.killAgent(host),
   );
-  fault("start", "power the host on and start any daemon that is not running", (lab, host) => lab.start(host));
-  fault("freeze", "send SIGSTOP to all processes on the host", (lab, host) => lab.freeze(host));
-  fault("thaw", "send SIGCONT to all processes on the host", (lab, host) => lab.thaw(host));
-  fault("cut", "disconnect the host from the network", (lab, host) => lab.cut(host));
-  fault("heal", "reconnect the host to the network", (lab, host) => lab.heal(host));
+  addFaultCommand("start", "power the host on and start any daemon that is not running", (lab, host) =>
+    lab.start(host),
+  );
+  addFaultCommand("freeze", "send SIGSTOP to all processes on the host", (lab, host) => lab.freeze(host));
+  addFaultCommand("thaw", "send SIGCONT to all processes on the host", (lab, host) => lab.thaw(host));
+  addFaultCommand("cut", "disconnect the host from the network", (lab, host) => lab.cut(host));
+  addFaultCommand("heal", "reconnect the host to the network", (lab, host) => lab.heal(host));
   program
     .command("drop <host> <percent>")
     .description("drop a percentage of the host's packets in each direction; 0 stops dropping")

@@ -39,8 +39,8 @@ export interface LabSize {
   readonly ipv6Only?: boolean;
 }
 
-const managersMax = 50;
-const workersMax = 100;
+const maxManagers = 50;
+const maxWorkers = 100;
 export const router = { address: "10.99.0.1", address6: "fd99::1", prefix: 24, prefix6: 64 } as const;
 export const repositoryRoot = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
 /** The lab that commands use by default. Tests set SKEIN_LAB, so that they do not affect a user's lab. */
@@ -71,9 +71,9 @@ export function getLabPaths(lab: string) {
 
 /** Returns the hosts of a lab, with the managers first and the client last. */
 export function planHosts(lab: string, size: Omit<LabSize, "agents">): readonly HostPlan[] {
-  if (!isValidCount(size.managers, managersMax))
-    throw new Error(`managers must be an integer from 0 to ${managersMax}`);
-  if (!isValidCount(size.workers, workersMax)) throw new Error(`workers must be an integer from 0 to ${workersMax}`);
+  if (!isValidCount(size.managers, maxManagers))
+    throw new Error(`managers must be an integer from 0 to ${maxManagers}`);
+  if (!isValidCount(size.workers, maxWorkers)) throw new Error(`workers must be an integer from 0 to ${maxWorkers}`);
   const hosts = [
     ...countFromOne(size.managers).map((number) => planHost(lab, `m${number}`, "manager", 10 + number)),
     ...countFromOne(size.workers).map((number) => planHost(lab, `w${number}`, "worker", 100 + number)),

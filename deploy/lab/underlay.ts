@@ -72,8 +72,8 @@ export async function setDrop(host: HostPlan, percent: number): Promise<void> {
     numgen random mod 100 < ${percent} drop
   }`;
   // Adds the table first, because nft fails to delete a table that does not exist.
-  const none = [`add ${table}`, `delete ${table}`];
-  const rules = percent === 0 ? none : [...none, `${table} {`, chain("ingress"), chain("egress"), "}"];
+  const clearRules = [`add ${table}`, `delete ${table}`];
+  const rules = percent === 0 ? clearRules : [...clearRules, `${table} {`, chain("ingress"), chain("egress"), "}"];
   const command = ["nsenter", `--net=/run/netns/${getLabPaths(host.lab).underlay}`, "nft", "-f", "-"];
   await (percent > 0 ? run : attempt)(command, { input: rules.join("\n") });
 }

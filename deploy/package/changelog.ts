@@ -11,8 +11,8 @@ export interface Release {
 /** Converts the newest version's section of CHANGELOG.md to the format of Debian's tools. */
 export function formatDebianChangelog(markdown: string, { version, maintainer, date }: Release): string {
   const newest = markdown.split(/^## /m)[1] ?? "";
-  const points = newest.split(/^(?=- |#|\n)/m).filter((part) => part.startsWith("- "));
-  const changes = points.map((point) => wrapEntry(stripMarkdown(point.slice(2))));
+  const bulletPoints = newest.split(/^(?=- |#|\n)/m).filter((part) => part.startsWith("- "));
+  const changes = bulletPoints.map((point) => wrapEntry(stripMarkdown(point.slice(2))));
   return [`skein (${version}) unstable; urgency=medium\n`, ...changes, `\n -- ${maintainer}  ${date}\n`].join("\n");
 }
 

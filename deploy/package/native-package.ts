@@ -14,27 +14,27 @@ interface LockFile {
  * downloaded into the cache, and verified against package-lock.json.
  */
 export async function fetchNativePackage(name: string): Promise<string> {
-  const installed = `${repositoryRoot}/node_modules/${name}`;
-  if (existsSync(`${installed}/package.json`)) return installed;
+  const installedPath = `${repositoryRoot}/node_modules/${name}`;
+  if (existsSync(`${installedPath}/package.json`)) return installedPath;
   const lockFile = JSON.parse(await readFile(`${repositoryRoot}/package-lock.json`, "utf8")) as LockFile; // The cast follows npm's lock file format.
-  const locked = lockFile.packages[`node_modules/${name}`];
-  if (locked === undefined) throw new Error(`failed to find ${name} in package-lock.json`);
-  const cached = `${cacheDirectory}/npm/${name.replace("/", "+")}-${locked.version}`;
-  if (existsSync(cached)) return cached;
+  const lockEntry = lockFile.packages[`node_modules/${name}`];
+  if (lockEntry === undefined) throw new Error(`failed to find ${name} in package-lock.json`);
+  const cachedPath = `${cacheDirectory}/npm/${name.replace("/", "+")}-${lockEntry.version}`;
+  if (existsSync(cachedPath)) return cachedPath;
 
   await mkdir(`${cacheDirectory}/npm`, { recursive: true });
-  const directory = await mkdtemp(`${cached}.`);
+  const directory = await mkdtemp(`${cachedPath}.`);
   try {
-    const { stdout } = await run(["npm", "pack", "--loglevel=error", `${name}@${locked.version}`], { directory });
+    const { stdout } = await run(["npm", "pack", "--loglevel=error", `${name}@${lockEntry.version}`], { directory });
     const tarball = `${directory}/${stdout.trim()}`;
     const hash = createHash("sha512").update(await readFile(tarball));
-    if (`sha512-${hash.digest("base64")}` !== locked.integrity) {
+    if (`sha512-${hash.digest("base64")}` !== lockEntry.integrity) {
       throw new Error(`failed to download ${name}: its checksum differs from package-lock.json`);
     }
     await run(["tar", "--extract", "--no-same-owner", "--file", tarball], { directory });
-    await rename(`${directory}/package`, cached);
+    await rename(`${directory}/package`, cachedPath);
   } finally {
     await rm(directory, { recursive: true, force: true });
   }
-  return cached;
+  return cachedPath;
 }

@@ -14,19 +14,24 @@ export async function buildRpm(staged: StagedPackage, directory: string): Promis
   // RPM versions cannot contain "-". RPM marks a prerelease with "~" where npm uses "-".
   const version = staged.version.replaceAll("-", "~");
   const name = `skein-${version}-1.${architecture.rpm}.rpm`;
-  const work = mkdtempSync(`${tmpdir()}/skein-rpm-`);
+  const workDirectory = mkdtempSync(`${tmpdir()}/skein-rpm-`);
   try {
     const prerm = readFileSync(`${import.meta.dirname}/debian/prerm`, "utf8");
-    writeFileSync(`${work}/prerm`, prerm.replaceAll("%", "%%"));
-    const macros = { _topdir: work, _dbpath: `${work}/db`, skein_version: version, skein_prerm: `${work}/prerm` };
+    writeFileSync(`${workDirectory}/prerm`, prerm.replaceAll("%", "%%"));
+    const macros = {
+      _topdir: workDirectory,
+      _dbpath: `${workDirectory}/db`,
+      skein_version: version,
+      skein_prerm: `${workDirectory}/prerm`,
+    };
     const defines = Object.entries(macros).map(([macro, value]) => `--define=${macro} ${value}`);
     const spec = `${import.meta.dirname}/rpm/skein.spec`;
     await run(["rpmbuild", "-bb", `--target=${architecture.rpm}-linux`, ...defines, spec], {
       env: { SKEIN_STAGED: tree.root },
     });
-    copyFileSync(`${work}/RPMS/${architecture.rpm}/${name}`, `${directory}/${name}`);
+    copyFileSync(`${workDirectory}/RPMS/${architecture.rpm}/${name}`, `${directory}/${name}`);
   } finally {
-    rmSync(work, { recursive: true, force: true });
+    rmSync(workDirectory, { recursive: true, force: true });
   }
   return `${directory}/${name}`;
 }

@@ -9,9 +9,9 @@ import { unpackPackages } from "./packages.ts";
 export async function prepareFirewalld(): Promise<string> {
   const directory = `${cacheDirectory}/firewalld-${process.arch}`;
   if (existsSync(directory)) return directory;
-  const partial = `${directory}.part`;
-  rmSync(partial, { recursive: true, force: true });
-  await unpackPackages(["firewalld", "dbus-daemon"], partial);
-  renameSync(partial, directory);
+  const partialDirectory = `${directory}.part`;
+  rmSync(partialDirectory, { recursive: true, force: true });
+  await unpackPackages(["firewalld", "dbus-daemon"], partialDirectory);
+  renameSync(partialDirectory, directory);
   return directory;
 }

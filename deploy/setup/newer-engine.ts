@@ -23,20 +23,20 @@ const packages = ["docker.io", "containerd"];
 export async function downloadNewerEngine(cache = cacheDirectory, suite: DebianSuite = "trixie"): Promise<string> {
   const directory = `${cache}/engine-${suite}-${process.arch}`;
   if (existsSync(directory)) return directory;
-  const work = `${directory}.part`;
-  rmSync(work, { recursive: true, force: true });
+  const workDirectory = `${directory}.part`;
+  rmSync(workDirectory, { recursive: true, force: true });
   try {
-    await download(work, suite);
-    const programs = `${work}/programs`;
+    await download(workDirectory, suite);
+    const programs = `${workDirectory}/programs`;
     mkdirSync(programs);
-    for (const file of readdirSync(work).filter((name) => name.endsWith(".deb"))) {
-      await run(["dpkg-deb", "--extract", `${work}/${file}`, `${work}/unpacked`]);
+    for (const file of readdirSync(workDirectory).filter((name) => name.endsWith(".deb"))) {
+      await run(["dpkg-deb", "--extract", `${workDirectory}/${file}`, `${workDirectory}/unpacked`]);
     }
-    for (const directory of [`${work}/unpacked/usr/bin`, `${work}/unpacked/usr/sbin`])
+    for (const directory of [`${workDirectory}/unpacked/usr/bin`, `${workDirectory}/unpacked/usr/sbin`])
       copyBinaries(directory, programs);
     renameSync(programs, directory); // Rename only when complete, because the next run uses the directory without validating it.
   } finally {
-    rmSync(work, { recursive: true, force: true });
+    rmSync(workDirectory, { recursive: true, force: true });
   }
   return directory;
 }
@@ -49,18 +49,18 @@ export async function downloadContainerdEngine(): Promise<string> {
   return directory;
 }
 
-async function download(work: string, suite: DebianSuite): Promise<void> {
+async function download(workDirectory: string, suite: DebianSuite): Promise<void> {
   for (const directory of ["lists/partial", "cache/archives/partial", "parts"]) {
-    mkdirSync(`${work}/${directory}`, { recursive: true });
+    mkdirSync(`${workDirectory}/${directory}`, { recursive: true });
   }
-  writeFileSync(`${work}/sources.list`, `deb ${await detectMirror(suite)} ${suite} main\n`);
-  writeFileSync(`${work}/apt.conf`, formatAptSettings(work));
+  writeFileSync(`${workDirectory}/sources.list`, `deb ${await detectMirror(suite)} ${suite} main\n`);
+  writeFileSync(`${workDirectory}/apt.conf`, formatAptSettings(workDirectory));
   for (const args of [
     ["update", "--error-on=any"],
     ["download", ...packages],
   ]) {
-    const command = ["apt-get", "--config-file", `${work}/apt.conf`, ...args];
-    const output = await attempt(command, { directory: work, env: { LC_ALL: "C" } });
+    const command = ["apt-get", "--config-file", `${workDirectory}/apt.conf`, ...args];
+    const output = await attempt(command, { directory: workDirectory, env: { LC_ALL: "C" } });
     if (output.code !== 0) throw new CommandError(["apt-get", ...args, `(Debian ${suite})`], output);
   }
 }
@@ -79,17 +79,17 @@ export function findDebianMirror(addresses: readonly string[]): string | undefin
 }
 
 /** Returns apt settings that override the host's. Other host settings, such as proxies, still apply. */
-export function formatAptSettings(work: string): string {
+export function formatAptSettings(workDirectory: string): string {
   return [
     // Otherwise the host's apt hooks would clean the host's package cache.
     "#clear APT::Update::Post-Invoke;",
     "#clear APT::Update::Post-Invoke-Success;",
-    `Dir::Etc::sourcelist "${work}/sources.list";`,
-    `Dir::Etc::sourceparts "${work}/parts";`,
-    `Dir::Etc::preferences "${work}/parts/none";`,
-    `Dir::Etc::preferencesparts "${work}/parts";`,
-    `Dir::State::lists "${work}/lists";`,
-    `Dir::Cache "${work}/cache";`,
+    `Dir::Etc::sourcelist "${workDirectory}/sources.list";`,
+    `Dir::Etc::sourceparts "${workDirectory}/parts";`,
+    `Dir::Etc::preferences "${workDirectory}/parts/none";`,
+    `Dir::Etc::preferencesparts "${workDirectory}/parts";`,
+    `Dir::State::lists "${workDirectory}/lists";`,
+    `Dir::Cache "${workDirectory}/cache";`,
     // The _apt user may not have access to the directory.
     'APT::Sandbox::User "root";',
     'Acquire::Languages "none";',

@@ -9,8 +9,8 @@ import { attempt, run } from "../tools/command.ts";
 export async function findOrInstallTraefik(): Promise<string> {
   const find = async (program: string): Promise<string> =>
     (await attempt(["sh", "-c", `command -v ${program}`])).stdout.trim();
-  const installed = await find("traefik");
-  if (installed !== "") return installed;
+  const installedPath = await find("traefik");
+  if (installedPath !== "") return installedPath;
   const prefix = `${cacheDirectory}/traefik`;
   const binary = `${prefix}/bin/traefik`;
   if (existsSync(binary)) return binary;

@@ -18,10 +18,10 @@ const progressIntervalMs = 15_000;
 export function createStepPrinter(out: NodeJS.WriteStream): Steps {
   return {
     async step(title, work) {
-      const started = realClock.monotonic();
+      const startedAt = realClock.monotonic();
       const head = `  ${title.padEnd(titleWidth)}`;
       let last = "";
-      let lastPrintedAt = started;
+      let lastPrintedAt = startedAt;
       const reportProgress = (message: string): void => {
         const hasChanged = message !== last;
         last = message;
@@ -33,7 +33,7 @@ export function createStepPrinter(out: NodeJS.WriteStream): Steps {
       };
       if (out.isTTY) out.write(head);
       const finish = (message: string): void => {
-        const seconds = ((realClock.monotonic() - started) / 1_000).toFixed(1).padStart(6);
+        const seconds = ((realClock.monotonic() - startedAt) / 1_000).toFixed(1).padStart(6);
         out.write(`${out.isTTY ? "\r\x1b[K" : ""}${head}${seconds} s${message === "" ? "" : `   ${message}`}\n`);
       };
       try {

@@ -13,7 +13,7 @@ export interface PollOptions {
   readonly progress?: () => string | number;
 }
 
-const extensionsMax = 10;
+const maxExtensions = 10;
 
 /**
  * Polls until the result is neither undefined nor false, and returns it. Rejects after `timeoutMs` without progress.
@@ -22,15 +22,16 @@ export async function until<Result>(
   { what, timeoutMs, everyMs = 50, progress = () => "" }: PollOptions,
   poll: () => Promise<Result | undefined | false>,
 ): Promise<Result> {
-  const started = realClock.monotonic();
-  let last = { at: started, progress: progress() };
+  const startedAt = realClock.monotonic();
+  let last = { at: startedAt, progress: progress() };
   for (;;) {
     const result = await poll();
     if (result !== undefined && result !== false) return result;
     const now = { at: realClock.monotonic(), progress: progress() };
     if (now.progress !== last.progress) last = now;
-    const hasTimedOut = now.at - last.at > timeoutMs || now.at - started > extensionsMax * timeoutMs;
-    if (hasTimedOut) throw new Error(`timed out after ${Math.round((now.at - started) / 1_000)} s waiting for ${what}`);
+    const hasTimedOut = now.at - last.at > timeoutMs || now.at - startedAt > maxExtensions * timeoutMs;
+    if (hasTimedOut)
+      throw new Error(`timed out after ${Math.round((now.at - startedAt) / 1_000)} s waiting for ${what}`);
     await wait(everyMs, new AbortController().signal);
   }
 }

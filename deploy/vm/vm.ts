@@ -53,8 +53,8 @@ export async function startVm(options: VmOptions): Promise<Vm> {
     ...directories.map((path) => ({ host: path, guest: path })),
     { host: `${kernel.root}/lib/modules`, guest: "/usr/lib/modules" },
   ].map((share, index) => ({ ...share, tag: `share${index}` }));
-  const work = await mkdtemp(`${tmpdir()}/skein-vm-`);
-  const initramfs = await buildInitramfs(work, { kernel, shares, script: options.script });
+  const workDirectory = await mkdtemp(`${tmpdir()}/skein-vm-`);
+  const initramfs = await buildInitramfs(workDirectory, { kernel, shares, script: options.script });
   const qemu = spawn("qemu-system-x86_64", buildQemuArguments(options, { kernel, shares, initramfs }), {
     stdio: ["ignore", "pipe", "pipe"],
   });
@@ -77,7 +77,7 @@ export async function startVm(options: VmOptions): Promise<Vm> {
   const exited = new Promise((resolve) => qemu.once("close", resolve)).then(() => {
     vm.isRunning = false;
     process.off("exit", kill);
-    return rm(work, { recursive: true, force: true });
+    return rm(workDirectory, { recursive: true, force: true });
   });
   return vm;
 }
@@ -90,8 +90,11 @@ interface Boot {
 /** The modules that init.sh needs. The guest loads all others on demand. */
 const bootModules = ["virtio_pci", "virtio_blk", "virtio_net", "9pnet_virtio", "9p", "overlay"];
 
-async function buildInitramfs(work: string, { kernel, shares, script }: Boot & { script: string }): Promise<string> {
-  const root = `${work}/root`;
+async function buildInitramfs(
+  workDirectory: string,
+  { kernel, shares, script }: Boot & { script: string },
+): Promise<string> {
+  const root = `${workDirectory}/root`;
   for (const name of ["bin", "dev", "modules"]) await mkdir(`${root}/${name}`, { recursive: true });
   for (const [index, file] of (await listModuleFiles(kernel, bootModules)).entries()) {
     await copyFile(file, `${root}/modules/${String(index).padStart(2, "0")}-${basename(file)}`);
@@ -101,12 +104,12 @@ async function buildInitramfs(work: string, { kernel, shares, script }: Boot & {
   await writeFile(`${root}/command`, script);
   const pack = 'cp "$(command -v busybox)" bin/ && chmod +x init && find . | cpio --quiet -o -H newc >../initramfs';
   await run(["sh", "-c", pack], { directory: root });
-  return `${work}/initramfs`;
+  return `${workDirectory}/initramfs`;
 }
 
 function buildQemuArguments(options: VmOptions, { kernel, shares, initramfs }: Boot & { initramfs: string }): string[] {
   const { disks = [], ports = [], memoryMebibytes = 1_024 } = options;
-  const escaped = (path: string): string => path.replaceAll(",", ",,");
+  const escapeCommas = (path: string): string => path.replaceAll(",", ",,");
   const forwards = ports.map(({ host, guest }) => `,hostfwd=tcp:127.0.0.1:${host}-${guestAddress}:${guest}`);
   const readOnly = "security_model=none,readonly=on,multidevs=remap";
   return [
@@ -118,7 +121,7 @@ function buildQemuArguments(options: VmOptions, { kernel, shares, initramfs }: B
     ["-append", "console=ttyS0 panic=-1 quiet mitigations=off nokaslr no_timer_check cryptomgr.notests"],
     ["-nic", `user,model=virtio-net-pci,restrict=on,ipv6=off${forwards.join("")}`],
     // The host's page cache outlives QEMU, so the guest's flushes need not reach the host's disk.
-    ...disks.map((path) => ["-drive", `file=${escaped(path)},format=raw,if=virtio,cache=unsafe`]),
-    ...shares.map(({ host, tag }) => ["-virtfs", `local,path=${escaped(host)},mount_tag=${tag},${readOnly}`]),
+    ...disks.map((path) => ["-drive", `file=${escapeCommas(path)},format=raw,if=virtio,cache=unsafe`]),
+    ...shares.map(({ host, tag }) => ["-virtfs", `local,path=${escapeCommas(host)},mount_tag=${tag},${readOnly}`]),
   ].flat();
 }

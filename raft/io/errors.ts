@@ -164,10 +164,10 @@ export class KeyMissingError extends RaftError {
 
   constructor(found: { readonly file: string; readonly keyName: string; readonly given: readonly string[] }) {
     const { file, keyName, given } = found;
-    const written = keyName === "plain" ? "is not encrypted" : `is encrypted with the key ${keyName}`;
+    const encryptionState = keyName === "plain" ? "is not encrypted" : `is encrypted with the key ${keyName}`;
     super(
       "KEY_MISSING",
-      `${file} ${written}, which does not match any of the provided keys (${given.join(", ")}). The file may be ` +
+      `${file} ${encryptionState}, which does not match any of the provided keys (${given.join(", ")}). The file may be ` +
         `intact: pass the missing key${keyName === "plain" ? ' ("plain")' : ""} in olderKeys or as encryptionKey.`,
     );
     this.file = file;

@@ -55,14 +55,14 @@ const fileSystemCalls = {
  * Writes up to this size are synchronous, because copying so little into the page cache is faster than waking a worker
  * thread. Syncing is slow and always runs on a worker thread.
  */
-const synchronousWriteBytesMax = 16 * 1024;
+const maxSynchronousWriteBytes = 16 * 1024;
 
 /** The real file system. Files are created with mode 0600. */
 export const realFiles: FileLayer = {
   open: (path, flags) => fileSystemCalls.open(path, flags, 0o600),
   read: async (file, into, position) => (await fileSystemCalls.read(file, into, 0, into.length, position)).bytesRead,
   write: async (file, bytes, position) =>
-    bytes.length <= synchronousWriteBytesMax
+    bytes.length <= maxSynchronousWriteBytes
       ? writeSync(file, bytes, 0, bytes.length, position)
       : (await fileSystemCalls.write(file, bytes, 0, bytes.length, position)).bytesWritten,
   size: async (file) => (await fileSystemCalls.stat(file)).size,
@@ -89,9 +89,9 @@ export const realFiles: FileLayer = {
 /** Writes all of `bytes`, retrying after short writes. */
 export async function writeAll(files: FileLayer, file: number, bytes: Uint8Array, position: number): Promise<void> {
   for (let done = 0; done < bytes.length; ) {
-    const taken = await files.write(file, done === 0 ? bytes : bytes.subarray(done), position + done);
-    if (taken === 0) throw new Error("write returned 0 bytes without an error");
-    done += taken;
+    const writtenBytes = await files.write(file, done === 0 ? bytes : bytes.subarray(done), position + done);
+    if (writtenBytes === 0) throw new Error("write returned 0 bytes without an error");
+    done += writtenBytes;
   }
 }
 
@@ -102,9 +102,9 @@ export async function writeAll(files: FileLayer, file: number, bytes: Uint8Array
 export async function readExactly(files: FileLayer, file: number, into: Buffer, position: number): Promise<Buffer> {
   let done = 0;
   while (done < into.length) {
-    const taken = await files.read(file, into.subarray(done), position + done);
-    if (taken === 0) break;
-    done += taken;
+    const writtenBytes = await files.read(file, into.subarray(done), position + done);
+    if (writtenBytes === 0) break;
+    done += writtenBytes;
   }
   return into.subarray(0, done);
 }

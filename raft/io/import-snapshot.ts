@@ -30,8 +30,8 @@ export async function importSnapshot(options: ImportOptions): Promise<void> {
   const store = { directory: join(directory, "snapshots"), files, keys: new KeyRing(options.encryptionKey) };
   await files.makeDirectory(store.directory);
   const header = { index, term: 1, config: { ...emptyConfigState, voters: [id] }, addresses: new Map([[id, address]]) };
-  const written = await writeSnapshot(store, { header, chunks: source.snapshot(), name: "imported" });
-  await verifySnapshot(store, written, { source, signal: new AbortController().signal });
-  await publishSnapshot(store, written);
+  const snapshotFile = await writeSnapshot(store, { header, chunks: source.snapshot(), name: "imported" });
+  await verifySnapshot(store, snapshotFile, { source, signal: new AbortController().signal });
+  await publishSnapshot(store, snapshotFile);
   await files.syncDirectory(directory);
 }

@@ -19,7 +19,7 @@ export type OlderKey = Uint8Array | typeof plain;
 export class KeyRing {
   #current: Key;
   #currentName: string;
-  readonly #known = new Map<string, Key>();
+  readonly #keysByName = new Map<string, Key>();
 
   constructor(current: Key, older: readonly OlderKey[] = []) {
     for (const key of older) this.#add(key === plain ? undefined : key);
@@ -37,13 +37,13 @@ export class KeyRing {
 
   /** The names of all known keys. */
   get names(): readonly string[] {
-    return [...this.#known.keys()];
+    return [...this.#keysByName.keys()];
   }
 
   /** Finds a key by the ID in a file header. */
   find(id: Buffer): { readonly key: Key } | undefined {
     const name = keyName(id);
-    return this.#known.has(name) ? { key: this.#known.get(name) } : undefined;
+    return this.#keysByName.has(name) ? { key: this.#keysByName.get(name) } : undefined;
   }
 
   /** Makes `key` the current key. The previous key is kept for reading older files. */
@@ -53,8 +53,8 @@ export class KeyRing {
   }
 
   #add(key: Key): string {
-    const name = keyName(keyIdOf(key));
-    this.#known.set(name, key);
+    const name = keyName(computeKeyId(key));
+    this.#keysByName.set(name, key);
     return name;
   }
 }
@@ -63,7 +63,7 @@ export class KeyRing {
  * Returns the key ID stored in file headers, which does not reveal the key. Eight zero bytes mean that the file is
  * unencrypted.
  */
-export function keyIdOf(key: Key): Buffer {
+export function computeKeyId(key: Key): Buffer {
   if (key === undefined) return Buffer.alloc(8);
   requireKey(key);
   return createHash("sha256").update("raft-ts key id").update(key).digest().subarray(0, 8);
@@ -71,7 +71,7 @@ export function keyIdOf(key: Key): Buffer {
 
 /** Returns the name of a key as it appears in `keysInUse` and in errors. The name does not reveal the key. */
 export function nameOfKey(key: Uint8Array): string {
-  return keyName(keyIdOf(key));
+  return keyName(computeKeyId(key));
 }
 
 /** Throws OptionInvalidError unless the key has the right length. */
@@ -90,7 +90,7 @@ export function keyName(id: Buffer): string {
  * the nonce. Returns a KeyObject, because a cipher that is given raw bytes creates a KeyObject each time, which takes
  * three times as long as encrypting a small record.
  */
-export function fileKey(key: Key, salt: Buffer): KeyObject | undefined {
+export function deriveFileKey(key: Key, salt: Buffer): KeyObject | undefined {
   if (key === undefined) return undefined;
   return createSecretKey(Buffer.from(hkdfSync("sha256", key, salt, "raft-ts file", 32)));
 }

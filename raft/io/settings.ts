@@ -48,8 +48,8 @@ export function withDefaults(options: RaftOptions): Settings {
   check("directory", options.directory !== "", "must not be empty");
   const key = options.encryptionKey;
   check("encryptionKey", key === undefined || key.byteLength === keyBytes, `must be ${keyBytes} bytes long`);
-  const older = options.olderKeys ?? [];
-  const areOlderKeysValid = older.every((olderKey) => olderKey === "plain" || olderKey.byteLength === keyBytes);
+  const olderKeys = options.olderKeys ?? [];
+  const areOlderKeysValid = olderKeys.every((olderKey) => olderKey === "plain" || olderKey.byteLength === keyBytes);
   check("olderKeys", areOlderKeysValid, `each key must be ${keyBytes} bytes long, or "plain"`);
   check(
     "tickMs",
@@ -61,7 +61,7 @@ export function withDefaults(options: RaftOptions): Settings {
   const { electionTicks, heartbeatTicks, leaseReads, segmentBytes } = settings;
   check("electionTicks", electionTicks > heartbeatTicks, "must be greater than heartbeatTicks");
   check("leaseReads", !leaseReads || leaseTicks(electionTicks) > 0, "requires electionTicks to be at least 4");
-  check("segmentBytes", segmentBytes <= segmentBytesMax, `must be at most ${segmentBytesMax}`);
+  check("segmentBytes", segmentBytes <= maxSegmentBytes, `must be at most ${maxSegmentBytes}`);
   return settings;
 }
 
@@ -80,7 +80,7 @@ const minimums = {
  * The maximum segment size. It is limited because a whole segment is written when it is preallocated, and is read into
  * memory at startup.
  */
-const segmentBytesMax = 1024 * mebibyte;
+const maxSegmentBytes = 1024 * mebibyte;
 
 function applyDefaults(options: RaftOptions): Settings {
   return {

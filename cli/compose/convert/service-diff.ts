@@ -21,17 +21,17 @@ export interface ServiceChange {
 
 /** Predicts the effect of replacing `stored` with `sent`. Both specs must reference networks in the same way. */
 export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): ServiceChange {
-  const requested = parseServiceSpec(sent);
+  const requestedSpec = parseServiceSpec(sent);
   if (stored === undefined)
-    return { effect: "create", details: [requested.TaskTemplate.ContainerSpec.Image], after: requested };
+    return { effect: "create", details: [requestedSpec.TaskTemplate.ContainerSpec.Image], after: requestedSpec };
   const before = parseServiceSpec(stored);
-  const [previousMode, mode] = [getMode(before.Mode), getMode(requested.Mode)];
+  const [previousMode, mode] = [getMode(before.Mode), getMode(requestedSpec.Mode)];
   if (previousMode.kind !== mode.kind) {
     throw new CliError(
-      `cannot change the mode of service ${requested.Name} from ${previousMode.kind} to ${mode.kind}: remove the service first`,
+      `cannot change the mode of service ${requestedSpec.Name} from ${previousMode.kind} to ${mode.kind}: remove the service first`,
     );
   }
-  const after = mode.kind === "replicated" ? withReplicas(requested, before) : requested;
+  const after = mode.kind === "replicated" ? withReplicas(requestedSpec, before) : requestedSpec;
   if (isSameSpec(before, after)) return { effect: "keep", details: [] };
   const effect = requiresRestart(before, after) ? "restart" : "change";
   const changes = describeChanges(normalizeForDiff(before, after), normalizeForDiff(after, after));
@@ -47,11 +47,11 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
 }
 
 /** An autoscaled service keeps its replica count unless the file sets one. */
-function withReplicas(requested: ServiceSpec, before: ServiceSpec): ServiceSpec {
-  if (requested.Mode.Replicated?.Replicas !== undefined) return requested;
+function withReplicas(requestedSpec: ServiceSpec, before: ServiceSpec): ServiceSpec {
+  if (requestedSpec.Mode.Replicated?.Replicas !== undefined) return requestedSpec;
   return {
-    ...requested,
-    Mode: parseAutoscale(requested) === undefined ? { Replicated: { Replicas: 1 } } : before.Mode,
+    ...requestedSpec,
+    Mode: parseAutoscale(requestedSpec) === undefined ? { Replicated: { Replicas: 1 } } : before.Mode,
   };
 }
 

@@ -47,12 +47,16 @@ export interface NetworkRequest {
 
 /** Builds the requests for a stack's networks, secrets and configs. `readData` returns a file's content as base64. */
 export function planStack(stack: string, compose: Compose, readData: (file: string) => string): StackPlan {
-  const used = getUsedNetworks(compose);
-  const declared = compose.networks ?? {};
-  const isOwn = (key: string): boolean => !isExternal(declared[key] ?? {});
+  const usedNetworks = getUsedNetworks(compose);
+  const declaredNetworks = compose.networks ?? {};
+  const belongsToStack = (key: string): boolean => !isExternal(declaredNetworks[key] ?? {});
   return {
-    externalNetworks: used.filter((key) => !isOwn(key)).map((key) => getObjectName(stack, key, declared[key])),
-    networks: used.filter(isOwn).map((key) => toNetworkRequest(stack, key, declared[key] ?? {})),
+    externalNetworks: usedNetworks
+      .filter((key) => !belongsToStack(key))
+      .map((key) => getObjectName(stack, key, declaredNetworks[key])),
+    networks: usedNetworks
+      .filter(belongsToStack)
+      .map((key) => toNetworkRequest(stack, key, declaredNetworks[key] ?? {})),
     secrets: toSecretOrConfigSpecs(stack, compose.secrets ?? {}, readData),
     configs: toSecretOrConfigSpecs(stack, compose.configs ?? {}, readData),
   };
@@ -78,8 +82,8 @@ export function withStackLabel(stack: string, labels: Readonly<Record<string, st
 function getUsedNetworks(compose: Compose): readonly string[] {
   const keys = Object.values(compose.services ?? {}).flatMap((service) => {
     if (service.network_mode !== undefined) return [];
-    const named = Object.keys(service.networks ?? {});
-    return named.length === 0 ? ["default"] : named;
+    const networkKeys = Object.keys(service.networks ?? {});
+    return networkKeys.length === 0 ? ["default"] : networkKeys;
   });
   return [...new Set(keys)].toSorted();
 }

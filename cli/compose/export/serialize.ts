@@ -40,11 +40,11 @@ function serializeService({ tmpfs, security_opt: security, gpus, deploy, ...serv
 
 function serializeDeploy({ resources, ...deploy }: Deploy): object {
   const { devices, ...reservations } = resources?.reservations ?? {};
-  const written = {
+  const serializedResources = {
     ...reservations,
     ...optionalField("devices", devices === undefined ? undefined : serializeGpus(devices)),
   };
-  return { ...deploy, resources: { ...resources, reservations: written } };
+  return { ...deploy, resources: { ...resources, reservations: serializedResources } };
 }
 
 /** Escapes dollar signs in values. Keys are never interpolated. */

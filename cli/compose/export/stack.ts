@@ -52,22 +52,22 @@ class TopLevelDeclarations implements Declarations {
 
   declare(section: Section, name: string, settings?: object): string {
     const sectionObjects = this.#objects.filter((object) => object.section === section);
-    const known = sectionObjects.find((object) => object.name === name);
-    if (known !== undefined) return known.key;
-    const taken = new Set(sectionObjects.map((object) => object.key));
+    const existingObject = sectionObjects.find((object) => object.name === name);
+    if (existingObject !== undefined) return existingObject.key;
+    const usedKeys = new Set(sectionObjects.map((object) => object.key));
     // Strip the characters that are invalid in a compose key, because a volume name may contain a template.
     let key = this.shortName(name).replace(/[^\w.-]|^\./g, "");
-    while (key === "" || taken.has(key)) key += "_";
-    const implied = settings === undefined ? key : `${this.#stack}_${key}`;
-    const value = { ...(settings ?? { external: true }), name: name === implied ? undefined : name };
+    while (key === "" || usedKeys.has(key)) key += "_";
+    const impliedName = settings === undefined ? key : `${this.#stack}_${key}`;
+    const value = { ...(settings ?? { external: true }), name: name === impliedName ? undefined : name };
     this.#objects.push({ section, name, key, value: isSame(value, {}) ? null : value });
     return key;
   }
 
   network(target: string): string {
     const found = this.#networks.find(({ Id }) => Id === target);
-    const isOwn = this.#stack !== undefined && found?.Labels?.[namespaceLabel] === this.#stack;
-    return this.declare("networks", found?.Name ?? target, isOwn ? exportNetworkSettings(found) : undefined);
+    const belongsToStack = this.#stack !== undefined && found?.Labels?.[namespaceLabel] === this.#stack;
+    return this.declare("networks", found?.Name ?? target, belongsToStack ? exportNetworkSettings(found) : undefined);
   }
 
   omit(fields: object): void {
@@ -110,6 +110,6 @@ function exportNetworkSettings(network: Network): object | undefined {
 function withoutEmpty(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutEmpty);
   if (!isMapping(value)) return value;
-  const kept = Object.entries(value).filter(([, field]) => !isSame(field, undefined));
-  return Object.fromEntries(kept.map(([key, field]) => [key, withoutEmpty(field)]));
+  const nonEmptyEntries = Object.entries(value).filter(([, field]) => !isSame(field, undefined));
+  return Object.fromEntries(nonEmptyEntries.map(([key, field]) => [key, withoutEmpty(field)]));
 }

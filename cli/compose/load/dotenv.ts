@@ -22,27 +22,29 @@ export function parseDotenv(
     budget,
   }: { readonly variables: Variables; readonly warnings: string[]; readonly budget: ParseBudget },
 ): Readonly<Record<string, string>> {
-  const found = new Map<string, string>();
-  const known: Record<string, string | undefined> = { ...variables };
-  for (const { key, raw, quoted, position } of files.flatMap((file) => parseAssignments(file, budget))) {
+  const parsedVariables = new Map<string, string>();
+  const knownVariables: Record<string, string | undefined> = { ...variables };
+  for (const { key, raw, quoted: quotedValue, position } of files.flatMap((file) => parseAssignments(file, budget))) {
     const report = {
       fail: (message: string) => failAt(position, message),
       warn: (message: string) => void warnings.push(`${position}: ${message} Use single quotes to keep a literal $.`),
       budget,
     };
-    if (quoted === undefined && /^["']/.test(raw)) {
+    if (quotedValue === undefined && /^["']/.test(raw)) {
       warnings.push(`${position}: the quotes are kept in the value, because there is text after the closing quote`);
     }
     const value =
-      quoted?.quote === "'" ? quoted.text : expandVariables(escapeLiteralDollars(quoted, raw), known, report);
-    found.set(key, value);
-    if (!Object.hasOwn(variables, key)) known[key] = value;
+      quotedValue?.quote === "'"
+        ? quotedValue.text
+        : expandVariables(escapeLiteralDollars(quotedValue, raw), knownVariables, report);
+    parsedVariables.set(key, value);
+    if (!Object.hasOwn(variables, key)) knownVariables[key] = value;
   }
-  return Object.fromEntries(found);
+  return Object.fromEntries(parsedVariables);
 }
 
 /** The maximum file length. Linux limits a process's arguments and environment to about 2 MB. */
-const fileLengthMax = 2 * 1024 * 1024;
+const maxFileLength = 2 * 1024 * 1024;
 
 interface QuotedValue {
   readonly quote: string;
@@ -61,21 +63,21 @@ interface Assignment {
 }
 
 function parseAssignments({ name, text }: NamedText, budget: ParseBudget): readonly Assignment[] {
-  if (text.length > fileLengthMax) throw new CliError(`${name}: file is longer than ${fileLengthMax} characters`);
+  if (text.length > maxFileLength) throw new CliError(`${name}: file is longer than ${maxFileLength} characters`);
   consumeBudget(budget, text.length);
   const lines = text.replace(/^\uFEFF/, "").split(/\r\n?|\n/);
-  const found: Assignment[] = [];
+  const parsedVariables: Assignment[] = [];
   for (let at = 0; at < lines.length; at += 1) {
     const [, key, rest = ""] = /^\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*[=:](.*)$/s.exec(lines[at] ?? "") ?? [];
     if (key === undefined) continue;
     const raw = rest.trim();
     const position = `${name}:${at + 1} ${key}`;
-    const quoted = /^["']/.test(raw) ? parseQuotedValue(raw, lines, at + 1) : undefined;
-    if (quoted === "open") failAt(position, `unterminated quoted value: add the closing ${raw[0]}`);
-    found.push({ key, raw, position, ...(quoted === undefined ? {} : { quoted }) });
-    at += quoted?.extraLines ?? 0;
+    const quotedValue = /^["']/.test(raw) ? parseQuotedValue(raw, lines, at + 1) : undefined;
+    if (quotedValue === "open") failAt(position, `unterminated quoted value: add the closing ${raw[0]}`);
+    parsedVariables.push({ key, raw, position, ...(quotedValue === undefined ? {} : { quoted: quotedValue }) });
+    at += quotedValue?.extraLines ?? 0;
   }
-  return found;
+  return parsedVariables;
 }
 
 /**
@@ -132,8 +134,9 @@ const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $
  * Prepares a value for interpolation. A dollar sign that does not start a variable is kept, because passwords may
  * contain one.
  */
-function escapeLiteralDollars(quoted: QuotedValue | undefined, raw: string): string {
-  const value = quoted === undefined ? stripComment(raw).replace(/\\\$/g, () => "$$") : unescapeValue(quoted.text);
+function escapeLiteralDollars(quotedValue: QuotedValue | undefined, raw: string): string {
+  const value =
+    quotedValue === undefined ? stripComment(raw).replace(/\\\$/g, () => "$$") : unescapeValue(quotedValue.text);
   return value.replace(/\$\$|\$(?![A-Za-z_{])/g, () => "$$");
 }
 

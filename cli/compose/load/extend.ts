@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Service } from "../schema/compose-file.ts";
 import { attempt, childLocation, fail, type Path, type SourceLocation } from "../source-location.ts";
 import { getValueAt, withValueAt } from "../tree.ts";
-import { mergeService, withoutReplaced } from "./merge.ts";
+import { mergeService, omitReplacedPaths } from "./merge.ts";
 import { consumeBudget } from "./parse-budget.ts";
 import { openReferencedFile, readService } from "./read-file.ts";
 import type { ParsedFile } from "./read-yaml.ts";
@@ -18,7 +18,7 @@ interface ExtendsSource {
   readonly opened: Map<string, ExtendsSource>;
 }
 
-const chainLengthMax = 100;
+const maxChainLength = 100;
 /** The parse budget that is consumed by copying one line of a service, in characters. */
 const copyCost = 100;
 
@@ -44,17 +44,18 @@ function resolveService(service: Service, name: string, origin: ExtendsSource, a
   if (chain.includes(describeService(baseName, from))) {
     fail(location, `circular extends between services: ${[...chain, describeService(baseName, from)].join(", ")}`);
   }
-  if (chain.length > chainLengthMax) fail(location, `the extends chain is longer than ${chainLengthMax} services`);
-  const found = from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
-  const inherited = { services: { [name]: resolveService(found, baseName, from, chain) } };
+  if (chain.length > maxChainLength) fail(location, `the extends chain is longer than ${maxChainLength} services`);
+  const baseService =
+    from.find(baseName) ?? fail(location, `service "${baseName}" not found in ${from.file.source.file}`);
+  const inherited = { services: { [name]: resolveService(baseService, baseName, from, chain) } };
   consumeBudget(location.source.budget, copyCost * estimateLineCount(inherited.services[name] ?? {}));
   // An !override or !reset tag on the whole service discards the service's definition in earlier files. It does not
   // discard the values inherited through `extends`.
   const replaced = origin.file.source.replaced.filter((path) => path.length > 2);
-  return removeDuplicates(mergeService(withoutReplaced(inherited, replaced).services?.[name] ?? {}, local));
+  return removeDuplicates(mergeService(omitReplacedPaths(inherited, replaced).services?.[name] ?? {}, local));
 }
 
-const setPaths: readonly Path[] = [
+const uniqueListPaths: readonly Path[] = [
   ["cap_add"],
   ["cap_drop"],
   ["deploy", "placement", "constraints"],
@@ -67,27 +68,29 @@ const setPaths: readonly Path[] = [
  * reservation would reserve two GPUs.
  */
 function removeDuplicates(service: Service): Service {
-  return setPaths.reduce((resolved: Service, path) => {
+  return uniqueListPaths.reduce((resolved: Service, path) => {
     const items = getValueAt(resolved, path);
     if (!Array.isArray(items)) return resolved;
-    const unique = items.filter((item, index) => items.findIndex((other) => isDeepStrictEqual(other, item)) === index);
-    return withValueAt(resolved, path, unique);
+    const uniqueItems = items.filter(
+      (item, index) => items.findIndex((other) => isDeepStrictEqual(other, item)) === index,
+    );
+    return withValueAt(resolved, path, uniqueItems);
   }, service);
 }
 
 /** Opens the file that `extends` refers to. Relative paths inside that file are resolved against its own directory. */
 function openExtendsSource(path: string, location: SourceLocation, opened: ExtendsSource["opened"]): ExtendsSource {
-  const absolute = resolve(location.source.directory, path);
-  const known = opened.get(absolute);
-  if (known !== undefined) return known;
-  const file = openReferencedFile(absolute, location, { directory: dirname(absolute) });
+  const absolutePath = resolve(location.source.directory, path);
+  const cachedSource = opened.get(absolutePath);
+  if (cachedSource !== undefined) return cachedSource;
+  const file = openReferencedFile(absolutePath, location, { directory: dirname(absolutePath) });
   const services = new Map<string, Service | undefined>();
   const find = (name: string): Service | undefined => {
     if (!services.has(name)) services.set(name, readService(file, name));
     return services.get(name);
   };
   const origin = { file, find, opened };
-  opened.set(absolute, origin);
+  opened.set(absolutePath, origin);
   return origin;
 }
 

@@ -22,7 +22,7 @@ interface Reporter {
 }
 
 /** The maximum nesting depth of default values. */
-const depthMax = 20;
+const maxDepth = 20;
 
 function createReporter(location: SourceLocation): Reporter {
   return {
@@ -37,7 +37,7 @@ function createReporter(location: SourceLocation): Reporter {
  * variables.
  */
 export function expandVariables(text: string, variables: Variables, report: Reporter, depth = 0): string {
-  if (depth > depthMax) report.fail(`variables are nested more than ${depthMax} levels deep`);
+  if (depth > maxDepth) report.fail(`variables are nested more than ${maxDepth} levels deep`);
   let result = "";
   let at = 0;
   while (at < text.length) {
@@ -66,18 +66,18 @@ type Token =
 function readToken(text: string, dollar: number, report: Reporter): Token {
   const rest = text.slice(dollar + 1);
   if (rest.startsWith("$")) return { kind: "dollar", end: dollar + 2 };
-  const plain = /^[_a-zA-Z][_a-zA-Z0-9]*/.exec(rest)?.[0];
-  if (plain !== undefined) {
-    return { kind: "variable", name: plain, operator: "", operand: "", end: dollar + 1 + plain.length };
+  const unbracedName = /^[_a-zA-Z][_a-zA-Z0-9]*/.exec(rest)?.[0];
+  if (unbracedName !== undefined) {
+    return { kind: "variable", name: unbracedName, operator: "", operand: "", end: dollar + 1 + unbracedName.length };
   }
   // The Compose Specification keeps a dollar sign that does not start a variable, as in $(date), $? and $1.
   if (!rest.startsWith("{")) return { kind: "dollar", end: dollar + 1 };
-  const closing = findClosingBrace(rest);
-  const body = rest.slice(1, Math.max(closing, 1));
+  const closingBraceIndex = findClosingBrace(rest);
+  const body = rest.slice(1, Math.max(closingBraceIndex, 1));
   const [, name, operator = "", operand = ""] = /^([_a-zA-Z][_a-zA-Z0-9]*)(?:(:?[-?+])([\s\S]*))?$/.exec(body) ?? [];
   if (name === undefined)
     return report.fail(`invalid variable in ${JSON.stringify(truncate(text, 200))}: use $$ for a literal dollar sign`);
-  return { kind: "variable", name, operator, operand, end: dollar + 1 + closing + 1 };
+  return { kind: "variable", name, operator, operand, end: dollar + 1 + closingBraceIndex + 1 };
 }
 
 function findClosingBrace(text: string): number {

@@ -24,15 +24,15 @@ interface LinkContext {
  */
 export function convertLinksToAliases(context: LinkContext): Services {
   const { services, locate } = context;
-  const links = Object.entries(services).flatMap(([from, { links: local = [] }]) =>
-    local.flatMap((link) => parseLink(from, link, context).map((alias) => ({ from, alias }))),
+  const links = Object.entries(services).flatMap(([from, { links: sourceNetworks = [] }]) =>
+    sourceNetworks.flatMap((link) => parseLink(from, link, context).map((alias) => ({ from, alias }))),
   );
   const aliases = links.map(({ alias }) => alias).filter(({ name, target }) => name !== target);
   const owners = indexDnsNames(services, aliases);
   for (const { from, alias } of links) {
     const { target, networks, name } = alias;
-    const all = networks.flatMap((network) => [...(owners.get(`${network} ${name}`) ?? [])]);
-    const other = all.find((owner) => owner !== target);
+    const nameOwners = networks.flatMap((network) => [...(owners.get(`${network} ${name}`) ?? [])]);
+    const other = nameOwners.find((owner) => owner !== target);
     if (other === undefined) continue;
     addError(
       locate(from),
@@ -48,13 +48,13 @@ export function convertLinksToAliases(context: LinkContext): Services {
 
 function parseLink(from: string, link: string, { services, disabled, locate }: LinkContext): readonly Alias[] {
   const { key: target, value: name = target } = cut(link, ":");
-  const linked = Object.hasOwn(services, target) ? services[target] : undefined;
-  if (linked === undefined) {
+  const linkedService = Object.hasOwn(services, target) ? services[target] : undefined;
+  if (linkedService === undefined) {
     if (!disabled.includes(target)) addError(locate(from), `undefined service "${target}"`);
     return [];
   }
-  const local = getNetworkKeys(services[from] ?? {});
-  const networks = getNetworkKeys(linked).filter((network) => local.includes(network));
+  const sourceNetworks = getNetworkKeys(services[from] ?? {});
+  const networks = getNetworkKeys(linkedService).filter((network) => sourceNetworks.includes(network));
   if (networks.length > 0) return [{ target, networks, name }];
   warn(locate(from), `"${name}" will not resolve: ${from} and ${target} do not share a network`);
   return [];
@@ -81,8 +81,8 @@ function indexDnsNames(services: Services, links: readonly Alias[]): ReadonlyMap
 
 function getNetworkKeys(service: Service): readonly string[] {
   if (service.network_mode !== undefined) return [];
-  const named = Object.keys(service.networks ?? {});
-  return named.length === 0 ? ["default"] : named;
+  const networkKeys = Object.keys(service.networks ?? {});
+  return networkKeys.length === 0 ? ["default"] : networkKeys;
 }
 
 function withAlias(service: Service, { networks, name }: Alias): Service {

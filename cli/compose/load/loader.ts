@@ -54,16 +54,16 @@ export function loadCompose(input: ComposeInput): LoadResult {
   );
   const stack = input.stack ?? files.map(readStackName).findLast((name) => name !== undefined);
   const variables = { ...input.variables, ...optionalField("COMPOSE_PROJECT_NAME", stack) };
-  const merged = readProject(files.map(({ value, source }) => ({ value, source: { ...source, variables } })));
+  const mergedProject = readProject(files.map(({ value, source }) => ({ value, source: { ...source, variables } })));
   throwIfErrors(diagnostics);
   const { services, disabled } = selectEnabledServices(
-    inlineEnvAndLabelFiles(merged.services ?? {}),
+    inlineEnvAndLabelFiles(mergedProject.services ?? {}),
     input.profiles ?? [],
   );
-  const joined = resolveCrossServiceSettings(services, disabled, diagnostics);
+  const resolvedServices = resolveCrossServiceSettings(services, disabled, diagnostics);
   throwIfErrors(diagnostics);
   return {
-    compose: { ...merged, services: joined },
+    compose: { ...mergedProject, services: resolvedServices },
     disabled,
     warnings: [...new Set(diagnostics.warnings)],
     diagnostics,
@@ -85,17 +85,17 @@ function resolveCrossServiceSettings(
 ): Services {
   const locate = (name: string, ...path: Path): SourceLocation =>
     findLocation(diagnostics.files, ["services", name, ...path]);
-  const linked = convertLinksToAliases({ services, disabled, locate: (name) => locate(name, "links") });
-  const entries = Object.entries(linked).map(([name, { ports, ...service }]): [string, Service] => {
+  const linkedServices = convertLinksToAliases({ services, disabled, locate: (name) => locate(name, "links") });
+  const entries = Object.entries(linkedServices).map(([name, { ports, ...service }]): [string, Service] => {
     if (ports === undefined) return [name, service];
-    const publishable = selectPublishablePorts(ports, (port) =>
+    const publishablePorts = selectPublishablePorts(ports, (port) =>
       findLocation(diagnostics.files, ["services", name, "ports"], port),
     );
-    return [name, { ...service, ports: publishable }];
+    return [name, { ...service, ports: publishablePorts }];
   });
-  const merged = Object.fromEntries(entries);
-  checkDependencies(merged, disabled, locate);
-  return convertCompletionDependenciesToJobs(dropAbsentDependencies(merged));
+  const mergedProject = Object.fromEntries(entries);
+  checkDependencies(mergedProject, disabled, locate);
+  return convertCompletionDependenciesToJobs(dropAbsentDependencies(mergedProject));
 }
 
 /**

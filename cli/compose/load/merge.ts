@@ -32,8 +32,8 @@ function mergeServices(left: Services, right: Services): Services {
 
 /** As in docker stack deploy, a variable in a later file's env_file overrides the same variable in an earlier file. */
 function dropOverriddenVariables(later: Service["env_file"], { environment, ...base }: Service): Service {
-  const kept = Object.entries(environment ?? {}).filter(([key]) => !Object.hasOwn(later ?? {}, key));
-  return { ...base, ...(kept.length === 0 ? {} : { environment: Object.fromEntries(kept) }) };
+  const keptEntries = Object.entries(environment ?? {}).filter(([key]) => !Object.hasOwn(later ?? {}, key));
+  return { ...base, ...(keptEntries.length === 0 ? {} : { environment: Object.fromEntries(keptEntries) }) };
 }
 
 /** Merges `right` over `left`. */
@@ -48,15 +48,15 @@ export function mergeService(left: Service, right: Service): Service {
     volumes: mergeByKey(left.volumes, right.volumes, (volume) => volume.target ?? "")?.toSorted((item, other) =>
       compareStrings(item.target ?? "", other.target ?? ""),
     ),
-    secrets: mergeByKey(left.secrets, right.secrets, (file) => file.source ?? "")?.toSorted(bySource),
-    configs: mergeByKey(left.configs, right.configs, (file) => file.source ?? "")?.toSorted(bySource),
+    secrets: mergeByKey(left.secrets, right.secrets, (file) => file.source ?? "")?.toSorted(compareBySource),
+    configs: mergeByKey(left.configs, right.configs, (file) => file.source ?? "")?.toSorted(compareBySource),
     ulimits: left.ulimits === undefined ? right.ulimits : { ...left.ulimits, ...right.ulimits },
     logging: mergeLogging(left.logging, right.logging),
     healthcheck: left.healthcheck === undefined ? right.healthcheck : { ...left.healthcheck, ...right.healthcheck },
   });
 }
 
-function bySource(left: { readonly source?: string }, right: { readonly source?: string }): number {
+function compareBySource(left: { readonly source?: string }, right: { readonly source?: string }): number {
   return compareStrings(left.source ?? "", right.source ?? "");
 }
 
@@ -100,9 +100,9 @@ function omitUndefined<Fields extends object>(
  * `earlier` is the merged result of the earlier files. Removes from it the values that a later file tags with !override
  * or !reset.
  */
-export function withoutReplaced(earlier: Compose, replaced: readonly Path[]): Compose {
-  const kept = replaced.map((path) =>
+export function omitReplacedPaths(earlier: Compose, replaced: readonly Path[]): Compose {
+  const keptEntries = replaced.map((path) =>
     path[0] === "services" ? [...path.slice(0, 2), ...getCanonicalPath(path.slice(2))] : path,
   );
-  return kept.reduce(withoutValueAt<Compose>, earlier);
+  return keptEntries.reduce(withoutValueAt<Compose>, earlier);
 }

@@ -9,10 +9,10 @@ export interface ParseBudget {
 }
 
 /** Even a stack with thousands of services uses only a tenth of this budget. */
-const budgetMax = 100_000_000;
+const maxParseBudget = 100_000_000;
 
 export function createParseBudget(): ParseBudget {
-  return { remaining: budgetMax };
+  return { remaining: maxParseBudget };
 }
 
 /** Thrown when the parse budget is exhausted. Unlike an error in a single value, it aborts the parsing of all files. */

@@ -3,8 +3,8 @@ import type { Path } from "../source-location.ts";
 import { describeValue, isMapping } from "../tree.ts";
 import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
 
-const depthMax = 100;
-const entriesMax = 10_000;
+const maxDepth = 100;
+const maxEntries = 10_000;
 /**
  * The parse budget that each value consumes, in characters. This cost represents the work of processing the value after
  * parsing.
@@ -39,12 +39,12 @@ export function toPlainValue(top: unknown, { budget, reject }: ConversionContext
   const anchors = new Map<string, AnchorValue>();
 
   const read = (node: unknown, at: PathNode | undefined): unknown => {
-    if ((at?.depth ?? 0) > depthMax) reject(node, `lists and mappings are nested more than ${depthMax} levels deep`);
+    if ((at?.depth ?? 0) > maxDepth) reject(node, `lists and mappings are nested more than ${maxDepth} levels deep`);
     if (isAlias(node)) {
-      const found =
+      const anchorValue =
         anchors.get(node.source) ?? reject(node, `anchor &${node.source} must be defined before it is used`);
-      consumeBudget(budget, found.budget);
-      return found.value;
+      consumeBudget(budget, anchorValue.budget);
+      return anchorValue.value;
     }
     const before = budget.remaining;
     consumeBudget(budget, valueCost);
@@ -86,8 +86,8 @@ export function toPlainValue(top: unknown, { budget, reject }: ConversionContext
   ): void => {
     const input = read(pair.value, childPath(at, "<<"));
     for (const [index, source] of (Array.isArray(input) ? (input as readonly unknown[]) : [input]).entries()) {
-      const mapped = isMapping(source) ? source : rejectMerge(pair, index, at);
-      for (const [name, value] of Object.entries(mapped)) if (!entries.has(name)) entries.set(name, value);
+      const sourceMapping = isMapping(source) ? source : rejectMerge(pair, index, at);
+      for (const [name, value] of Object.entries(sourceMapping)) if (!entries.has(name)) entries.set(name, value);
     }
   };
 
@@ -102,7 +102,7 @@ export function toPlainValue(top: unknown, { budget, reject }: ConversionContext
   };
 
   const checkCount = (node: unknown, count: number): void => {
-    if (count > entriesMax) reject(node, `a list or mapping has more than ${entriesMax} entries`);
+    if (count > maxEntries) reject(node, `a list or mapping has more than ${maxEntries} entries`);
   };
 
   return read(top, undefined);

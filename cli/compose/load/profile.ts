@@ -13,11 +13,11 @@ export function selectEnabledServices(
 ): ProfileSelection {
   const isEnabled = ({ profiles: serviceProfiles = [] }: Service): boolean =>
     serviceProfiles.length === 0 || profiles.includes("*") || serviceProfiles.some((name) => profiles.includes(name));
-  const enabled = Object.entries(all).filter(([, service]) => isEnabled(service));
-  const names = new Set(enabled.map(([name]) => name));
+  const enabledServices = Object.entries(all).filter(([, service]) => isEnabled(service));
+  const names = new Set(enabledServices.map(([name]) => name));
   return {
     // Drop `profiles`, so that any tool that reads the printed file enables all of its services.
-    services: Object.fromEntries(enabled.map(([name, { profiles: _, ...service }]) => [name, service])),
+    services: Object.fromEntries(enabledServices.map(([name, { profiles: _, ...service }]) => [name, service])),
     disabled: Object.keys(all).filter((name) => !names.has(name)),
   };
 }

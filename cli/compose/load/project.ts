@@ -4,11 +4,11 @@ import type { Compose } from "../schema/compose-file.ts";
 import { attempt, childLocation, fail, type SourceFile, type SourceLocation, warn } from "../source-location.ts";
 import { parseDotenv } from "./dotenv.ts";
 import { resolveExtends } from "./extend.ts";
-import { mergeCompose, withoutReplaced } from "./merge.ts";
+import { mergeCompose, omitReplacedPaths } from "./merge.ts";
 import { getDisplayName, openReferencedFile, readFile } from "./read-file.ts";
 import type { ParsedFile } from "./read-yaml.ts";
 
-const depthMax = 20;
+const maxIncludeDepth = 20;
 
 type Include = NonNullable<Compose["include"]>[number];
 
@@ -24,16 +24,16 @@ export function readProject(files: readonly ParsedFile[], ancestors: readonly So
     let project: Compose = { ...local, services: resolveExtends(local.services ?? {}, file) };
     for (const [index, entry] of include.entries()) {
       const location: SourceLocation = { path: ["include", index], source: file.source };
-      const included = attempt(location, () => readIncluded(entry, location, [...ancestors, file.source]));
-      if (included !== undefined) project = addIncluded(project, included, location);
+      const included = attempt(location, () => readIncludedProject(entry, location, [...ancestors, file.source]));
+      if (included !== undefined) project = mergeIncludedProject(project, included, location);
     }
-    merged = merged === undefined ? project : mergeCompose(withoutReplaced(merged, file.source.replaced), project);
+    merged = merged === undefined ? project : mergeCompose(omitReplacedPaths(merged, file.source.replaced), project);
   }
   return merged ?? {};
 }
 
 /** An included project has its own directory and .env file. The including project's variables take precedence. */
-function readIncluded(entry: Include, location: SourceLocation, ancestors: readonly SourceFile[]): Compose {
+function readIncludedProject(entry: Include, location: SourceLocation, ancestors: readonly SourceFile[]): Compose {
   const { source } = location;
   const paths = entry.path.map((path) => resolve(source.directory, path));
   const cycle = paths.find((path) => ancestors.some((other) => other.path === path));
@@ -42,7 +42,8 @@ function readIncluded(entry: Include, location: SourceLocation, ancestors: reado
     const names = [...ancestors.slice(first), ancestors[first]].map((other) => other?.file);
     fail(location, `include cycle: ${names.join(", ")}`);
   }
-  if (ancestors.length > depthMax) fail(location, `includes are nested more than ${depthMax} levels deep`);
+  if (ancestors.length > maxIncludeDepth)
+    fail(location, `includes are nested more than ${maxIncludeDepth} levels deep`);
   const directory =
     entry.project_directory === undefined
       ? dirname(paths[0] ?? source.path)
@@ -76,8 +77,8 @@ const sections = ["services", "networks", "volumes", "secrets", "configs"] as co
  * Adds the included objects to the including file. As the Compose Specification requires, objects with the same name
  * are not merged: the included object is ignored.
  */
-function addIncluded(local: Compose, included: Compose, location: SourceLocation): Compose {
-  const joined = sections.map((section) => {
+function mergeIncludedProject(local: Compose, included: Compose, location: SourceLocation): Compose {
+  const mergedSections = sections.map((section) => {
     const [ownObjects, includedObjects] = [local[section] ?? {}, included[section] ?? {}];
     for (const [name, object] of Object.entries(includedObjects)) {
       if (!Object.hasOwn(ownObjects, name) || isDeepStrictEqual(ownObjects[name], object)) continue;
@@ -85,5 +86,5 @@ function addIncluded(local: Compose, included: Compose, location: SourceLocation
     }
     return [section, { ...includedObjects, ...ownObjects }] as const;
   });
-  return { ...local, ...Object.fromEntries(joined) };
+  return { ...local, ...Object.fromEntries(mergedSections) };
 }

@@ -19,7 +19,7 @@ interface YamlInput {
 }
 
 /** The maximum file length. Very large real-world files are about a tenth of this size. */
-const fileLengthMax = 1024 * 1024;
+const maxFileLength = 1024 * 1024;
 /** The parse budget that each file consumes in addition to its length. */
 const fileCost = 10_000;
 
@@ -28,7 +28,7 @@ const fileCost = 10_000;
  */
 export function readYaml(input: YamlInput, context: LoadContext & Diagnostics): ParsedFile {
   const { name: file, path, text } = input;
-  if (text.length > fileLengthMax) throw new CliError(`${file}: file is longer than ${fileLengthMax} characters`);
+  if (text.length > maxFileLength) throw new CliError(`${file}: file is longer than ${maxFileLength} characters`);
   consumeBudget(context.budget, fileCost + text.length);
   const lines = new LineCounter();
   const rejectAt = (offset: number, reason: string): never => {
@@ -66,12 +66,12 @@ function parseYamlDocument(
       prettyErrors: false,
       // The library's check for duplicate keys takes quadratic time. `toPlainValue` detects duplicates instead.
       uniqueKeys: false,
-      customTags: (tags) => [octal, ...tags],
+      customTags: (tags) => [octalTag, ...tags],
     });
     const [problem] = document.errors;
     if (problem === undefined && isMap(document.contents)) {
-      const misread = findMisreadSpace(document, text);
-      return misread === undefined ? document : reject(misread.offset, misread.message);
+      const misreadSpace = findMisreadSpace(document, text);
+      return misreadSpace === undefined ? document : reject(misreadSpace.offset, misreadSpace.message);
     }
     // Check for common mistakes even without a syntax error, because some mistakes turn the whole file into one valid
     // string or comment.
@@ -93,7 +93,7 @@ function parseYamlDocument(
 }
 
 /** Users and Docker's parser treat `mode: 0440` as octal, although YAML 1.2 does not. */
-const octal: ScalarTag = {
+const octalTag: ScalarTag = {
   identify: () => false,
   default: true,
   tag: "tag:yaml.org,2002:int",

@@ -7,7 +7,7 @@ import { ignoredKeys } from "./keys.ts";
  * path and runs the schema on it. That avoids maintaining a second list of keys.
  */
 export function getCompletions(path: Path, kind: "key" | "value"): readonly string[] {
-  const found = new Set<string>();
+  const completions = new Set<string>();
   const location: SourceLocation = {
     path: [],
     source: {
@@ -20,7 +20,8 @@ export function getCompletions(path: Path, kind: "key" | "value"): readonly stri
       readText: () => undefined,
       locate: () => ({ line: 1, column: 1, depth: 0 }),
       onChoice: (at, choiceKind, choices) => {
-        if (choiceKind === kind && formatPath(at) === formatPath(path)) for (const word of choices) found.add(word);
+        if (choiceKind === kind && formatPath(at) === formatPath(path))
+          for (const word of choices) completions.add(word);
       },
     },
   };
@@ -29,6 +30,6 @@ export function getCompletions(path: Path, kind: "key" | "value"): readonly stri
     kind === "key" ? {} : "?",
   );
   attempt(location, () => compose(file, location));
-  const excluded = path.length === 2 && path[0] === "services" ? ignoredKeys : [""];
-  return [...found].filter((word) => !excluded.includes(word));
+  const excludedKeys = path.length === 2 && path[0] === "services" ? ignoredKeys : [""];
+  return [...completions].filter((word) => !excludedKeys.includes(word));
 }

@@ -42,7 +42,7 @@ import { skeinKeys } from "./skein-keys.ts";
 import { tmpfs } from "./tmpfs.ts";
 import { volume } from "./volume.ts";
 
-type FileReference = ParserOutput<typeof longFile>;
+type FileReference = ParserOutput<typeof longFileReference>;
 export type Deploy = ParserOutput<typeof deploy>;
 export type UpdateSettings = ParserOutput<typeof updateSettings>;
 export type Service = ReturnType<typeof supportedRecord>;
@@ -56,9 +56,15 @@ const numericOwnerId: Parser<string> = (value, location) => {
     : fail(location, `must be a numeric ID, not "${id}": names can only be resolved inside the image`);
 };
 
-const longFile = record({ source: text, target: objectName, uid: numericOwnerId, gid: numericOwnerId, mode: fileMode });
+const longFileReference = record({
+  source: text,
+  target: objectName,
+  uid: numericOwnerId,
+  gid: numericOwnerId,
+  mode: fileMode,
+});
 const fileReference: Parser<FileReference> = (value, location) => {
-  const use = typeof value === "string" ? { source: value } : longFile(value, location);
+  const use = typeof value === "string" ? { source: value } : longFileReference(value, location);
   return use.source === undefined ? fail(location, "source is required") : use;
 };
 
@@ -89,10 +95,10 @@ const updateSettings = record({
   order: oneOfStrings("start-first", "stop-first"),
 });
 
-const discrete = record({ kind: text, value: count });
-const longGeneric = record({ discrete_resource_spec: discrete });
+const discreteResource = record({ kind: text, value: count });
+const longGenericResource = record({ discrete_resource_spec: discreteResource });
 const genericResources = listOf((value, location) => {
-  const { discrete_resource_spec: spec } = longGeneric(value, location);
+  const { discrete_resource_spec: spec } = longGenericResource(value, location);
   return (spec?.kind ?? "") === ""
     ? fail(location, "requires a discrete_resource_spec with a kind")
     : { discrete_resource_spec: spec };
@@ -263,9 +269,12 @@ const volumeObject: Parser<ParserOutput<typeof volumeRecord>> = (value, location
   const object = volumeRecord(value, location);
   const name = object.name ?? (typeof object.external === "object" ? object.external.name : undefined);
   if (name?.startsWith("/") === true) fail(location, `invalid volume name "${name}": use type: bind to mount a path`);
-  const extra = (["driver", "driver_opts", "labels"] as const).find((key) => object[key] !== undefined);
-  if (extra !== undefined && isExternal(object)) {
-    fail(childLocation(location, extra), "cannot be combined with external, because an external volume already exists");
+  const conflictingKey = (["driver", "driver_opts", "labels"] as const).find((key) => object[key] !== undefined);
+  if (conflictingKey !== undefined && isExternal(object)) {
+    fail(
+      childLocation(location, conflictingKey),
+      "cannot be combined with external, because an external volume already exists",
+    );
   }
   return object;
 };

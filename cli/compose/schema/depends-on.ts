@@ -50,8 +50,8 @@ export function checkDependencies(services: Services, disabled: readonly string[
       addError(locate(name, "depends_on", other), `undefined service "${other}"`);
     }
   }
-  const ordered = new Set(getStartOrder(services).flat());
-  const [first, ...rest] = findCycle(services, ordered);
+  const orderedServices = new Set(getStartOrder(services).flat());
+  const [first, ...rest] = findCycle(services, orderedServices);
   if (first === undefined) return;
   addError(locate(first, "depends_on"), `dependency cycle between services: ${[first, ...rest].join(", ")}`);
 }
@@ -61,9 +61,12 @@ export function dropAbsentDependencies(services: Services): Services {
   const entries = Object.entries(services).map(([name, service]): [string, Service] => {
     const { depends_on: dependencies, ...rest } = service;
     const all = Object.entries(dependencies ?? {});
-    const present = all.filter(([other]) => Object.hasOwn(services, other));
-    if (present.length === all.length) return [name, service];
-    return [name, present.length === 0 ? rest : { ...rest, depends_on: Object.fromEntries(present) }];
+    const presentDependencies = all.filter(([other]) => Object.hasOwn(services, other));
+    if (presentDependencies.length === all.length) return [name, service];
+    return [
+      name,
+      presentDependencies.length === 0 ? rest : { ...rest, depends_on: Object.fromEntries(presentDependencies) },
+    ];
   });
   return Object.fromEntries(entries);
 }
@@ -72,23 +75,25 @@ export function dropAbsentDependencies(services: Services): Services {
 export function getStartOrder(services: Services): readonly (readonly string[])[] {
   const names = Object.keys(services);
   const order = new Map(names.map((name, index) => [name, index]));
-  const missing = new Map(names.map((name) => [name, getDependencies(name, services).length]));
-  const waiting = Map.groupBy(
+  const unmetDependencyCounts = new Map(names.map((name) => [name, getDependencies(name, services).length]));
+  const dependentsByService = Map.groupBy(
     names.flatMap((name) => getDependencies(name, services).map((other) => ({ name, other }))),
     ({ other }) => other,
   );
   const groups: (readonly string[])[] = [];
-  for (let group = names.filter((name) => missing.get(name) === 0); group.length > 0; ) {
+  for (let group = names.filter((name) => unmetDependencyCounts.get(name) === 0); group.length > 0; ) {
     groups.push(group);
-    const ready = new Set<string>();
+    const readyServices = new Set<string>();
     for (const item of group) {
-      for (const { name } of waiting.get(item) ?? []) {
-        const left = (missing.get(name) ?? 0) - 1;
-        missing.set(name, left);
-        if (left === 0) ready.add(name);
+      for (const { name } of dependentsByService.get(item) ?? []) {
+        const remainingCount = (unmetDependencyCounts.get(name) ?? 0) - 1;
+        unmetDependencyCounts.set(name, remainingCount);
+        if (remainingCount === 0) readyServices.add(name);
       }
     }
-    group = [...ready].toSorted((left, right) => (order.get(left) ?? 0) - (order.get(right) ?? 0));
+    group = [...readyServices].toSorted(
+      (remainingCount, right) => (order.get(remainingCount) ?? 0) - (order.get(right) ?? 0),
+    );
   }
   return groups;
 }
@@ -99,13 +104,13 @@ export function getDependencies(name: string, services: Services): readonly stri
 }
 
 /** Finds a dependency cycle such as a, b, a. Returns an empty list if all services could be ordered. */
-function findCycle(services: Services, ordered: ReadonlySet<string>): readonly string[] {
+function findCycle(services: Services, orderedServices: ReadonlySet<string>): readonly string[] {
   const findUnorderedDependency = (name: string): string | undefined =>
     Object.keys(services[name]?.depends_on ?? {}).find(
-      (other) => Object.hasOwn(services, other) && !ordered.has(other),
+      (other) => Object.hasOwn(services, other) && !orderedServices.has(other),
     );
   const seen = new Set<string>();
-  let name = Object.keys(services).find((item) => !ordered.has(item));
+  let name = Object.keys(services).find((item) => !orderedServices.has(item));
   if (name === undefined) return [];
   for (; name !== undefined && !seen.has(name); name = findUnorderedDependency(name)) seen.add(name);
   const path = [...seen];

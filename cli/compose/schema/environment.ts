@@ -21,7 +21,7 @@ export const environment: Parser<Environment> = (value, location) => {
   return fillMissingValues(input, location.source.variables);
 };
 
-const longFile = record({ path: text, required: bool, format: oneOfStrings("raw") });
+const longEnvFile = record({ path: text, required: bool, format: oneOfStrings("raw") });
 
 /** Parses `env_file`. If two files set the same variable, the later file wins. */
 export const environmentFiles: Parser<Environment> = (value, location) => {
@@ -38,7 +38,7 @@ const fileLines: Parser<readonly string[]> = (value, location) => {
     path = fail(location, "path is required"),
     required,
     format,
-  } = isString(value) ? { path: value } : longFile(value, location);
+  } = isString(value) ? { path: value } : longEnvFile(value, location);
   const content = readReferencedFile(path, location);
   if (content === undefined) return required === false ? [] : fail(location, `${path}: no such file`);
   if (format === "raw") return parseEnvFile(content, location.source.variables, path);
@@ -59,9 +59,9 @@ function splitMultilineValues(content: string): { readonly singleLine: string; r
   const multiLine = singleLine.map(() => "");
   for (let at = 0; at < singleLine.length; at += 1) {
     const [, raw] = /^\s*[A-Za-z_][\w.-]*=(["'].*)$/s.exec(singleLine[at] ?? "") ?? [];
-    const quoted = raw === undefined ? undefined : parseQuotedValue(raw, singleLine, at + 1);
-    if (quoted === undefined || quoted === "open" || quoted.extraLines === 0) continue;
-    for (const end = at + quoted.extraLines; at <= end; at += 1) {
+    const quotedValue = raw === undefined ? undefined : parseQuotedValue(raw, singleLine, at + 1);
+    if (quotedValue === undefined || quotedValue === "open" || quotedValue.extraLines === 0) continue;
+    for (const end = at + quotedValue.extraLines; at <= end; at += 1) {
       multiLine[at] = singleLine[at] ?? "";
       singleLine[at] = "";
     }
@@ -80,11 +80,11 @@ function warnIfComposeDiffers(
   location: SourceLocation,
 ): void {
   const read = tryParseDotenv(file, location);
-  const different = Object.keys(literalValues).find(
+  const differingKey = Object.keys(literalValues).find(
     (key) => (read?.[key] ?? literalValues[key]) !== literalValues[key],
   );
-  if (different === undefined) return;
-  const message = `the value of ${different} is used literally, including any quotes, comments and dollar signs`;
+  if (differingKey === undefined) return;
+  const message = `the value of ${differingKey} is used literally, including any quotes, comments and dollar signs`;
   warn(location, `${file.name}: ${message}, unlike in docker compose; set format: raw if this is intended`);
 }
 

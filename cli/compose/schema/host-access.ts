@@ -124,8 +124,8 @@ function rejectSharedNamespace(value: unknown, location: SourceLocation): void {
 
 /** Converts a service's host access keys to container labels. */
 export function getHostAccessLabels(service: HostAccess): Readonly<Record<string, string>> {
-  const reserved = service.deploy?.resources?.reservations?.devices;
-  const { gpus: gpuCount = reserved } = service;
+  const reservedDevices = service.deploy?.resources?.reservations?.devices;
+  const { gpus: gpuCount = reservedDevices } = service;
   return {
     ...(service.privileged === true ? { "skein.privileged": "true" } : {}),
     ...((service.devices ?? []).length === 0 ? {} : { "skein.devices": service.devices?.join(",") ?? "" }),

@@ -70,22 +70,22 @@ const address: Parser<string | undefined> = (value, location) => {
 const subnet: Parser<string | undefined> = (value, location) => {
   const input = text(value, location);
   const [start = "", prefix = "", ...rest] = input.split("/");
-  const lengthMax = { 0: -1, 4: 32, 6: 128 }[isIP(start)] ?? -1;
+  const maxPrefixLength = { 0: -1, 4: 32, 6: 128 }[isIP(start)] ?? -1;
   if (input === "") return undefined;
-  if (rest.length === 0 && /^(?:0|[1-9]\d{0,2})$/.test(prefix) && Number(prefix) <= lengthMax) return input;
+  if (rest.length === 0 && /^(?:0|[1-9]\d{0,2})$/.test(prefix) && Number(prefix) <= maxPrefixLength) return input;
   return fail(location, `must be a subnet such as 10.0.9.0/24, not "${input}"`);
 };
 
 const pool = record({ subnet, gateway: address, ip_range: subnet, aux_addresses: mapOf(address, /./) });
 
 const pools: Parser<readonly ParserOutput<typeof pool>[]> = (value, location) => {
-  const found = listOf(pool)(value, location);
-  for (const [index, item] of found.entries()) {
+  const parsedPools = listOf(pool)(value, location);
+  for (const [index, item] of parsedPools.entries()) {
     const addresses = [item.gateway, item.ip_range, ...Object.values(item.aux_addresses ?? {})];
     const other = addresses.find((input) => input !== undefined && input.includes(":") !== isIpv6Pool(item));
     if (other !== undefined) fail(childLocation(location, index), `${other} is not in subnet ${item.subnet}`);
   }
-  return found;
+  return parsedPools;
 };
 
 function isIpv6Pool({ subnet = "" }: ParserOutput<typeof pool>): boolean {

@@ -213,12 +213,12 @@ export function oneOfStrings<Choice extends string>(...allowed: readonly Choice[
  * Like `oneOfStrings`, but case-insensitive, as the managers are. An empty string is equivalent to omitting the key.
  */
 export function oneOfIgnoringCase<Choice extends string>(...allowed: readonly Choice[]): Parser<Choice | undefined> {
-  const exact = oneOfStrings(...allowed);
+  const caseSensitiveParser = oneOfStrings(...allowed);
   return (value, location) => {
     const input = text(value, location);
     return input === ""
       ? undefined
-      : exact(allowed.find((choice) => choice === input.toLowerCase()) ?? input, location);
+      : caseSensitiveParser(allowed.find((choice) => choice === input.toLowerCase()) ?? input, location);
   };
 }
 
@@ -233,8 +233,8 @@ function getMappingEntries(value: unknown, location: SourceLocation): readonly (
 }
 
 function describeUnknownKey(key: string, fields: Fields, { explain }: RecordOptions): string {
-  const explained = explain?.(key);
-  if (explained !== undefined) return explained;
+  const explanation = explain?.(key);
+  if (explanation !== undefined) return explanation;
   const suggestion = findClosestWord(key, Object.keys(fields));
   return suggestion === undefined ? "unknown key" : `unknown key (did you mean ${suggestion}?)`;
 }

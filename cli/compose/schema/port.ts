@@ -74,13 +74,13 @@ type LocatePort = (port: Port) => SourceLocation;
  * redundant.
  */
 export function selectPublishablePorts(all: readonly Port[], locate: LocatePort): readonly Port[] {
-  const unrestricted = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));
-  const restricted = all.filter((port) => port.host_ip !== undefined && !unrestricted.has(formatPort(port)));
-  if (unrestricted.size > 0) {
-    warnPerEntry(restricted, locate, (address) => formatUnpublishedWarning(address, "all addresses"));
+  const unrestrictedPorts = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));
+  const restrictedPorts = all.filter((port) => port.host_ip !== undefined && !unrestrictedPorts.has(formatPort(port)));
+  if (unrestrictedPorts.size > 0) {
+    warnPerEntry(restrictedPorts, locate, (address) => formatUnpublishedWarning(address, "all addresses"));
     return all.filter((port) => port.host_ip === undefined);
   }
-  return selectCommonAddressPorts(restricted, locate);
+  return selectCommonAddressPorts(restrictedPorts, locate);
 }
 
 /**
@@ -101,8 +101,8 @@ function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): r
   const nonLoopback = ports.filter((port) => !isLoopback(port));
   const [first] = nonLoopback;
   if (first !== undefined && haveSameAddresses(nonLoopback)) {
-    const where = `${getHostAddresses(nonLoopback).join(" and ")}`;
-    warnPerEntry(ports.filter(isLoopback), locate, (address) => formatUnpublishedWarning(address, where));
+    const addressList = `${getHostAddresses(nonLoopback).join(" and ")}`;
+    warnPerEntry(ports.filter(isLoopback), locate, (address) => formatUnpublishedWarning(address, addressList));
     return nonLoopback;
   }
   const [firstAddress, other] = getHostAddresses(first === undefined ? ports : nonLoopback);
@@ -112,8 +112,8 @@ function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): r
   return ports;
 }
 
-function formatUnpublishedWarning(address: string, where: string): string {
-  return `not published: this port is restricted to ${address}, but all ports of a service must be published on the same addresses (here, ${where})`;
+function formatUnpublishedWarning(address: string, addressList: string): string {
+  return `not published: this port is restricted to ${address}, but all ports of a service must be published on the same addresses (here, ${addressList})`;
 }
 
 /** Warns once per entry in the file, because an entry may be a port range. */

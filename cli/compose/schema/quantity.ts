@@ -11,12 +11,12 @@ export const cpus: Parser<string | undefined> = (value, location) => {
   return nanos < 2 ** 63 ? input : fail(location, `CPU count ${input} is too large`);
 };
 
-const memoryMin = 4 * 1024 * 1024;
+const minMemoryBytes = 4 * 1024 * 1024;
 
 /** Parses a memory size in bytes. 0 means no limit. */
 export const memory: Parser<number> = (value, location) => {
   const bytes = size(value, location);
-  return bytes === 0 || bytes >= memoryMin ? bytes : fail(location, `must be at least 4m, not ${bytes} bytes`);
+  return bytes === 0 || bytes >= minMemoryBytes ? bytes : fail(location, `must be at least 4m, not ${bytes} bytes`);
 };
 
 /** Parses a PID limit. Both -1 and 0 mean no limit. */

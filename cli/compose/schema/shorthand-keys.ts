@@ -28,15 +28,15 @@ export function getCanonicalPath(path: Path): Path {
 /** Moves a service's shorthand keys under `deploy`. Conflicting values cause an error that shows both locations. */
 export function expandShorthandKeys(service: object, location: SourceLocation): object {
   const input = Object.entries(service);
-  const isShort = (key: string): boolean => Object.hasOwn(canonicalPaths, key);
-  let expanded: object = Object.fromEntries(input.filter(([key]) => !isShort(key)));
-  for (const [key, value] of input.filter(([key]) => isShort(key))) {
+  const isShorthandKey = (key: string): boolean => Object.hasOwn(canonicalPaths, key);
+  let expandedService: object = Object.fromEntries(input.filter(([key]) => !isShorthandKey(key)));
+  for (const [key, value] of input.filter(([key]) => isShorthandKey(key))) {
     const path = getCanonicalPath([key]);
-    const other = getValueAt(expanded, path);
-    if (other === undefined) expanded = withValueAt(expanded, path, value);
+    const other = getValueAt(expandedService, path);
+    if (other === undefined) expandedService = withValueAt(expandedService, path, value);
     else if (Number(other) !== Number(value)) attempt(location, () => failOnConflict(key, path, location));
   }
-  return expanded;
+  return expandedService;
 }
 
 function failOnConflict(key: string, path: Path, location: SourceLocation): never {

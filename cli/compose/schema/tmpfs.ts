@@ -10,9 +10,11 @@ export const tmpfs: Parser<readonly Volume[]> = (value, location) =>
     const { key: target, value: settings = "" } = cut(item, ":");
     if (!target.startsWith("/")) fail(at, `must be an absolute path in the container, not "${target}"`);
     const input = settings.split(",").map((setting) => cut(setting, "="));
-    const unsupported = input.filter(({ key }) => !["", "size", "mode", "rw"].includes(key)).map(({ key }) => key);
-    if (unsupported.length > 0)
-      warn(at, `only the size and mode tmpfs options are supported; ignored: ${unsupported.join(", ")}`);
+    const unsupportedOptions = input
+      .filter(({ key }) => !["", "size", "mode", "rw"].includes(key))
+      .map(({ key }) => key);
+    if (unsupportedOptions.length > 0)
+      warn(at, `only the size and mode tmpfs options are supported; ignored: ${unsupportedOptions.join(", ")}`);
     const [bytes, mode] = ["size", "mode"].map((name) => input.find(({ key }) => key === name)?.value);
     const options = {
       ...(bytes === undefined ? {} : { size: size(bytes, at) }),

@@ -37,7 +37,7 @@ const propagations = ["rprivate", "private", "rshared", "shared", "rslave", "sla
 /** Parses a service volume in short ("source:target:options") or long syntax, and makes bind mount sources absolute. */
 export const volume: Parser<Volume> = (value, location) => withAbsoluteSource(readVolume(value, location), location);
 
-const unsupported: Readonly<Record<string, string>> = {
+const unsupportedTypeReasons: Readonly<Record<string, string>> = {
   image: "images cannot be mounted; copy the files into the service's image",
   cluster: "cluster volumes (CSI) are not available; use a volume with a driver",
   npipe: "this requires Windows nodes",
@@ -47,7 +47,7 @@ const readVolume: Parser<Volume> = (value, location) => {
   if (typeof value === "string") return parseShortSyntax(value, location);
   const read = longSyntax(value, location);
   const { type = fail(location, "type is required: volume, bind or tmpfs"), target = "", source = "" } = read;
-  const reason = unsupported[type];
+  const reason = unsupportedTypeReasons[type];
   if (reason !== undefined) fail(childLocation(location, "type"), `"${type}" is not supported by services: ${reason}`);
   checkTarget(target, location);
   const mismatchedOption = (["bind", "volume", "tmpfs", "image", "cluster"] as const).find(
@@ -109,6 +109,6 @@ function withAbsoluteSource(input: Volume, location: SourceLocation): Volume {
   }
   const home = location.source.variables["HOME"];
   if (source.startsWith("~") && home === undefined) warn(location, "cannot expand '~': HOME is not set");
-  const expanded = home === undefined ? source : source.replace(/^~/, home);
-  return { ...input, source: resolve(location.source.directory, expanded) };
+  const expandedSource = home === undefined ? source : source.replace(/^~/, home);
+  return { ...input, source: resolve(location.source.directory, expandedSource) };
 }

@@ -95,8 +95,8 @@ function createFramePrinter(
     const isTerminal = isError ? terminal.isStderrInteractive : terminal.isInteractive;
     // Output from many containers is interleaved, so escape control characters that could overwrite another container's
     // lines.
-    const show = isTerminal ? escapeLogText : (text: string): string => text;
-    const line = values.raw === true ? frame.text : await formatLogLine(frame.text, values, { prefix, show });
+    const sanitize = isTerminal ? escapeLogText : (text: string): string => text;
+    const line = values.raw === true ? frame.text : await formatLogLine(frame.text, values, { prefix, sanitize });
     if (isError) terminal.exact.warn(line);
     else terminal.exact.print(line);
   };
@@ -112,32 +112,32 @@ function createChunkPrinter(print: (frame: Frame) => Promise<void>): (chunk: Buf
 async function formatLogLine(
   text: string,
   values: FlagValues<typeof flags>,
-  { prefix, show }: { prefix: (line: LogLine) => Promise<string>; show: (text: string) => string },
+  { prefix, sanitize }: { prefix: (line: LogLine) => Promise<string>; sanitize: (text: string) => string },
 ): Promise<string> {
   const line = parseLogLine(text, values.timestamps === true);
   const time = line.timestamp === undefined ? "" : `${line.timestamp} `;
   const details = values.details === true ? `${line.details} ` : "";
-  return `${escapeLine(`${time}${await prefix(line)}    | ${details}`)}${show(line.text)}`;
+  return `${escapeLine(`${time}${await prefix(line)}    | ${details}`)}${sanitize(line.text)}`;
 }
 
 /** Builds the `<service>.<slot>.<task>@<node>` prefix. Names are resolved once per task. */
 function createPrefixer(api: Api, values: FlagValues<typeof flags>, width: number): (line: LogLine) => Promise<string> {
-  const known = new Map<string, string>();
-  const isResolved = values["no-resolve"] !== true;
+  const prefixByTaskId = new Map<string, string>();
+  const resolvesNames = values["no-resolve"] !== true;
   const nodeName = async (id: string): Promise<string> => {
-    const node = isResolved ? await ignoreUnavailable(api.get<Node>(`/nodes/${id}`)) : undefined;
+    const node = resolvesNames ? await ignoreUnavailable(api.get<Node>(`/nodes/${id}`)) : undefined;
     return node === undefined ? id : node.Spec.Name || (node.Description.Hostname ?? id);
   };
   const serviceName = async (id: string): Promise<string> =>
-    (isResolved ? await ignoreUnavailable(api.get<Service>(`/services/${id}`)) : undefined)?.Spec.Name ?? id;
+    (resolvesNames ? await ignoreUnavailable(api.get<Service>(`/services/${id}`)) : undefined)?.Spec.Name ?? id;
   return async (line) => {
-    const found = known.get(line.taskId);
-    if (found !== undefined) return found;
+    const cachedPrefix = prefixByTaskId.get(line.taskId);
+    if (cachedPrefix !== undefined) return cachedPrefix;
     const slot = String((await ignoreUnavailable(api.get<Task>(`/tasks/${line.taskId}`)))?.Slot ?? 0);
     const id = values["no-trunc"] === true ? line.taskId : shortId(line.taskId);
     const name = `${await serviceName(line.serviceId)}.${slot}${values["no-task-ids"] === true ? "" : `.${id}`}`;
     const prefix = `${name}@${await nodeName(line.nodeId)}${" ".repeat(Math.max(0, width - slot.length))}`;
-    known.set(line.taskId, prefix);
+    prefixByTaskId.set(line.taskId, prefix);
     return prefix;
   };
 }

@@ -45,10 +45,10 @@ export const rebalance = command({
 
 async function listMovableServices({ api }: Context): Promise<readonly string[]> {
   const services = await api.get<readonly Service[]>("/services");
-  const requested = services.filter(
+  const movableServices = services.filter(
     ({ Spec }) => Spec.Mode.Replicated !== undefined && Spec.Labels?.["skein.stopped"] !== "true",
   );
-  return requested.map(({ Spec }) => Spec.Name).sort();
+  return movableServices.map(({ Spec }) => Spec.Name).sort();
 }
 
 async function showMoves({ api, terminal }: Context, names: readonly string[]): Promise<number> {

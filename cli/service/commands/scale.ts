@@ -21,9 +21,9 @@ export const scale = command({
   arguments: { min: 1 },
   run: async (context, values, rest) => {
     const { api, terminal } = context;
-    const requested = rest.map(parseScaleArgument);
+    const scaleRequests = rest.map(parseScaleArgument);
     const waitTargets: WaitTarget[] = [];
-    for (const { name, replicas } of requested) {
+    for (const { name, replicas } of scaleRequests) {
       const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
       const { before } = await sendSpec(api, service, withReplicas(service.Spec, replicas));
       terminal.print(`${name} scaled to ${replicas}\n`);

@@ -21,12 +21,12 @@ export const tasks = command({
   flags: taskListFlags,
   arguments: { min: 1 },
   run: async (context, values, names) => {
-    const { ids, missing } = await resolveServiceIds(context.api, names);
+    const { ids, missing: missingNames } = await resolveServiceIds(context.api, names);
     const filters = encodeFilters(await resolveSelfFilter(context.api, values.filter), { service: ids });
     if (ids.length > 0)
       await printTasks(context, await context.api.get<readonly Task[]>("/tasks", { filters }), values);
-    if (missing.length === 0) return 0;
-    throw new CliError(missing.map((name) => `no such service: ${name}`).join("\n"));
+    if (missingNames.length === 0) return 0;
+    throw new CliError(missingNames.map((name) => `no such service: ${name}`).join("\n"));
   },
 });
 
@@ -41,16 +41,17 @@ async function resolveServiceIds(api: Api, names: readonly string[]) {
   const byId = await api.get<readonly Service[]>("/services", { filters: encodeFilters([], { id: names }) });
   const byName = await api.get<readonly Service[]>("/services", { filters: encodeFilters([], { name: names }) });
   const ids: string[] = [];
-  const missing: string[] = [];
+  const missingNames: string[] = [];
   for (const name of names) {
-    const exact = byId.find((service) => service.ID === name) ?? byName.find((service) => service.Spec.Name === name);
-    const prefixed = byId.filter((service) => service.ID.startsWith(name));
-    if (exact === undefined && prefixed.length > 1) {
+    const exactMatch =
+      byId.find((service) => service.ID === name) ?? byName.find((service) => service.Spec.Name === name);
+    const prefixMatches = byId.filter((service) => service.ID.startsWith(name));
+    if (exactMatch === undefined && prefixMatches.length > 1) {
       throw new CliError(`multiple services found with provided prefix: ${name}`);
     }
-    const service = exact ?? prefixed[0];
-    if (service === undefined) missing.push(name);
+    const service = exactMatch ?? prefixMatches[0];
+    if (service === undefined) missingNames.push(name);
     else ids.push(service.ID);
   }
-  return { ids, missing };
+  return { ids, missing: missingNames };
 }

@@ -40,18 +40,23 @@ export const update = command({
       ? await getRegistryAuthHeader(spec.TaskTemplate.ContainerSpec.Image, context.environment)
       : undefined;
     const resolvesImage = values.image !== undefined && values["no-resolve-image"] !== true;
-    const pinned = resolvesImage ? await pinImage(api, spec.TaskTemplate, auth) : { task: spec.TaskTemplate };
+    const pinResult = resolvesImage ? await pinImage(api, spec.TaskTemplate, auth) : { task: spec.TaskTemplate };
     const isRollback = values.rollback === true;
     const query = {
       registryAuthFrom: auth === undefined ? "spec" : undefined,
       rollback: isRollback ? "previous" : undefined,
     };
-    const sent = await sendSpec(api, service, { ...spec, TaskTemplate: pinned.task }, { query, auth });
-    const { keptImage } = sent;
-    const ownWarnings = "warning" in pinned && keptImage === undefined ? [pinned.warning ?? []].flat() : [];
-    for (const warning of [...sent.warnings, ...ownWarnings]) terminal.warn(`${warning}\n`);
+    const updateResult = await sendSpec(api, service, { ...spec, TaskTemplate: pinResult.task }, { query, auth });
+    const { keptImage } = updateResult;
+    const clientWarnings = "warning" in pinResult && keptImage === undefined ? [pinResult.warning ?? []].flat() : [];
+    for (const warning of [...updateResult.warnings, ...clientWarnings]) terminal.warn(`${warning}\n`);
     terminal.print(`${name}\n`);
-    const waitTarget = { id: service.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, isRollback, keptImage };
+    const waitTarget = {
+      id: service.ID,
+      olderUpdate: updateResult.before.UpdateStatus?.StartedAt,
+      isRollback,
+      keptImage,
+    };
     return values.detach === true
       ? reportKeptImages(context, [waitTarget])
       : waitForServices(context, [waitTarget], values);
@@ -59,10 +64,10 @@ export const update = command({
 });
 
 function rejectFlagsWithRollback(values: UpdateValues): void {
-  const allowed = ["rollback", "detach", "quiet", "timeout"];
+  const allowedFlags = ["rollback", "detach", "quiet", "timeout"];
   const rest = Object.entries(values).filter(([name, value]) => {
     const isGiven = Array.isArray(value) ? value.length > 0 : value !== undefined;
-    return isGiven && !allowed.includes(name);
+    return isGiven && !allowedFlags.includes(name);
   });
   if (rest.length > 0) throw new CliError("other flags may not be combined with --rollback");
 }
@@ -70,7 +75,7 @@ function rejectFlagsWithRollback(values: UpdateValues): void {
 async function resolveInputs(context: Context, values: UpdateValues, { Spec: before, Endpoint }: Service) {
   const { api, environment, directory, terminal } = context;
   const warn = (text: string): void => terminal.warn(`warning: ${text}\n`);
-  const attached = (before.TaskTemplate.Networks ?? []).map(({ Target }) => Target);
+  const attachedNetworks = (before.TaskTemplate.Networks ?? []).map(({ Target }) => Target);
   const credential = values["credential-spec"]?.Config;
   const hasCredentialConfig = before.TaskTemplate.ContainerSpec.Configs?.some(
     (file) => file.Runtime !== undefined && file.ConfigName === credential,
@@ -78,7 +83,7 @@ async function resolveInputs(context: Context, values: UpdateValues, { Spec: bef
   const isNew = credential !== undefined && hasCredentialConfig !== true;
   const runtime: readonly RequestedConfig[] = isNew ? [{ source: credential, reference: { Runtime: {} } }] : [];
   return {
-    removedNetworkIds: await resolveRemovedNetworks(api, attached, { values, warn }),
+    removedNetworkIds: await resolveRemovedNetworks(api, attachedNetworks, { values, warn }),
     addedNetworks: await resolveNetworkIds(api, values["network-add"]),
     addedSecrets: await resolveFileReferences(api, "secret", values["secret-add"]),
     addedConfigs: await resolveFileReferences(api, "config", [...values["config-add"], ...runtime]),

@@ -39,9 +39,11 @@ export function updateCapabilities(
 }
 
 function normalizeNames(names: readonly string[]): readonly string[] {
-  const upper = names.map((name) => name.trim().toUpperCase());
+  const upperCaseNames = names.map((name) => name.trim().toUpperCase());
   return [
-    ...new Set(upper.map((name) => (name === all || name === reset || name.startsWith("CAP_") ? name : `CAP_${name}`))),
+    ...new Set(
+      upperCaseNames.map((name) => (name === all || name === reset || name.startsWith("CAP_") ? name : `CAP_${name}`)),
+    ),
   ];
 }
 

@@ -198,7 +198,7 @@ function buildResources(values: CreateValues): Resources {
 function buildMode(values: CreateValues): ServiceMode {
   const mode = values.mode ?? "replicated";
   const { replicas } = values;
-  const concurrent = values["max-concurrent"];
+  const maxConcurrent = values["max-concurrent"];
   const isGlobal = mode === "global" || mode === "global-job";
   if (isGlobal && replicas !== undefined) {
     throw new CliError("replicas can only be used with replicated or replicated-job mode");
@@ -206,7 +206,7 @@ function buildMode(values: CreateValues): ServiceMode {
   if (isGlobal && (values["replicas-max-per-node"] ?? 0) > 0) {
     throw new CliError("replicas-max-per-node can only be used with replicated or replicated-job mode");
   }
-  if (mode !== "replicated-job" && concurrent !== undefined) {
+  if (mode !== "replicated-job" && maxConcurrent !== undefined) {
     throw new CliError("max-concurrent can only be used with replicated-job mode");
   }
   if (mode === "global") return { Global: {} };
@@ -217,7 +217,7 @@ function buildMode(values: CreateValues): ServiceMode {
   }
   return {
     ReplicatedJob: {
-      ...optionalField("MaxConcurrent", concurrent ?? replicas),
+      ...optionalField("MaxConcurrent", maxConcurrent ?? replicas),
       ...optionalField("TotalCompletions", replicas),
     },
   };

@@ -7,8 +7,8 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export function expandBareVariable(environment: Environment, line: string): string {
   const { key, value } = cut(line, "=");
   if (key === "") throw new CliError(`invalid environment variable: ${line}`, 125);
-  const inherited = environment[key];
-  return value === undefined && inherited !== undefined ? `${key}=${inherited}` : line;
+  const inheritedValue = environment[key];
+  return value === undefined && inheritedValue !== undefined ? `${key}=${inheritedValue}` : line;
 }
 
 /**
@@ -31,13 +31,13 @@ export function parseEnvFile(content: string, environment: Environment, file: st
 
 /** Removes duplicate environment variables. The last value wins and keeps its position. */
 export function dedupeEnvironment(lines: readonly string[]): readonly string[] {
-  const kept = new Map<string, string>();
+  const linesByKey = new Map<string, string>();
   for (const line of new Set(lines)) {
     const { key, value } = cut(line, "=");
     // A bare `KEY` unsets a variable from the image, so it is kept even if a later line sets the variable.
     const dedupeKey = value === undefined ? key : `${key}=`;
-    kept.delete(`${key}=`);
-    kept.set(dedupeKey, line);
+    linesByKey.delete(`${key}=`);
+    linesByKey.set(dedupeKey, line);
   }
-  return [...kept.values()];
+  return [...linesByKey.values()];
 }

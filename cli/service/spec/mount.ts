@@ -88,8 +88,8 @@ function toMount(fields: MountFields, resolve: (path: string) => string): Partia
     ImageOptions: omitIfEmpty(omitEmpty<{ Subpath?: string }>({ Subpath: fields.last("image-subpath") })),
     TmpfsOptions: omitIfEmpty(
       omitEmpty<NonNullable<Mount["TmpfsOptions"]>>({
-        SizeBytes: optional(fields.last("tmpfs-size"), parseBytes),
-        Mode: optional(fields.last("tmpfs-mode"), parseOctal),
+        SizeBytes: parseOptionalNumber(fields.last("tmpfs-size"), parseBytes),
+        Mode: parseOptionalNumber(fields.last("tmpfs-mode"), parseOctal),
       }),
     ),
   });
@@ -128,7 +128,7 @@ function parseOctal(text: string): number {
   return Number.parseInt(text, 8);
 }
 
-function optional(text: string | undefined, read: (text: string) => number): number | undefined {
+function parseOptionalNumber(text: string | undefined, read: (text: string) => number): number | undefined {
   return text === undefined ? undefined : read(text);
 }
 

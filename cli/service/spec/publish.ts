@@ -21,8 +21,8 @@ export function parseShortPort(text: string): { readonly ports: readonly PortCon
   if (target === "") throw new CliError(`no port specified: ${text}`);
   const targetPorts = parseRange(target, text);
   const publishedPorts = published === "" ? undefined : parseRange(published, text);
-  const pairsOfPorts = pairPorts(targetPorts, publishedPorts, text);
-  const ports = pairsOfPorts.map(([targetPort, publishedPort]) =>
+  const portPairs = pairPorts(targetPorts, publishedPorts, text);
+  const ports = portPairs.map(([targetPort, publishedPort]) =>
     omitEmpty<PortConfig>({
       Protocol: protocol.toLowerCase(),
       TargetPort: targetPort,

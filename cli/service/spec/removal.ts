@@ -17,7 +17,7 @@ interface ItemMatcher<Item> {
   readonly text: (item: Item) => string;
 }
 
-const shownMax = 20;
+const maxListedValues = 20;
 
 /**
  * Returns the items that `flag` does not remove. An unmatched value is only a warning, because the docker CLI exits
@@ -31,12 +31,13 @@ export function applyRemovals<Item>(
 ): readonly Item[] {
   const removed = new Set<Item>();
   const findMatches = (value: string): readonly Item[] =>
-    predicates.map((predicate) => current.filter((item) => predicate(item, value))).find((found) => found.length > 0) ??
-    [];
+    predicates
+      .map((predicate) => current.filter((item) => predicate(item, value)))
+      .find((matchingItems) => matchingItems.length > 0) ?? [];
   const removeMatches = (value: string): void => {
-    const found = findMatches(value);
-    if (found.length === 0) warn(formatUnmatched(flag, value, current.map(text)));
-    for (const item of found) removed.add(item);
+    const matchingItems = findMatches(value);
+    if (matchingItems.length === 0) warn(formatNoMatchMessage(flag, value, current.map(text)));
+    for (const item of matchingItems) removed.add(item);
   };
   for (const value of values[flag])
     for (const single of findMatches(value).length > 0 ? [value] : splitRemovalValue(value)) removeMatches(single);
@@ -53,8 +54,8 @@ export function resolveRemovedKeys(
 ): readonly string[] {
   const known = new Set([...current, ...added]);
   const keys = input.flatMap((value) => (known.has(value) ? [value] : splitRemovalValue(value)));
-  const missing = keys.find((key) => !known.has(key));
-  if (missing !== undefined) throw new CliError(formatUnmatched(flag, missing, current));
+  const missingKey = keys.find((key) => !known.has(key));
+  if (missingKey !== undefined) throw new CliError(formatNoMatchMessage(flag, missingKey, current));
   return keys;
 }
 
@@ -84,9 +85,9 @@ export function matchesSourceAndTarget(
 }
 
 /** Formats the warning for an unmatched value, listing the current values. */
-export function formatUnmatched(flag: string, value: string, currentValues: readonly string[]): string {
+export function formatNoMatchMessage(flag: string, value: string, currentValues: readonly string[]): string {
   const known = [...new Set(currentValues)];
-  const more = known.length > shownMax ? ` and ${known.length - shownMax} more` : "";
-  const rest = known.length === 0 ? "none" : `${known.slice(0, shownMax).join(", ")}${more}`;
+  const more = known.length > maxListedValues ? ` and ${known.length - maxListedValues} more` : "";
+  const rest = known.length === 0 ? "none" : `${known.slice(0, maxListedValues).join(", ")}${more}`;
   return `--${flag} ${value} matches nothing (current values: ${rest})`;
 }

@@ -4,7 +4,7 @@ import { encodeFilters } from "../../api/filters.ts";
 import type { ConfigReference, NetworkAttachment, SecretReference } from "../../api/service-spec.ts";
 import { CliError } from "../../error.ts";
 import type { RequestedConfig, RequestedFile } from "./attachment.ts";
-import { formatUnmatched, type Removals, splitRemovalValue } from "./removal.ts";
+import { formatNoMatchMessage, type Removals, splitRemovalValue } from "./removal.ts";
 
 /** Resolves the name or ID of a swarm-scoped network to its ID. */
 async function resolveNetworkId(api: Api, name: string): Promise<string> {
@@ -16,10 +16,10 @@ export async function resolveNetworkIds(
   api: Api,
   requested: readonly NetworkAttachment[],
 ): Promise<readonly NetworkAttachment[]> {
-  const found: NetworkAttachment[] = [];
+  const attachments: NetworkAttachment[] = [];
   for (const attachment of requested)
-    found.push({ ...attachment, Target: await resolveNetworkId(api, attachment.Target) });
-  return found;
+    attachments.push({ ...attachment, Target: await resolveNetworkId(api, attachment.Target) });
+  return attachments;
 }
 
 /**
@@ -37,7 +37,7 @@ export async function resolveRemovedNetworks(
     if (id === undefined && parts.length > 1) return (await Promise.all(parts.map(resolveValue))).flat();
     if (id !== undefined && attached.includes(id)) return [id];
     const names = attached.map(async (target) => (await findNetwork(api, target))?.Name ?? target);
-    const text = formatUnmatched("network-rm", value, await Promise.all(names));
+    const text = formatNoMatchMessage("network-rm", value, await Promise.all(names));
     if (id === undefined) throw new CliError(text);
     warn(text);
     return [];
@@ -76,13 +76,14 @@ export async function resolveFileReferences(
   const targets = requested.flatMap(({ reference }) => (reference.File === undefined ? [] : [reference.File.Name]));
   const duplicate = targets.find((target, index) => targets.indexOf(target) !== index);
   if (duplicate !== undefined) throw new CliError(`duplicate ${kind} target for ${duplicate} not allowed`);
-  const named = await listSecretsOrConfigs(api, kind, { name: requested.map(({ source }) => source) });
-  const objects = new Map(named.map((object) => [object.Spec.Name, object]));
-  const unresolved = requested.map(({ source }) => source).filter((source) => !objects.has(source));
-  if (unresolved.length > 0)
-    for (const object of await listSecretsOrConfigs(api, kind, { id: unresolved })) objects.set(object.ID, object);
-  const missing = unresolved.filter((source) => !objects.has(source));
-  if (missing.length > 0) throw new CliError(`${kind} not found: ${[...new Set(missing)].join(", ")}`);
+  const objectsFoundByName = await listSecretsOrConfigs(api, kind, { name: requested.map(({ source }) => source) });
+  const objects = new Map(objectsFoundByName.map((object) => [object.Spec.Name, object]));
+  const unresolvedSources = requested.map(({ source }) => source).filter((source) => !objects.has(source));
+  if (unresolvedSources.length > 0)
+    for (const object of await listSecretsOrConfigs(api, kind, { id: unresolvedSources }))
+      objects.set(object.ID, object);
+  const missingSources = unresolvedSources.filter((source) => !objects.has(source));
+  if (missingSources.length > 0) throw new CliError(`${kind} not found: ${[...new Set(missingSources)].join(", ")}`);
   return requested.flatMap(({ source, reference }) => {
     const object = objects.get(source);
     return object === undefined ? [] : [toFileReference(kind, object, { source, reference })];

@@ -18,7 +18,7 @@ import { buildHealthcheck } from "./create.ts";
 import { containerFields, healthcheckFields } from "./flag-fields.ts";
 import type { UpdateValues } from "./flags.ts";
 import { parseMount } from "./mount.ts";
-import { applyRemovals, formatUnmatched, matchesSourceAndTarget, type Removals } from "./removal.ts";
+import { applyRemovals, formatNoMatchMessage, matchesSourceAndTarget, type Removals } from "./removal.ts";
 
 /** Values that must be resolved before a spec can be updated. */
 export interface ResolvedUpdateInputs {
@@ -164,10 +164,10 @@ function updateHosts(
     }),
   );
   const left = lines.map((hosts) => hosts.filter((host) => kept.has(host)));
-  const written = left.flatMap((hosts) =>
+  const hostLines = left.flatMap((hosts) =>
     hosts[0] === undefined ? [] : [[hosts[0].address, ...hosts.map(({ name }) => name)].join(" ")],
   );
-  return [...new Set([...written, ...add])];
+  return [...new Set([...hostLines, ...add])];
 }
 
 function updateDns(
@@ -175,16 +175,16 @@ function updateDns(
   values: UpdateValues,
   removals: Removals,
 ): ContainerSpec["DNSConfig"] {
-  const changed = (current: readonly string[] | undefined, name: "dns" | "dns-search" | "dns-option") => {
+  const updateDnsList = (current: readonly string[] | undefined, name: "dns" | "dns-search" | "dns-option") => {
     const kept = applyRemovals(current ?? [], `${name}-rm`, removals, exactMatcher);
     return [...new Set([...kept, ...values[`${name}-add`]])].toSorted(compareStrings);
   };
   const names = ["dns", "dns-search", "dns-option"] as const;
   if (names.every((name) => values[`${name}-add`].length + values[`${name}-rm`].length === 0)) return before;
   return omitEmpty<NonNullable<ContainerSpec["DNSConfig"]>>({
-    Nameservers: changed(before?.Nameservers, "dns"),
-    Search: changed(before?.Search, "dns-search"),
-    Options: changed(before?.Options, "dns-option"),
+    Nameservers: updateDnsList(before?.Nameservers, "dns"),
+    Search: updateDnsList(before?.Search, "dns-search"),
+    Options: updateDnsList(before?.Options, "dns-option"),
   });
 }
 
@@ -219,19 +219,19 @@ function updateFileReferences(
 ): Partial<ContainerSpec> {
   const credential = values["credential-spec"];
   const removals = { values, warn: resolved.warn };
-  const secretsKept = applyRemovals(before.Secrets ?? [], "secret-rm", removals, createFileMatcher("/run/secrets"));
+  const keptSecrets = applyRemovals(before.Secrets ?? [], "secret-rm", removals, createFileMatcher("/run/secrets"));
   const isRuntime = (file: ConfigReference): boolean => file.Runtime !== undefined;
-  const mounted = (before.Configs ?? []).filter((file) => !isRuntime(file));
-  const configsLeft = new Set(applyRemovals(mounted, "config-rm", removals, createFileMatcher("/")));
-  const configsKept = (before.Configs ?? []).filter((file) =>
-    isRuntime(file) ? isReferencedByCredentialSpec(credential, file, before) : configsLeft.has(file),
+  const mountedConfigs = (before.Configs ?? []).filter((file) => !isRuntime(file));
+  const keptMountedConfigs = new Set(applyRemovals(mountedConfigs, "config-rm", removals, createFileMatcher("/")));
+  const keptConfigs = (before.Configs ?? []).filter((file) =>
+    isRuntime(file) ? isReferencedByCredentialSpec(credential, file, before) : keptMountedConfigs.has(file),
   );
-  const configs = [...configsKept, ...resolved.addedConfigs];
+  const configs = [...keptConfigs, ...resolved.addedConfigs];
   if (credential !== undefined && Object.keys(credential).length === 0 && !before.Privileges?.CredentialSpec) {
-    resolved.warn(formatUnmatched("credential-spec", '""', []));
+    resolved.warn(formatNoMatchMessage("credential-spec", '""', []));
   }
   return {
-    Secrets: [...secretsKept, ...resolved.addedSecrets],
+    Secrets: [...keptSecrets, ...resolved.addedSecrets],
     Configs: configs,
     ...(credential === undefined ? {} : { Privileges: withCredentialSpec(before, credential, configs) }),
   };
@@ -241,7 +241,7 @@ function updateFileReferences(
  * The minimum length of a value that is matched as an ID prefix. This is the length of a truncated ID. A shorter value
  * could be the name of an object that was already removed.
  */
-const idLengthMin = 12;
+const minIdPrefixLength = 12;
 
 type FileReference = SecretReference | ConfigReference;
 
@@ -253,7 +253,8 @@ function createFileMatcher(directory: string) {
     predicates: [
       (file: FileReference, value: string): boolean => getName(file) === value,
       (file: FileReference, value: string): boolean => getId(file) === value,
-      (file: FileReference, value: string): boolean => value.length >= idLengthMin && getId(file).startsWith(value),
+      (file: FileReference, value: string): boolean =>
+        value.length >= minIdPrefixLength && getId(file).startsWith(value),
       (file: FileReference, value: string): boolean =>
         file.File !== undefined && posix.resolve(directory, file.File.Name) === posix.resolve(directory, value),
       (file: FileReference, value: string): boolean =>

@@ -79,9 +79,9 @@ function updatePlacement(
   const add = values["constraint-add"];
   const addedPreferences = values["placement-pref-add"];
   const max = values["replicas-max-per-node"];
-  const isConstrained = add.length + values["constraint-rm"].length > 0;
-  const isPreferred = addedPreferences.length + values["placement-pref-rm"].length > 0;
-  if (!isConstrained && !isPreferred && max === undefined) return placement;
+  const changesConstraints = add.length + values["constraint-rm"].length > 0;
+  const changesPreferences = addedPreferences.length + values["placement-pref-rm"].length > 0;
+  if (!changesConstraints && !changesPreferences && max === undefined) return placement;
   const removals = { values, warn: resolved.warn };
   const constraints = applyRemovals(placement?.Constraints ?? [], "constraint-rm", removals, {
     predicates: [
@@ -96,7 +96,7 @@ function updatePlacement(
   });
   return omitEmpty({
     ...placement,
-    Constraints: isConstrained ? [...constraints, ...add].toSorted(compareStrings) : placement?.Constraints,
+    Constraints: changesConstraints ? [...constraints, ...add].toSorted(compareStrings) : placement?.Constraints,
     Preferences: [...preferences, ...addedPreferences],
     MaxReplicas: max ?? placement?.MaxReplicas,
   });
@@ -114,13 +114,13 @@ function formatPreference(preference: { readonly Spread?: { readonly SpreadDescr
 function updateNetworks(before: TaskSpec, values: UpdateValues, resolved: ResolvedUpdateInputs): TaskSpec["Networks"] {
   if (values["network-add"].length + values["network-rm"].length === 0) return before.Networks;
   const kept = (before.Networks ?? []).filter((network) => !resolved.removedNetworkIds.includes(network.Target));
-  const seen = new Set(kept.map((network) => network.Target));
+  const attachedTargets = new Set(kept.map((network) => network.Target));
   for (const [index, network] of resolved.addedNetworks.entries()) {
-    if (seen.has(network.Target)) {
+    if (attachedTargets.has(network.Target)) {
       const name = values["network-add"][index]?.Target ?? network.Target;
       throw new CliError(`service is already attached to network ${name}`);
     }
-    seen.add(network.Target);
+    attachedTargets.add(network.Target);
   }
   return [...kept, ...resolved.addedNetworks].toSorted((left, right) => compareStrings(left.Target, right.Target));
 }
@@ -137,9 +137,9 @@ function updateEndpoint(
   resolved: ResolvedUpdateInputs,
 ): ServiceSpec["EndpointSpec"] {
   const add = values["publish-add"].flat();
-  const isPublished = add.length + values["publish-rm"].length > 0;
+  const changesPorts = add.length + values["publish-rm"].length > 0;
   const mode = values["endpoint-mode"];
-  if (!isPublished && mode === undefined) return before.EndpointSpec;
+  if (!changesPorts && mode === undefined) return before.EndpointSpec;
   const kept = applyRemovals(
     before.EndpointSpec?.Ports ?? [],
     "publish-rm",
@@ -151,12 +151,12 @@ function updateEndpoint(
       text: formatPort,
     },
   );
-  const known = new Set(kept.map(formatPort));
-  const after = [...kept, ...add.filter((port) => !known.has(formatPort(port)))];
+  const existingPorts = new Set(kept.map(formatPort));
+  const after = [...kept, ...add.filter((port) => !existingPorts.has(formatPort(port)))];
   return {
     ...before.EndpointSpec,
     ...optionalField("Mode", mode),
-    ...(isPublished ? { Ports: after.toSorted(comparePorts) } : {}),
+    ...(changesPorts ? { Ports: after.toSorted(comparePorts) } : {}),
   };
 }
 

@@ -1,4 +1,4 @@
-import { maxOf } from "../../../base/collections.ts";
+import { getMaximum } from "../../../base/collections.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -15,5 +15,5 @@ export function withForcedRestart(
   const { ForceUpdate } = spec.TaskTemplate;
   if (ForceUpdate === service.spec.TaskTemplate.ForceUpdate) return spec;
   const used = draft.tasksOfService(service.id).map((task) => task.spec.ForceUpdate + 1);
-  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: maxOf([ForceUpdate, ...used]) } };
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, ForceUpdate: getMaximum([ForceUpdate, ...used]) } };
 }

@@ -1,5 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
-import { maxOf, omit } from "../../../base/collections.ts";
+import { getMaximum, omit } from "../../../base/collections.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
@@ -272,7 +272,7 @@ function nextSpecVersion(draft: Draft, service: Service): number {
   const used = [...draft.tasksOfService(service.id), ...(service.revisions ?? [])].map(
     (revision) => revision.specVersion,
   );
-  return maxOf([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;
+  return getMaximum([service.specVersion, service.previousSpecVersion ?? 0, ...used]) + 1;
 }
 
 function selectRegistryAuth(service: Service, from: "spec" | "previous-spec"): string | undefined {

@@ -3,13 +3,13 @@ import { type Instant, nanosPerMs } from "../../../base/clock.ts";
 import {
   advancePosition,
   formatSince,
+  getResumeNanos,
   type LogPosition,
   maxNanos,
   parseSince,
+  parseTimestampNanos,
   ReplayFilter,
-  resumeNanos,
   type TimedLine,
-  timestampNanos,
 } from "../../../base/log-position.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import type { LogsRequest } from "../../api/backend.ts";
@@ -86,7 +86,7 @@ export class TaskFollower {
     const wasTerminal = this.#isTerminal();
     this.#isLate = true;
     const onLine = (line: TimedLine): void => {
-      if (checksTail && this.#position === undefined && timestampNanos(line.timestamp) > this.#getStartNanos()) {
+      if (checksTail && this.#position === undefined && parseTimestampNanos(line.timestamp) > this.#getStartNanos()) {
         this.#restartWithoutTail();
         return;
       }
@@ -100,7 +100,7 @@ export class TaskFollower {
   #getRange(): Range {
     const { request, startedAt } = this.#context;
     const { tail, since } = request;
-    if (this.#position !== undefined) return { tail: "all", since: formatSince(resumeNanos(this.#position)) };
+    if (this.#position !== undefined) return { tail: "all", since: formatSince(getResumeNanos(this.#position)) };
     if (!this.#isLate) return { tail, since };
     if (tail === "all" || this.task.meta.createdAt >= startedAt) return { tail: "all", since };
     if (!this.#ignoresTail && Number(tail) > 0) return { tail, since };

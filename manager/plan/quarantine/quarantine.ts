@@ -1,6 +1,6 @@
 import { nextBackoffDelay } from "../../../base/backoff.ts";
 import { type Instant, never } from "../../../base/clock.ts";
-import { minOf } from "../../../base/collections.ts";
+import { getMinimum } from "../../../base/collections.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { toPrintable } from "../../../base/printable.ts";
 import type { Change, Rows, TableName } from "../../../model/cluster/view.ts";
@@ -107,7 +107,7 @@ export class Quarantine implements RowMask {
 
   /** The time of the next retry. */
   get next(): Instant {
-    return minOf(this.#listEntries().map(({ isQuarantined, until }) => (isQuarantined ? until : never)));
+    return getMinimum(this.#listEntries().map(({ isQuarantined, until }) => (isQuarantined ? until : never)));
   }
 
   /** Writes the quarantine reasons into the user-visible status fields, and clears outdated reasons. */

@@ -1,5 +1,5 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { minOf } from "../../../base/collections.ts";
+import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import type { JobRuns } from "../../../model/service/job-run.ts";
 import type { RebalanceStatus } from "../../../model/service/rebalance.ts";
@@ -56,7 +56,7 @@ export const noActions: ReconcileResult = { actions: [], wakeAt: never };
 export function mergeResults(results: readonly ReconcileResult[]): ReconcileResult {
   return {
     actions: results.flatMap((result) => result.actions),
-    wakeAt: minOf(results.map((result) => result.wakeAt)),
+    wakeAt: getMinimum(results.map((result) => result.wakeAt)),
   };
 }
 

@@ -1,4 +1,4 @@
-import { minOf } from "../../../base/collections.ts";
+import { getMinimum } from "../../../base/collections.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
@@ -48,7 +48,7 @@ export function reconcileGlobal(
       now,
       disruptionBudget,
     }),
-    { actions, wakeAt: minOf(repairs.map(({ wakeAt }) => wakeAt)) },
+    { actions, wakeAt: getMinimum(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);
 }
 

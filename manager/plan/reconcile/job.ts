@@ -1,5 +1,5 @@
 import { never } from "../../../base/clock.ts";
-import { maxOf, minOf } from "../../../base/collections.ts";
+import { getMaximum, getMinimum } from "../../../base/collections.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { RunResult } from "../../../model/service/job-run.ts";
 import { isLive, type Task } from "../../../model/task/task.ts";
@@ -79,7 +79,7 @@ function reconcileJobSlots(input: JobInput, slots: readonly Slot[]): ReconcileRe
   // A failed node may later report that its task completed, after a replacement has already started.
   const surplus = done.flatMap((slot) => setDesiredStates(slot.wanted.filter(isIncomplete), "shutdown"));
   const actions = [...surplus, ...repairs.flatMap((result) => result.actions)];
-  const wakeAt = minOf(repairs.map((result) => result.wakeAt));
+  const wakeAt = getMinimum(repairs.map((result) => result.wakeAt));
   return mergeResults([{ actions, wakeAt }, promote(steady, input.tasks, input, "complete")]);
 }
 
@@ -95,7 +95,7 @@ function isIncomplete({ status }: Task): boolean {
 function getRunOutcome(slots: readonly Slot[]): Pick<JobResult, "ended"> {
   if (!slots.every(isFinished)) return {};
   const last = slots.flatMap(({ tasks }) => tasks.find(({ status }) => status.state === "complete") ?? tasks.slice(-1));
-  const endedAt = Math.max(0, maxOf(last.map((task) => task.status.timestamp)));
+  const endedAt = Math.max(0, getMaximum(last.map((task) => task.status.timestamp)));
   const failed = last.find((task) => task.status.state !== "complete")?.status;
   if (failed === undefined) return { ended: { outcome: "complete", endedAt } };
   return { ended: { outcome: "failed", endedAt, ...(failed.error !== undefined && { error: failed.error }) } };

@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { minOf } from "../../../base/collections.ts";
+import { getMinimum } from "../../../base/collections.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -85,7 +85,7 @@ function continueRebalance(service: Service, status: RebalanceStatus, context: R
   const freeSlots = Parallelism === 0 ? moves.length : Math.max(0, Parallelism - busy.length);
   // New tasks are placed later in this cycle, so check shortly afterwards whether they got a node.
   const recheckAt = created.some(isUnplaced) ? now + times.rebalanceCheckMs : never;
-  return { actions: moves.slice(0, freeSlots).map(toStartAction), wakeAt: minOf([recheckAt, ...busy]) };
+  return { actions: moves.slice(0, freeSlots).map(toStartAction), wakeAt: getMinimum([recheckAt, ...busy]) };
 }
 
 function toStartAction({ task, to }: Move): Action {

@@ -1,4 +1,4 @@
-import { minOf } from "../../../base/collections.ts";
+import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
@@ -65,7 +65,7 @@ export function reconcileReplicated(
       now,
       disruptionBudget,
     }),
-    { actions, wakeAt: minOf(repairs.map(({ wakeAt }) => wakeAt)) },
+    { actions, wakeAt: getMinimum(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);
 }
 

@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { maxOf } from "../../../base/collections.ts";
+import { getMaximum } from "../../../base/collections.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getSlotKey, type Slot } from "../index/slot.ts";
@@ -102,7 +102,7 @@ export function shouldRestart(task: Task, siblings: readonly Task[]): boolean {
   // different spec.
   const remaining = siblings.filter((candidate) => candidate.specVersion !== task.specVersion);
   const left = remaining.map(({ meta }) => meta.createdAt).filter((at) => at <= task.meta.createdAt);
-  const since = maxOf([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
+  const since = getMaximum([Window === 0 ? 0 : task.status.timestamp - Window / nanosPerMs, ...left]);
   // Only restarts set `startAfter`, so the slot's first task and tasks created by an update do not count as attempts.
   const attempts = siblings.filter(
     (candidate) =>
@@ -158,7 +158,7 @@ function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileC
   // The new task needs the old task's resources, so it waits until the worker has stopped the old task.
   if (old !== undefined && inheritsResourcesFrom(task, old)) return never;
   const awaitedTasks = old === undefined ? stopping : [...stopping, old];
-  return maxOf([
+  return getMaximum([
     delayedUntil,
     ...awaitedTasks.map((candidate) => getPresumedStopTime(candidate, context, task.homeId)),
   ]);

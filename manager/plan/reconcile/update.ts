@@ -1,5 +1,5 @@
 import { type Instant, nanosPerMs, never } from "../../../base/clock.ts";
-import { maxOf } from "../../../base/collections.ts";
+import { getMaximum } from "../../../base/collections.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
@@ -322,7 +322,7 @@ function completeUpdate(
     (task) => task.meta.createdAt >= status.startedAt && compareStates(task.status.state, "running") < 0,
   );
   if (outdated || starting) return noActions;
-  const dueAt = Math.max(0, maxOf(created.map((task) => getSettledTime(task) + getMonitorMs(config))));
+  const dueAt = Math.max(0, getMaximum(created.map((task) => getSettledTime(task) + getMonitorMs(config))));
   if (dueAt > now) return { actions: [], wakeAt: dueAt };
   const rollback = status.state === "rollback_started";
   const done: UpdateStatus = {

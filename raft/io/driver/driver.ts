@@ -67,7 +67,7 @@ export class Driver implements RaftNode {
   readonly #removal: RemovalNotifier;
   readonly #waiters = new IterationWaiters();
   readonly #contacts: ContactTracker;
-  readonly #fullPeers: DiskFullReports;
+  readonly #diskFullReports: DiskFullReports;
   readonly #scheduler = new IterationScheduler(
     () => this.#run(),
     () => this.#proposals.pendingCount,
@@ -84,7 +84,7 @@ export class Driver implements RaftNode {
     this.#removal = new RemovalNotifier(settings.id);
     this.#disk = storage.log;
     this.#contacts = new ContactTracker(settings.tickMs * settings.electionTicks);
-    this.#fullPeers = new DiskFullReports(5 * settings.tickMs * settings.electionTicks);
+    this.#diskFullReports = new DiskFullReports(5 * settings.tickMs * settings.electionTicks);
     const keepSnapshots = (): number => settings.logLimits?.()?.keepSnapshots ?? 0;
     this.#snapshots = new Snapshots(storage.store, storage.snapshot, this.#stopping.signal, keepSnapshots);
     this.#members = new Members(storage.snapshot?.header.addresses ?? new Map());
@@ -95,8 +95,8 @@ export class Driver implements RaftNode {
       peerName: (id) => settings.peerName?.(id),
       slowness: () => this.#core.slowness,
       log: settings.log,
-      onLost: (id) => this.#input(() => this.#core.reportUnreachable(id)),
-      onGone: (id) => this.#input(() => this.#fastElection.onPeerExit(id, this.#core, settings.log)),
+      onLost: (id) => this.#applyInput(() => this.#core.reportUnreachable(id)),
+      onGone: (id) => this.#applyInput(() => this.#fastElection.onPeerExit(id, this.#core, settings.log)),
       onRemoved: () => this.#notifyRemoval(),
     });
     this.#peers.setMembers(this.#members.addresses);
@@ -117,10 +117,10 @@ export class Driver implements RaftNode {
       peers: this.#peers,
       stopping: this.#stopping.signal,
       isReachable: (id) => this.#contacts.hasRecentContact(id),
-      input: (action) => this.#input(action),
+      input: (action) => this.#applyInput(action),
       deliver: (message) => {
         this.#contacts.record(message.from);
-        this.#input(() => this.#core.step(message));
+        this.#applyInput(() => this.#core.step(message));
         this.#run();
       },
       fail: (error) => this.fail(error),
@@ -131,7 +131,7 @@ export class Driver implements RaftNode {
     const tick = (): void => this.#core.tick(pickElectionTimeout(settings), this.#now());
     this.#ticker = new Ticker({
       tickMs: settings.tickMs,
-      tick: () => this.#input(tick),
+      tick: () => this.#applyInput(tick),
       getBatchSize: () => this.#core.ticksTogether,
     });
     // Apply the first batch of committed entries before any caller can read the state.
@@ -238,7 +238,7 @@ export class Driver implements RaftNode {
   updateElectability(): void {
     const { full } = this.#disk;
     const mayLead = !full && !this.#removal.isNotified;
-    this.#input(() => {
+    this.#applyInput(() => {
       this.#core.setElectable(mayLead);
       // A sole voter campaigns immediately, because there is no other leader to wait for.
       if (mayLead && this.#core.config.voters.join() === String(this.settings.id)) this.#core.campaign();
@@ -255,7 +255,7 @@ export class Driver implements RaftNode {
       const message = fromWire(wire, { from, to: this.settings.id });
       if (message !== undefined)
         this.#runGuarded(() => this.#core.step(this.#arena.storeEntries(message), this.#now()));
-      if (this.#fullPeers.record(from, wire.fullDirectory ?? "")) this.#statusListeners.emit(this.status());
+      if (this.#diskFullReports.record(from, wire.fullDirectory ?? "")) this.#statusListeners.emit(this.status());
     }
     this.#scheduler.scheduleSoon();
   }
@@ -281,7 +281,7 @@ export class Driver implements RaftNode {
     return isUnknownToLeader();
   }
 
-  #input(action: () => void): void {
+  #applyInput(action: () => void): void {
     this.#runGuarded(action);
     this.#scheduler.scheduleNext();
   }
@@ -387,8 +387,8 @@ export class Driver implements RaftNode {
     };
     const save = { hard, mark, entries, mustSync, done };
     const isAwaited = mustSync || mark !== undefined || ready.promises.length > 0;
-    const sentFirst = ready.messages.length > 0 && this.#scheduler.isQuiet;
-    this.#disk.append(save, isAwaited ? (sentFirst ? "after-sending" : "now") : "with-next");
+    const sendsBeforeSave = ready.messages.length > 0 && this.#scheduler.isQuiet;
+    this.#disk.append(save, isAwaited ? (sendsBeforeSave ? "after-sending" : "now") : "with-next");
   }
 
   #send(message: Message): void {
@@ -397,17 +397,17 @@ export class Driver implements RaftNode {
   }
 
   #getFullDirectory(id: number): string | undefined {
-    if (id !== this.settings.id) return this.#fullPeers.getDirectory(id);
+    if (id !== this.settings.id) return this.#diskFullReports.getDirectory(id);
     return this.#disk.full ? this.settings.directory : undefined;
   }
 
   #onChange(change: ConfigChange, left: readonly number[]): void {
-    const joined = change.changes.flatMap(({ kind, id }) => (kind === "remove" ? [] : [id]));
-    for (const id of joined) this.#contacts.add(id);
+    const joinedIds = change.changes.flatMap(({ kind, id }) => (kind === "remove" ? [] : [id]));
+    for (const id of joinedIds) this.#contacts.add(id);
     for (const id of left) this.#contacts.remove(id);
     this.#peers.setMembers(this.#members.addresses);
     this.#statusListeners.emit(this.status());
-    this.#removal.onConfigChange(joined, left);
+    this.#removal.onConfigChange(joinedIds, left);
   }
 
   #notifyRemoval(): void {

@@ -9,21 +9,21 @@ const chunkBytes = 64 * 1024;
  */
 export class EntryArena {
   #chunk = Buffer.alloc(0);
-  #used = 0;
+  #usedBytes = 0;
 
   /** Copies the data into the arena. Data that fills at least half of its buffer is returned without copying. */
   store(data: Uint8Array): Uint8Array {
     const bytes = data.byteLength;
     if (bytes * 2 >= data.buffer.byteLength) return data;
     if (bytes * 4 > chunkBytes) return copyToNewBuffer(data);
-    if (this.#used + bytes > this.#chunk.byteLength) {
+    if (this.#usedBytes + bytes > this.#chunk.byteLength) {
       this.#chunk = Buffer.allocUnsafeSlow(chunkBytes);
-      this.#used = 0;
+      this.#usedBytes = 0;
     }
-    const kept = this.#chunk.subarray(this.#used, this.#used + bytes);
-    kept.set(data);
-    this.#used += bytes;
-    return kept;
+    const storedCopy = this.#chunk.subarray(this.#usedBytes, this.#usedBytes + bytes);
+    storedCopy.set(data);
+    this.#usedBytes += bytes;
+    return storedCopy;
   }
 
   /** Returns the message with the payloads of its entries passed through `store`. */

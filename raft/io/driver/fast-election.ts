@@ -9,7 +9,7 @@ const campaignTicks = 2;
 /** Triggers an early election when the leader's process has exited. */
 export class FastElection {
   /** The ID of the leader whose process has exited. Reset to 0 once a new leader is known. */
-  #suspected = 0;
+  #suspectedLeader = 0;
 
   /**
    * Called each time that member `id` is found to have exited. Picks a new random delay each time, so that simultaneous
@@ -17,13 +17,13 @@ export class FastElection {
    */
   onPeerExit(id: number, core: Pick<RaftCore, "soft" | "suspectLeader">, log: Log): void {
     const { leader, role } = core.soft;
-    if (leader !== 0) this.#suspected = 0;
+    if (leader !== 0) this.#suspectedLeader = 0;
     const jitter = Math.floor(Math.random() * spreadTicks);
     if (id === leader) {
-      this.#suspected = id;
+      this.#suspectedLeader = id;
       log("info", "the leader's process has exited", { leader: id });
       core.suspectLeader(jitter);
-    } else if (id === this.#suspected && (role === "pre-candidate" || role === "candidate")) {
+    } else if (id === this.#suspectedLeader && (role === "pre-candidate" || role === "candidate")) {
       // The campaign has not reached a quorum yet, because the other members had not detected the exit or campaigned at
       // the same time. Schedule a retry.
       core.suspectLeader(campaignTicks + jitter);

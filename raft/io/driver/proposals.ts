@@ -12,11 +12,11 @@ interface Waiter {
 }
 
 /** Limits for proposals that are waiting to be appended to the log. */
-const queueMax = 16_384;
-const queueBytesMax = 64 * 1024 * 1024;
+const maxQueuedProposals = 16_384;
+const maxQueuedBytes = 64 * 1024 * 1024;
 /** Maximum number and payload size of proposals that are submitted to the core in one batch. */
-const batchMax = 1_024;
-const batchBytesMax = 4 * 1024 * 1024;
+const maxBatchProposals = 1_024;
+const maxBatchBytes = 4 * 1024 * 1024;
 
 /**
  * Pending proposals. A proposal is queued until it is appended to the log, and is then tracked by its index until it is
@@ -25,7 +25,7 @@ const batchBytesMax = 4 * 1024 * 1024;
 export class ProposalQueue {
   #queue: Waiter[] = [];
   #queuedBytes = 0;
-  #appended = new Map<number, { readonly waiter: Waiter; readonly term: number }>();
+  #appendedProposals = new Map<number, { readonly waiter: Waiter; readonly term: number }>();
 
   /** Queues a proposal. Rejects with the signal's reason if the signal aborts first. */
   add(data: Uint8Array, signal: AbortSignal | undefined): Promise<number> {
@@ -42,7 +42,7 @@ export class ProposalQueue {
 
   /** The number of proposals that are queued, or appended but not yet applied. */
   get pendingCount(): number {
-    return this.#queue.length + this.#appended.size;
+    return this.#queue.length + this.#appendedProposals.size;
   }
 
   /**
@@ -57,9 +57,9 @@ export class ProposalQueue {
     const batch: Proposal[] = [];
     let bytes = 0;
     for (const { proposal } of this.#queue) {
-      const alone = proposal.kind === "change" || batch[0]?.kind === "change";
+      const needsOwnBatch = proposal.kind === "change" || batch[0]?.kind === "change";
       bytes += payloadBytes(proposal);
-      if (batch.length > 0 && (alone || bytes > batchBytesMax || batch.length >= batchMax)) break;
+      if (batch.length > 0 && (needsOwnBatch || bytes > maxBatchBytes || batch.length >= maxBatchProposals)) break;
       batch.push(proposal);
     }
     return batch;
@@ -67,26 +67,26 @@ export class ProposalQueue {
 
   /** Called when the core has appended the batch, starting at `firstIndex`. */
   markAppended(count: number, firstIndex: number, term: number): void {
-    for (const [at, waiter] of this.#take(count).entries()) {
-      this.#appended.set(firstIndex + at, { waiter, term });
+    for (const [at, waiter] of this.#takeWaiters(count).entries()) {
+      this.#appendedProposals.set(firstIndex + at, { waiter, term });
     }
   }
 
   /** Called when the core has rejected the batch. None of it was written. */
   rejectBatch(count: number, error: Error): void {
-    for (const waiter of this.#take(count)) waiter.reject(error);
+    for (const waiter of this.#takeWaiters(count)) waiter.reject(error);
   }
 
   /** Settles the pending proposals for entries that have been applied. */
   markApplied(entries: readonly Entry[], createUnknownError: (reason: string) => Error): void {
-    if (this.#appended.size === 0) return;
+    if (this.#appendedProposals.size === 0) return;
     for (const entry of entries) {
-      const found = this.#appended.get(entry.index);
-      if (found === undefined) continue;
-      this.#appended.delete(entry.index);
+      const appendedProposal = this.#appendedProposals.get(entry.index);
+      if (appendedProposal === undefined) continue;
+      this.#appendedProposals.delete(entry.index);
       // A different term at this index means that another leader overwrote the proposed entry.
-      if (found.term === entry.term) found.waiter.resolve(entry.index);
-      else found.waiter.reject(createUnknownError("the entry was overwritten by another leader"));
+      if (appendedProposal.term === entry.term) appendedProposal.waiter.resolve(entry.index);
+      else appendedProposal.waiter.reject(createUnknownError("the entry was overwritten by another leader"));
     }
   }
 
@@ -97,15 +97,18 @@ export class ProposalQueue {
 
   /** Rejects all appended proposals. They may or may not take effect. */
   rejectAppended(error: Error): void {
-    const markAppended = [...this.#appended.values()];
-    this.#appended.clear();
+    const markAppended = [...this.#appendedProposals.values()];
+    this.#appendedProposals.clear();
     for (const { waiter } of markAppended) waiter.reject(error);
   }
 
   #enqueue(proposal: Proposal, signal: AbortSignal | undefined): Promise<number> {
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     const bytes = payloadBytes(proposal);
-    if (this.#queue.length >= queueMax || (this.#queue.length > 0 && this.#queuedBytes + bytes > queueBytesMax)) {
+    if (
+      this.#queue.length >= maxQueuedProposals ||
+      (this.#queue.length > 0 && this.#queuedBytes + bytes > maxQueuedBytes)
+    ) {
       return rejectLater(new QueueFullError(`${this.#queue.length} proposals with ${this.#queuedBytes} bytes`));
     }
     const { promise, resolve, reject } = Promise.withResolvers<number>();
@@ -121,10 +124,10 @@ export class ProposalQueue {
     return promise.finally(() => signal.removeEventListener("abort", abort));
   }
 
-  #take(count: number): readonly Waiter[] {
-    const taken = this.#queue.splice(0, count);
-    this.#queuedBytes = this.#queue.length === 0 ? 0 : this.#queuedBytes - sumPayloadBytes(taken);
-    return taken;
+  #takeWaiters(count: number): readonly Waiter[] {
+    const takenWaiters = this.#queue.splice(0, count);
+    this.#queuedBytes = this.#queue.length === 0 ? 0 : this.#queuedBytes - sumPayloadBytes(takenWaiters);
+    return takenWaiters;
   }
 }
 

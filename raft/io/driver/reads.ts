@@ -11,15 +11,15 @@ interface ReadWaiter {
  * driver iteration.
  */
 export class ReadQueue {
-  #queued: Record<Consistency, ReadWaiter[]> = { quorum: [], lease: [] };
-  #requested = new Map<number, readonly ReadWaiter[]>();
-  #confirmed: { readonly index: number; readonly readers: readonly ReadWaiter[] }[] = [];
+  #queuedReads: Record<Consistency, ReadWaiter[]> = { quorum: [], lease: [] };
+  #requestedReads = new Map<number, readonly ReadWaiter[]>();
+  #confirmedReads: { readonly index: number; readonly readers: readonly ReadWaiter[] }[] = [];
   #lastId = 0;
 
   add(consistency: Consistency, signal: AbortSignal | undefined): Promise<number> {
     if (signal?.aborted === true) return Promise.reject(signal.reason);
     const { promise, resolve, reject } = Promise.withResolvers<number>();
-    this.#queued[consistency].push({ resolve, reject });
+    this.#queuedReads[consistency].push({ resolve, reject });
     if (signal === undefined) return promise;
     const abort = (): void => reject(signal.reason);
     signal.addEventListener("abort", abort, { once: true });
@@ -29,42 +29,42 @@ export class ReadQueue {
   /** Submits one request per consistency level. The callback returns false if this member is not the leader. */
   submit(submit: (id: number, consistency: Consistency) => boolean, createRejection: () => Error): void {
     for (const consistency of ["lease", "quorum"] as const) {
-      const readers = this.#queued[consistency];
+      const readers = this.#queuedReads[consistency];
       if (readers.length === 0) continue;
-      this.#queued[consistency] = [];
+      this.#queuedReads[consistency] = [];
       this.#lastId += 1;
-      this.#requested.set(this.#lastId, readers);
+      this.#requestedReads.set(this.#lastId, readers);
       if (submit(this.#lastId, consistency)) continue;
-      this.#requested.delete(this.#lastId);
+      this.#requestedReads.delete(this.#lastId);
       for (const reader of readers) reader.reject(createRejection());
     }
   }
 
   markConfirmed(id: number, index: number): void {
-    const readers = this.#requested.get(id);
+    const readers = this.#requestedReads.get(id);
     if (readers === undefined) return;
-    this.#requested.delete(id);
-    this.#confirmed.push({ index, readers });
+    this.#requestedReads.delete(id);
+    this.#confirmedReads.push({ index, readers });
   }
 
   markApplied(index: number): void {
-    if (this.#confirmed.length === 0) return;
-    const due = this.#confirmed.filter((read) => read.index <= index);
-    this.#confirmed = this.#confirmed.filter((read) => read.index > index);
-    for (const read of due) for (const reader of read.readers) reader.resolve(read.index);
+    if (this.#confirmedReads.length === 0) return;
+    const dueReads = this.#confirmedReads.filter((read) => read.index <= index);
+    this.#confirmedReads = this.#confirmedReads.filter((read) => read.index > index);
+    for (const read of dueReads) for (const reader of read.readers) reader.resolve(read.index);
   }
 
   /** Rejects all reads. Reads have no side effects, so callers can retry on another member. */
   rejectAll(error: Error): void {
     const readers = [
-      ...this.#queued.lease,
-      ...this.#queued.quorum,
-      ...[...this.#requested.values()].flat(),
-      ...this.#confirmed.flatMap((read) => read.readers),
+      ...this.#queuedReads.lease,
+      ...this.#queuedReads.quorum,
+      ...[...this.#requestedReads.values()].flat(),
+      ...this.#confirmedReads.flatMap((read) => read.readers),
     ];
-    this.#queued = { quorum: [], lease: [] };
-    this.#requested = new Map();
-    this.#confirmed = [];
+    this.#queuedReads = { quorum: [], lease: [] };
+    this.#requestedReads = new Map();
+    this.#confirmedReads = [];
     for (const reader of readers) reader.reject(error);
   }
 }

@@ -31,17 +31,17 @@ export class Ticker {
   #wait(last: number): void {
     const { tickMs, tick, getBatchSize } = this.#options;
     const ticks = getBatchSize();
-    const due = last + ticks * tickMs;
+    const dueAt = last + ticks * tickMs;
     this.#timer = setTimeout(
       () => {
         const now = performance.now();
         // Run a single missed tick late. If more ticks were missed, drop them.
-        const missed = Math.floor((now - due) / tickMs);
-        for (let count = missed === 1 ? -1 : 0; count < ticks; count += 1) tick();
+        const missedTicks = Math.floor((now - dueAt) / tickMs);
+        for (let count = missedTicks === 1 ? -1 : 0; count < ticks; count += 1) tick();
         if (this.#stopped) return;
-        this.#wait(missed > 1 ? now : due + Math.max(0, missed) * tickMs);
+        this.#wait(missedTicks > 1 ? now : dueAt + Math.max(0, missedTicks) * tickMs);
       },
-      Math.max(0, due - performance.now()),
+      Math.max(0, dueAt - performance.now()),
     );
   }
 }

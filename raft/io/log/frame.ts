@@ -1,6 +1,6 @@
 import { type CipherGCM, createCipheriv, createDecipheriv, type KeyObject } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { fileKey, type Key, type KeyRing, keyIdOf, keyName } from "../keys.ts";
+import { computeKeyId, deriveFileKey, type Key, type KeyRing, keyName } from "../keys.ts";
 
 /**
  * The types of frames, and of records within a batch frame. These numbers are stored on disk, so never reuse a number.
@@ -70,7 +70,7 @@ export const saltBytes = 16;
 
 /** The salt must be random and unique to this file. */
 export function createFileContext(file: NewFile, salt: Buffer): FileContext {
-  return { ...file, salt, keyId: keyIdOf(file.key), key: fileKey(file.key, salt) };
+  return { ...file, salt, keyId: computeKeyId(file.key), key: deriveFileKey(file.key, salt) };
 }
 
 export function encodeFileHeader(sealing: FileContext): Buffer {
@@ -109,7 +109,7 @@ export function decodeFileHeader(
     sequence: bytes.readUInt32LE(8),
     previousChain: bytes.readUInt32LE(12),
     keyId,
-    key: fileKey(found.key, salt),
+    key: deriveFileKey(found.key, salt),
   };
   return { kind: "sealing", sealing };
 }

@@ -33,8 +33,8 @@ export interface MembershipPort {
  * A learner is promoted once it is at most this many entries behind. It must also have every entry that existed when it
  * started catching up, because even a few large entries take minutes on a slow link.
  */
-const promotionGap = 64;
-const catchUpDefaultMs = 60_000;
+const maxPromotionLag = 64;
+const defaultCatchUpMs = 60_000;
 const retryableCodes = new Set(["CHANGE_PENDING"]);
 
 export interface MemberAddress {
@@ -117,7 +117,7 @@ export async function transferLeadership(port: MembershipPort, to?: number, sign
 
 /** Waits up to `catchUpMs` for a learner to catch up. */
 export async function catchUp(port: MembershipPort, id: number, options: MembershipOptions): Promise<void> {
-  const { signal, catchUpMs = catchUpDefaultMs } = options;
+  const { signal, catchUpMs = defaultCatchUpMs } = options;
   const timeout = AbortSignal.timeout(catchUpMs);
   const combinedSignal = signal === undefined ? timeout : AbortSignal.any([timeout, signal]);
   const { core } = port;
@@ -125,7 +125,8 @@ export async function catchUp(port: MembershipPort, id: number, options: Members
   try {
     await port.until(() => {
       const progress = core.progress.get(id);
-      const isCaughtUp = progress !== undefined && progress.match >= Math.max(lastIndex, core.lastIndex - promotionGap);
+      const isCaughtUp =
+        progress !== undefined && progress.match >= Math.max(lastIndex, core.lastIndex - maxPromotionLag);
       return isCaughtUp || progress === undefined || core.soft.role !== "leader";
     }, combinedSignal);
   } catch (error) {

@@ -49,20 +49,20 @@ async function commitJointChange(
   changes: readonly MembershipChange[],
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const needed = changes.flatMap((item): readonly MemberChange[] => {
+  const requiredChanges = changes.flatMap((item): readonly MemberChange[] => {
     const existing = findMember(port, item.id);
     if (item.kind === "remove") return existing ? [{ kind: "remove", id: item.id, address: "" }] : [];
     if (existing === undefined) throw new MemberUnknownError(item.id);
     return existing.learner ? [{ kind: "add-voter", id: item.id, address: item.address }] : [];
   });
-  if (needed.length === 0) return;
-  await change(port, needed, signal);
+  if (requiredChanges.length === 0) return;
+  await change(port, requiredChanges, signal);
   const { core } = port;
   const isJoint = (): boolean => core.config.outgoing.length > 0;
   await port.until(() => !isJoint() || core.soft.role !== "leader", signal);
   if (isJoint()) throw new OutcomeUnknownError("leadership was lost; the next leader will complete the change");
   // A leader that removes itself must keep running until it has transferred leadership.
-  const removesSelf = needed.some(({ kind, id }) => kind === "remove" && id === port.self);
+  const removesSelf = requiredChanges.some(({ kind, id }) => kind === "remove" && id === port.self);
   if (removesSelf) await port.until(() => core.soft.role !== "leader", signal);
 }
 

@@ -25,8 +25,8 @@ export class Members {
       if (kind !== "remove" && address !== "") addresses.set(id, address);
     }
     // Members removed by a joint change keep participating until the cluster leaves the joint configuration.
-    const remaining = getParticipants(config);
-    const left = [...addresses.keys()].filter((id) => !remaining.has(id));
+    const remainingIds = getParticipants(config);
+    const left = [...addresses.keys()].filter((id) => !remainingIds.has(id));
     for (const id of left) addresses.delete(id);
     this.#addresses = addresses;
     return left;

@@ -116,7 +116,7 @@ export function partialPath(
 }
 
 /** Removes all partial snapshots except the file at `except`. */
-export async function removePartials(store: SnapshotStore, except: string | undefined): Promise<void> {
+export async function removePartialFiles(store: SnapshotStore, except: string | undefined): Promise<void> {
   for (const name of await listPartialNames(store)) {
     const path = join(store.directory, name);
     if (path !== except) await removeFile(store, path);
@@ -129,19 +129,19 @@ export async function removePartials(store: SnapshotStore, except: string | unde
  */
 async function* splitIntoChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const piece = Buffer.allocUnsafe(snapshotChunkBytes);
-  let filled = 0;
+  let filledBytes = 0;
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.byteLength; ) {
-      const part = chunk.subarray(at, at + snapshotChunkBytes - filled);
-      piece.set(part, filled);
+      const part = chunk.subarray(at, at + snapshotChunkBytes - filledBytes);
+      piece.set(part, filledBytes);
       at += part.byteLength;
-      filled += part.byteLength;
-      if (filled < snapshotChunkBytes) continue;
+      filledBytes += part.byteLength;
+      if (filledBytes < snapshotChunkBytes) continue;
       yield piece;
-      filled = 0;
+      filledBytes = 0;
     }
   }
-  if (filled > 0) yield piece.subarray(0, filled);
+  if (filledBytes > 0) yield piece.subarray(0, filledBytes);
 }
 
 /** Removes a file if it exists. */

@@ -23,7 +23,7 @@ export const snapshotMagic = "RAFTSNP1";
  * keeps memory usage low on both sides.
  */
 export const snapshotChunkBytes = 256 * 1024;
-const frameBytesMax = snapshotChunkBytes + 1024 * 1024;
+const maxFrameBytes = snapshotChunkBytes + 1024 * 1024;
 
 /** An open snapshot file. */
 export interface OpenSnapshot {
@@ -70,7 +70,7 @@ export async function readFrame(
   const { at, room } = place;
   const head = await read(open, at, 40);
   const length = Math.max(peekLength(head, 0) ?? 0, head.length);
-  if (length > frameBytesMax) return { kind: "bad", reason: "invalid frame length" };
+  if (length > maxFrameBytes) return { kind: "bad", reason: "invalid frame length" };
   const into = room !== undefined && length <= room.length ? room.subarray(0, length) : Buffer.allocUnsafe(length);
   return reader.read(await readInto(open, at, into), 0, at);
 }

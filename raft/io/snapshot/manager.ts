@@ -42,7 +42,7 @@ const snapshotBytes = 64 * 1024 * 1024;
  * Maximum size of the entries kept for a member during a snapshot transfer. A member that falls further behind needs
  * another snapshot.
  */
-const sendingBytesMax = 256 * 1024 * 1024;
+const maxRetainedBytesWhileSending = 256 * 1024 * 1024;
 
 /** The retry delay after a snapshot failed because the disk was full. */
 const retryMs = 1_000;
@@ -66,12 +66,12 @@ export class SnapshotManager {
   /** Readys that are held back until the current snapshot is installed. Undefined if no installation is in progress. */
   #deferredReadys: Ready[] | undefined;
   #work: Promise<void> = Promise.resolve();
-  readonly #sending = new Map<number, OutgoingTransfer>();
+  readonly #outgoingTransfers = new Map<number, OutgoingTransfer>();
   /** After a disk-full error, no snapshot is taken before this time. */
   #retryAt = 0;
   /** After the state machine fails to produce a snapshot, no snapshot is taken until this index is applied. */
   #retryAtIndex = 0;
-  #removing = false;
+  #isRemovingSegments = false;
   /** True if the newest snapshot is corrupt and must be replaced. */
   #isCorrupt = false;
 
@@ -91,20 +91,20 @@ export class SnapshotManager {
    */
   async idle(): Promise<void> {
     await this.#port.snapshots.receiver.idle();
-    await Promise.all([...this.#sending.values()].map(({ ended }) => ended));
+    await Promise.all([...this.#outgoingTransfers.values()].map(({ ended }) => ended));
     await this.#work;
   }
 
   /** Saves Readys in order. A Ready with a snapshot is saved only after the snapshot is published and restored. */
   save(ready: Ready): void {
-    if (ready.snapshot !== undefined) this.#install(ready, ready.snapshot);
+    if (ready.snapshot !== undefined) this.#installSnapshot(ready, ready.snapshot);
     else if (this.#deferredReadys !== undefined) this.#deferredReadys.push(ready);
     else this.#port.save(ready);
   }
 
   /** Sends the newest snapshot to a member. It may be newer than the snapshot that the core requested. */
   send(to: number, term: number): void {
-    this.#sending.get(to)?.abort.abort(new Error("superseded by a new snapshot request"));
+    this.#outgoingTransfers.get(to)?.abort.abort(new Error("superseded by a new snapshot request"));
     const { core, settings, input, stopping } = this.#port;
     const abort = new AbortController();
     const onStart = (index: number): void => {
@@ -126,17 +126,18 @@ export class SnapshotManager {
       index: undefined,
       ended: ended.then((delivered) => {
         // A later `send` has superseded this transfer, so the core no longer expects its result.
-        if (this.#sending.get(to) !== sending) return;
-        this.#sending.delete(to);
+        if (this.#outgoingTransfers.get(to) !== sending) return;
+        this.#outgoingTransfers.delete(to);
         input(() => core.reportSnapshot(to, delivered));
       }),
     };
-    this.#sending.set(to, sending);
+    this.#outgoingTransfers.set(to, sending);
   }
 
   /** Aborts all transfers. Called when this member loses leadership, because only the leader sends snapshots. */
   stopSending(): void {
-    for (const { abort } of this.#sending.values()) abort.abort(new Error("this member is no longer the leader"));
+    for (const { abort } of this.#outgoingTransfers.values())
+      abort.abort(new Error("this member is no longer the leader"));
   }
 
   /** Receives a snapshot from the leader. Resolves once it is on disk and the core has received it. */
@@ -163,7 +164,8 @@ export class SnapshotManager {
     const index = core.appliedIndex;
     const rekeyAction = getRekeyAction(this.#port, index);
     if (rekeyAction === "remove") this.#removeSegmentsWithOldKeys();
-    if (index >= this.#retryAtIndex && (rekeyAction === "replace" || this.#isDue(index))) this.#take(index);
+    if (index >= this.#retryAtIndex && (rekeyAction === "replace" || this.#isSnapshotDue(index)))
+      this.#takeSnapshot(index);
   }
 
   get #limits(): LogLimits {
@@ -171,26 +173,26 @@ export class SnapshotManager {
     return settings.logLimits?.() ?? settings;
   }
 
-  #isDue(index: number): boolean {
+  #isSnapshotDue(index: number): boolean {
     const { snapshots, applier } = this.#port;
     const last = snapshots.current?.header.index ?? 0;
     // The threshold grows with the snapshot size. With a fixed threshold, the amortized snapshot cost per write would
     // grow with the size of the state.
-    const large = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
-    return index - last >= this.#limits.snapshotEntries || ((large || this.#isCorrupt) && index > last);
+    const exceedsSizeThreshold = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
+    return index - last >= this.#limits.snapshotEntries || ((exceedsSizeThreshold || this.#isCorrupt) && index > last);
   }
 
-  #take(index: number): void {
+  #takeSnapshot(index: number): void {
     const { settings, core, snapshots, applier, members, disk, stopping } = this.#port;
     const bytes = applier.bytesSinceSnapshot;
     applier.bytesSinceSnapshot = 0;
     this.#isCorrupt = false;
     const header = { index, term: core.termAt(index) ?? 0, config: core.config, addresses: members.addresses };
-    const taking = snapshots.take(header, settings.stateMachine);
+    const pendingSnapshot = snapshots.take(header, settings.stateMachine);
     // The queued task below handles a failure later. Prevent an unhandled rejection until then.
-    taking.catch(() => undefined);
+    pendingSnapshot.catch(() => undefined);
     this.#queue(async () => {
-      const taken = await taking.catch((error: unknown) => {
+      const taken = await pendingSnapshot.catch((error: unknown) => {
         if (error instanceof DiskError) throw error;
         applier.bytesSinceSnapshot += bytes;
         if (!stopping.aborted) this.#scheduleRetry(index, error);
@@ -227,11 +229,11 @@ export class SnapshotManager {
    */
   #removeSegmentsWithOldKeys(): void {
     const { disk } = this.#port;
-    if (this.#removing) return;
-    this.#removing = true;
+    if (this.#isRemovingSegments) return;
+    this.#isRemovingSegments = true;
     this.#queue(async () => {
       await disk.compact(disk.olderKeysUpTo ?? 0);
-      this.#removing = false;
+      this.#isRemovingSegments = false;
     });
   }
 
@@ -241,25 +243,25 @@ export class SnapshotManager {
     const { keepBytes } = settings;
     // Skip members that are unreachable or are receiving a snapshot, because keeping entries would not help them catch
     // up.
-    const reachable = [...core.progress].filter(
+    const reachablePeers = [...core.progress].filter(
       ([id, { state }]) => id !== settings.id && state !== "snapshot" && isReachable(id),
     );
-    const matches = core.soft.role === "leader" ? reachable.map(([, { match }]) => match) : [];
-    const sent = [...this.#sending.values()].flatMap(({ index }) => index ?? []);
+    const matches = core.soft.role === "leader" ? reachablePeers.map(([, { match }]) => match) : [];
+    const sentIndexes = [...this.#outgoingTransfers.values()].flatMap(({ index }) => index ?? []);
     const log = { snapshotIndex, keepEntries, entries: core.entriesFrom(core.firstIndex) };
     return Math.min(
       getCompactionIndex({ ...log, keepBytes, matches }),
-      getCompactionIndex({ ...log, keepBytes: sendingBytesMax, matches: sent }),
+      getCompactionIndex({ ...log, keepBytes: maxRetainedBytesWhileSending, matches: sentIndexes }),
     );
   }
 
-  #install(ready: Ready, mark: { readonly index: number; readonly term: number }): void {
+  #installSnapshot(ready: Ready, mark: { readonly index: number; readonly term: number }): void {
     const { snapshots, settings, members, peers, disk, stopping } = this.#port;
     this.#deferredReadys = [];
-    const claimed = this.#port.snapshots.receiver.claim(mark.index);
-    assert(claimed !== undefined, "a snapshot that the core accepts must have been received");
+    const claimedFile = this.#port.snapshots.receiver.claim(mark.index);
+    assert(claimedFile !== undefined, "a snapshot that the core accepts must have been received");
     this.#queue(async () => {
-      const file = await snapshots.publish(claimed);
+      const file = await snapshots.publish(claimedFile);
       await settings.stateMachine.restore(snapshots.read(file), mark.index);
       if (stopping.aborted) return;
       members.replace(file.header.addresses);

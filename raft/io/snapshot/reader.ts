@@ -43,7 +43,7 @@ export class SnapshotReader {
   readonly totalBytes: number;
   /** SHA-256 of the snapshot's bytes. */
   readonly digest: Buffer;
-  readonly #open: OpenSnapshot;
+  readonly #openSnapshot: OpenSnapshot;
   readonly #chunksOffset: number;
   readonly #firstPosition: FramePosition;
 
@@ -54,7 +54,7 @@ export class SnapshotReader {
     this.header = layout.header;
     this.totalBytes = layout.totalBytes;
     this.digest = layout.digest;
-    this.#open = open;
+    this.#openSnapshot = open;
     this.#chunksOffset = layout.piecesAt;
     this.#firstPosition = layout.firstPlace;
   }
@@ -74,9 +74,9 @@ export class SnapshotReader {
   async *pieces(from: number): AsyncGenerator<Buffer> {
     if (from >= this.totalBytes) return;
     const full = Math.floor(from / snapshotChunkBytes);
-    let at = this.#chunksOffset + full * frameBytes(this.#open.sealing, snapshotChunkBytes);
+    let at = this.#chunksOffset + full * frameBytes(this.#openSnapshot.sealing, snapshotChunkBytes);
     const reader = await this.#readerAt(full, at);
-    const room = allocateFrameBuffer(this.#open);
+    const room = allocateFrameBuffer(this.#openSnapshot);
     for (let bytes = full * snapshotChunkBytes; bytes < this.totalBytes; ) {
       const frame = await this.#readFrame(reader, { at, room, kind: frameKind.snapshotChunk });
       yield frame.payload;
@@ -87,7 +87,7 @@ export class SnapshotReader {
   }
 
   close(): Promise<void> {
-    return this.#open.files.close(this.#open.file);
+    return this.#openSnapshot.files.close(this.#openSnapshot.file);
   }
 
   /**
@@ -96,9 +96,9 @@ export class SnapshotReader {
    * that value.
    */
   async #readerAt(pieces: number, at: number): Promise<FrameReader> {
-    const { sealing, path } = this.#open;
+    const { sealing, path } = this.#openSnapshot;
     if (pieces === 0) return new FrameReader(sealing, this.#firstPosition);
-    const head = await read(this.#open, at, 40);
+    const head = await read(this.#openSnapshot, at, 40);
     if (head.length < 40) throw createDamagedError(path, at, "the snapshot is truncated");
     return new FrameReader(sealing, { chain: peekChain(head, 0), count: this.#firstPosition.count + pieces });
   }
@@ -108,7 +108,7 @@ export class SnapshotReader {
     expected: { readonly at: number; readonly room: Buffer | undefined; readonly kind: number },
   ): Promise<Frame> {
     const { at, kind } = expected;
-    const result = await readFrame(this.#open, reader, expected);
+    const result = await readFrame(this.#openSnapshot, reader, expected);
     if (result.kind === "bad") throw createDamagedError(this.path, at, result.reason);
     if (result.frame.kind !== kind)
       throw createDamagedError(this.path, at, `unexpected frame kind ${result.frame.kind}`);
@@ -124,23 +124,34 @@ async function readLayout(open: OpenSnapshot): Promise<SnapshotLayout> {
   if (first.frame.kind !== frameKind.snapshotHeader) {
     throw createDamagedError(path, fileHeaderBytes, "the snapshot header is missing");
   }
-  const piecesAt = first.frame.next;
+  const chunksOffset = first.frame.next;
   const size = await open.files.size(open.file);
-  const endAt = size - frameBytes(sealing, endPayloadBytes);
-  const pieces = Math.ceil((endAt - piecesAt) / frameBytes(sealing, snapshotChunkBytes));
-  const head = await read(open, Math.max(endAt, piecesAt), 40);
-  if (endAt < piecesAt || head.length < 40) throw createDamagedError(path, size, "the snapshot is truncated");
-  const atEnd = new FrameReader(sealing, { chain: peekChain(head, 0), count: reader.place.count + pieces });
-  const end = await readFrame(open, atEnd, { at: endAt });
+  const endFrameOffset = size - frameBytes(sealing, endPayloadBytes);
+  const pieces = Math.ceil((endFrameOffset - chunksOffset) / frameBytes(sealing, snapshotChunkBytes));
+  const head = await read(open, Math.max(endFrameOffset, chunksOffset), 40);
+  if (endFrameOffset < chunksOffset || head.length < 40)
+    throw createDamagedError(path, size, "the snapshot is truncated");
+  const endFrameReader = new FrameReader(sealing, { chain: peekChain(head, 0), count: reader.place.count + pieces });
+  const end = await readFrame(open, endFrameReader, { at: endFrameOffset });
   if (end.kind === "bad" || end.frame.kind !== frameKind.snapshotEnd) {
-    throw createDamagedError(path, endAt, "the snapshot is truncated");
+    throw createDamagedError(path, endFrameOffset, "the snapshot is truncated");
   }
   const totalBytes = end.frame.payload.readUIntLE(0, 6);
-  const short = totalBytes % snapshotChunkBytes;
+  const lastChunkBytes = totalBytes % snapshotChunkBytes;
   const full = Math.floor(totalBytes / snapshotChunkBytes) * frameBytes(sealing, snapshotChunkBytes);
-  const length = full + (short === 0 ? 0 : frameBytes(sealing, short));
-  if (piecesAt + length !== endAt)
-    throw createDamagedError(path, endAt, `the file size does not match the recorded length of ${totalBytes} bytes`);
+  const length = full + (lastChunkBytes === 0 ? 0 : frameBytes(sealing, lastChunkBytes));
+  if (chunksOffset + length !== endFrameOffset)
+    throw createDamagedError(
+      path,
+      endFrameOffset,
+      `the file size does not match the recorded length of ${totalBytes} bytes`,
+    );
   const digest = Buffer.from(end.frame.payload.subarray(8));
-  return { header: decodeHeader(first.frame.payload), piecesAt, firstPlace: reader.place, totalBytes, digest };
+  return {
+    header: decodeHeader(first.frame.payload),
+    piecesAt: chunksOffset,
+    firstPlace: reader.place,
+    totalBytes,
+    digest,
+  };
 }

@@ -1,7 +1,7 @@
 import type { raft } from "../../proto/gen/raft.js";
 import { withDeadline } from "../async.ts";
 import { headerFromWire, type SnapshotHeader, toNumber } from "../transport/codec.ts";
-import { partialPath, removeFile, removePartials, type SnapshotFile } from "./file.ts";
+import { partialPath, removeFile, removePartialFiles, type SnapshotFile } from "./file.ts";
 import { type SnapshotStore, snapshotChunkBytes } from "./frames.ts";
 import { SnapshotWriter } from "./writer.ts";
 
@@ -33,17 +33,19 @@ interface Offer {
 }
 
 /** After this long without data, the transfer fails and another sender may start. */
-const stallMs = 10_000;
+const stallTimeoutMs = 10_000;
 
 /**
  * Receives one snapshot at a time. Data from an interrupted transfer stays on disk, so that the transfer can resume.
  */
 export class SnapshotReceiver {
   readonly #store: SnapshotStore;
-  #active: { readonly term: number; readonly abort: AbortController; readonly ended: Promise<void> } | undefined;
-  #received: { readonly file: SnapshotFile; readonly id: Buffer } | undefined;
+  #activeTransfer:
+    | { readonly term: number; readonly abort: AbortController; readonly ended: Promise<void> }
+    | undefined;
+  #receivedSnapshot: { readonly file: SnapshotFile; readonly id: Buffer } | undefined;
   /** The snapshot that the core has accepted, until it is installed. */
-  #claimed: SnapshotFile | undefined;
+  #claimedFile: SnapshotFile | undefined;
   /** The ID of the snapshot that the core accepted most recently. */
   #claimedId: Buffer | undefined;
   #writer: SnapshotWriter | undefined;
@@ -56,7 +58,9 @@ export class SnapshotReceiver {
    * Resolves once the whole snapshot is durable. Resolves with undefined if the core has already accepted this file.
    */
   async receive(incoming: IncomingTransfer): Promise<ReceivedSnapshot | undefined> {
-    const offer = parseOffer(await withDeadline(incoming.parts.next(), { ms: stallMs, signal: incoming.signal }));
+    const offer = parseOffer(
+      await withDeadline(incoming.parts.next(), { ms: stallTimeoutMs, signal: incoming.signal }),
+    );
     if (this.#claimedId?.equals(offer.id)) {
       incoming.progress(offer.totalBytes);
       return undefined;
@@ -64,49 +68,49 @@ export class SnapshotReceiver {
     await this.#preemptActiveTransfer(offer.term);
     const abort = new AbortController();
     const ended = Promise.withResolvers<void>();
-    this.#active = { term: offer.term, abort, ended: ended.promise };
+    this.#activeTransfer = { term: offer.term, abort, ended: ended.promise };
     try {
       const signal = AbortSignal.any([incoming.signal, abort.signal]);
       const file = await this.#receiveChunks(offer, { ...incoming, signal });
-      this.#received = { file, id: offer.id };
+      this.#receivedSnapshot = { file, id: offer.id };
       return { term: offer.term, file };
     } finally {
-      this.#active = undefined;
+      this.#activeTransfer = undefined;
       ended.resolve();
     }
   }
 
   /** Marks the received snapshot as accepted by the core, so that `discardReceived` does not remove it. */
   claim(index: number): SnapshotFile | undefined {
-    const received = this.#received;
+    const received = this.#receivedSnapshot;
     if (received?.file.header.index !== index) return undefined;
-    this.#received = undefined;
-    this.#claimed = received.file;
+    this.#receivedSnapshot = undefined;
+    this.#claimedFile = received.file;
     this.#claimedId = received.id;
     return received.file;
   }
 
   /** Called once the accepted snapshot is published and restored, which allows receiving the next snapshot. */
   markInstalled(): void {
-    this.#claimed = undefined;
+    this.#claimedFile = undefined;
   }
 
   /** The names of the encryption keys used by snapshots that are being received or installed. */
   get keyNames(): readonly string[] {
-    const files = [this.#writer, this.#received?.file, this.#claimed];
+    const files = [this.#writer, this.#receivedSnapshot?.file, this.#claimedFile];
     return files.flatMap((file) => file?.keyName ?? []);
   }
 
   /** Removes the received snapshot, unless the core has accepted it. */
   async discardReceived(): Promise<void> {
-    const received = this.#received;
-    this.#received = undefined;
+    const received = this.#receivedSnapshot;
+    this.#receivedSnapshot = undefined;
     if (received !== undefined) await removeFile(this.#store, received.file.path);
   }
 
   /** Resolves when no transfer is in progress. */
   async idle(): Promise<void> {
-    await this.#active?.ended;
+    await this.#activeTransfer?.ended;
   }
 
   /**
@@ -114,21 +118,23 @@ export class SnapshotReceiver {
    * A new transfer implies that the previous transfer has failed, even if this member has not detected the failure yet.
    */
   async #preemptActiveTransfer(term: number): Promise<void> {
-    for (let active = this.#active; active !== undefined; active = this.#active) {
+    for (let active = this.#activeTransfer; active !== undefined; active = this.#activeTransfer) {
       if (term < active.term) throw new Error("a leader with a higher term is already sending a snapshot");
       active.abort.abort(new Error("superseded by a new snapshot transfer"));
       await active.ended;
     }
-    if (this.#received ?? this.#claimed) throw new Error("another snapshot is being installed");
+    if (this.#receivedSnapshot ?? this.#claimedFile) throw new Error("another snapshot is being installed");
   }
 
   async #receiveChunks(offer: Offer, incoming: IncomingTransfer): Promise<SnapshotFile> {
-    const writer = await this.#open(offer);
+    const writer = await this.#openWriter(offer);
     this.#writer = writer;
     try {
       incoming.progress(writer.bytes);
       for (;;) {
-        const part = requirePart(await withDeadline(incoming.parts.next(), { ms: stallMs, signal: incoming.signal }));
+        const part = requirePart(
+          await withDeadline(incoming.parts.next(), { ms: stallTimeoutMs, signal: incoming.signal }),
+        );
         if (part.end) return await finish(this.#store, writer, { ...offer, digest: part.end.digest ?? noBytes });
         await writer.add(validateChunk(part, { at: writer.bytes, totalBytes: offer.totalBytes }));
         incoming.progress(writer.bytes);
@@ -140,9 +146,9 @@ export class SnapshotReceiver {
     }
   }
 
-  async #open(offer: Offer): Promise<SnapshotWriter> {
+  async #openWriter(offer: Offer): Promise<SnapshotWriter> {
     const target = { header: offer.header, path: partialPath(this.#store, offer) };
-    await removePartials(this.#store, target.path);
+    await removePartialFiles(this.#store, target.path);
     const writer = await SnapshotWriter.reopen(this.#store, target);
     if (writer !== undefined && writer.bytes <= offer.totalBytes) return writer;
     await writer?.close();

@@ -6,9 +6,9 @@ import type { SnapshotReader } from "./reader.ts";
 import { sendSnapshot } from "./transfer.ts";
 
 /** Maximum number of concurrent snapshot transfers. More would compete with the log for disk and network bandwidth. */
-const sendsMax = 2;
+const maxConcurrentSends = 2;
 /** After this many consecutive attempts without progress, stop sending until the member responds again. */
-const failedAttemptsMax = 5;
+const maxFailedAttempts = 5;
 const retryMs = { first: 50, most: 1_000 } as const;
 
 export interface SenderOptions {
@@ -22,8 +22,8 @@ export interface SenderOptions {
 /** Sends snapshots to members, with limited concurrency and automatic retries. */
 export class SnapshotSender {
   readonly #options: SenderOptions;
-  readonly #waiting: (() => void)[] = [];
-  #running = 0;
+  readonly #slotWaiters: (() => void)[] = [];
+  #activeSendCount = 0;
 
   constructor(options: SenderOptions) {
     this.#options = options;
@@ -68,7 +68,7 @@ export class SnapshotSender {
         return await sendSnapshot(peer, { term, snapshot, onProgress, signal });
       } catch (error) {
         failedAttempts = maxProgress > before ? 0 : failedAttempts + 1;
-        if (signal.aborted || error instanceof DamagedError || failedAttempts >= failedAttemptsMax) throw error;
+        if (signal.aborted || error instanceof DamagedError || failedAttempts >= maxFailedAttempts) throw error;
         const reason = error instanceof Error ? error.message : String(error);
         this.#options.log("info", "snapshot transfer interrupted; retrying", { to, bytes: maxProgress, error: reason });
       }
@@ -79,17 +79,17 @@ export class SnapshotSender {
   }
 
   #acquireSlot(): Promise<void> {
-    if (this.#running < sendsMax) {
-      this.#running += 1;
+    if (this.#activeSendCount < maxConcurrentSends) {
+      this.#activeSendCount += 1;
       return Promise.resolve();
     }
-    return new Promise((resolve) => this.#waiting.push(resolve));
+    return new Promise((resolve) => this.#slotWaiters.push(resolve));
   }
 
   /** Starts the next queued transfer, if any. */
   #releaseSlot(): void {
-    const next = this.#waiting.shift();
-    if (next === undefined) this.#running -= 1;
+    const next = this.#slotWaiters.shift();
+    if (next === undefined) this.#activeSendCount -= 1;
     else next();
   }
 }

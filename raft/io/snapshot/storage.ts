@@ -15,7 +15,7 @@ export class Snapshots {
   readonly receiver: SnapshotReceiver;
   readonly #stopping: AbortSignal;
   /** Returns the number of older snapshots to keep. */
-  readonly #keep: () => number;
+  readonly #getKeepCount: () => number;
   current: SnapshotFile | undefined;
   /** The key name of the snapshot that is being taken, if any. */
   #activeKeyName: string | undefined;
@@ -26,7 +26,7 @@ export class Snapshots {
     stopping: AbortSignal,
     keep: () => number = () => 0,
   ) {
-    this.#keep = keep;
+    this.#getKeepCount = keep;
     this.store = store;
     this.receiver = new SnapshotReceiver(store);
     this.current = current;
@@ -58,7 +58,7 @@ export class Snapshots {
 
   /** Renames a written or received snapshot to its final name and makes it the current snapshot. */
   async publish(file: SnapshotFile): Promise<SnapshotFile> {
-    this.current = await publishSnapshot(this.store, file, this.#keep());
+    this.current = await publishSnapshot(this.store, file, this.#getKeepCount());
     return this.current;
   }
 
@@ -86,16 +86,16 @@ export class Snapshots {
     chunks: AsyncIterable<Uint8Array>,
     source: SnapshotSource,
   ): Promise<SnapshotFile | undefined> {
-    const written = await writeSnapshot(this.store, { header, chunks, name: "taken" });
+    const snapshotFile = await writeSnapshot(this.store, { header, chunks, name: "taken" });
     // Verify first, because publishing removes the previous snapshot and the log is compacted afterwards.
-    await verifySnapshot(this.store, written, { source, signal: this.#stopping });
+    await verifySnapshot(this.store, snapshotFile, { source, signal: this.#stopping });
     const index = this.current?.header.index ?? 0;
     // A snapshot may replace another snapshot with the same index only if it uses a different encryption key.
-    if (index > header.index || (index === header.index && this.current?.keyName === written.keyName)) {
-      await removeFile(this.store, written.path);
+    if (index > header.index || (index === header.index && this.current?.keyName === snapshotFile.keyName)) {
+      await removeFile(this.store, snapshotFile.path);
       return undefined;
     }
-    return this.publish(written);
+    return this.publish(snapshotFile);
   }
 }
 

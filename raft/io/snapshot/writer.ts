@@ -46,7 +46,7 @@ export class SnapshotWriter {
   readonly path: string;
   /** The name of the key with which the file is written. */
   readonly keyName: string;
-  readonly #open: OpenSnapshot;
+  readonly #openSnapshot: OpenSnapshot;
   readonly #frames: FrameWriter;
   readonly #hash: Hash;
   #offset: number;
@@ -57,7 +57,7 @@ export class SnapshotWriter {
     this.header = start.header;
     this.path = open.path;
     this.keyName = keyName(open.sealing.keyId);
-    this.#open = open;
+    this.#openSnapshot = open;
     this.#frames = start.frames;
     this.#hash = start.hash;
     this.#offset = start.at;
@@ -118,7 +118,7 @@ export class SnapshotWriter {
     await this.#writeFrame(frameKind.snapshotChunk, chunk);
     this.#bytes += chunk.byteLength;
     if (this.#offset - this.#syncedTo < syncBytes) return;
-    await wrapDiskError(this.#open.files.fdatasync(this.#open.file));
+    await wrapDiskError(this.#openSnapshot.files.fdatasync(this.#openSnapshot.file));
     this.#syncedTo = this.#offset;
   }
 
@@ -132,11 +132,11 @@ export class SnapshotWriter {
     const end = Buffer.alloc(8);
     end.writeUIntLE(this.#bytes, 0, 6);
     await this.#writeFrame(frameKind.snapshotEnd, Buffer.concat([end, this.digest()]));
-    await wrapDiskError(this.#open.files.fsync(this.#open.file));
+    await wrapDiskError(this.#openSnapshot.files.fsync(this.#openSnapshot.file));
   }
 
   close(): Promise<void> {
-    return wrapDiskError(this.#open.files.close(this.#open.file));
+    return wrapDiskError(this.#openSnapshot.files.close(this.#openSnapshot.file));
   }
 
   async #writeFrame(kind: number, payload: Uint8Array): Promise<void> {
@@ -146,7 +146,7 @@ export class SnapshotWriter {
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
-    await wrapDiskError(writeAll(this.#open.files, this.#open.file, bytes, this.#offset));
+    await wrapDiskError(writeAll(this.#openSnapshot.files, this.#openSnapshot.file, bytes, this.#offset));
     this.#offset += bytes.length;
   }
 }
@@ -178,6 +178,6 @@ async function resume(open: OpenSnapshot, header: SnapshotHeader): Promise<Write
  * over. Rethrows any other error.
  */
 function ignoreUnusableFile(error: unknown): undefined {
-  const missing = error instanceof Error && "code" in error && error.code === "ENOENT";
-  if (!missing && !(error instanceof DamagedError) && !(error instanceof KeyMissingError)) throw error;
+  const isMissing = error instanceof Error && "code" in error && error.code === "ENOENT";
+  if (!isMissing && !(error instanceof DamagedError) && !(error instanceof KeyMissingError)) throw error;
 }

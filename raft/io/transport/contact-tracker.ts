@@ -1,10 +1,10 @@
 /** Tracks the time of the last contact with each peer. */
 export class ContactTracker {
   readonly #lastContact = new Map<number, number>();
-  readonly #withinMs: number;
+  readonly #contactTimeoutMs: number;
 
   constructor(withinMs: number) {
-    this.#withinMs = withinMs;
+    this.#contactTimeoutMs = withinMs;
   }
 
   record(id: number): void {
@@ -21,6 +21,6 @@ export class ContactTracker {
   }
 
   hasRecentContact(id: number): boolean {
-    return performance.now() - (this.#lastContact.get(id) ?? Number.NEGATIVE_INFINITY) < this.#withinMs;
+    return performance.now() - (this.#lastContact.get(id) ?? Number.NEGATIVE_INFINITY) < this.#contactTimeoutMs;
   }
 }

@@ -1,14 +1,14 @@
 /** Tracks the peers that have reported a full disk. Every message from a peer either renews or clears its report. */
 export class DiskFullReports {
   readonly #reports = new Map<number, { readonly directory: string; readonly at: number }>();
-  readonly #validMs: number;
+  readonly #reportTtlMs: number;
 
   /**
    * A report expires after `validMs`. Expiry is needed because followers do not send messages to each other while they
    * have a leader, so the message that clears a report may never arrive.
    */
   constructor(validMs: number) {
-    this.#validMs = validMs;
+    this.#reportTtlMs = validMs;
   }
 
   /**
@@ -24,6 +24,6 @@ export class DiskFullReports {
 
   getDirectory(id: number): string | undefined {
     const report = this.#reports.get(id);
-    return report !== undefined && performance.now() - report.at < this.#validMs ? report.directory : undefined;
+    return report !== undefined && performance.now() - report.at < this.#reportTtlMs ? report.directory : undefined;
   }
 }

@@ -14,18 +14,18 @@ export class Outbox {
   #appends: OutgoingMessage[] = [];
   #appendBytes = 0;
   /** Control messages: heartbeats, votes and all responses. */
-  #control: OutgoingMessage[] = [];
+  #controlMessages: OutgoingMessage[] = [];
 
   get hasAppends(): boolean {
     return this.#appends.length > 0;
   }
 
   get hasControl(): boolean {
-    return this.#control.length > 0;
+    return this.#controlMessages.length > 0;
   }
 
   get bytes(): number {
-    return this.#appendBytes + this.#control.length * fixedBytes;
+    return this.#appendBytes + this.#controlMessages.length * fixedBytes;
   }
 
   /** Queues a message. Returns false if messages were dropped because the queue was full. */
@@ -33,9 +33,9 @@ export class Outbox {
     if (message.kind !== "append") {
       // This queue only fills up if the peer reads nothing at all. Drop the old messages, because the new message is
       // more useful.
-      const full = this.#control.length >= outboxLimits.others;
-      if (full) this.#control = [];
-      this.#control.push(message);
+      const full = this.#controlMessages.length >= outboxLimits.others;
+      if (full) this.#controlMessages = [];
+      this.#controlMessages.push(message);
       return !full;
     }
     const bytes = estimateBytes(message);
@@ -75,8 +75,8 @@ export class Outbox {
 
   /** Removes and returns all queued control messages. */
   takeControl(): Batch {
-    const messages = this.#control;
-    this.#control = [];
+    const messages = this.#controlMessages;
+    this.#controlMessages = [];
     return { messages, bytes: messages.length * fixedBytes };
   }
 }

@@ -19,7 +19,7 @@ export interface LinkOptions extends Peer {
 }
 
 /** When a stream holds this many unsent bytes, further messages wait in the outbox, which is bounded. */
-const streamBytesMax = 512 * 1024;
+const maxStreamBytes = 512 * 1024;
 /**
  * Status codes that indicate a connection failure. Other codes are deliberate rejections and are logged as warnings.
  */
@@ -35,8 +35,8 @@ export class PeerLink {
   readonly options: LinkOptions;
   readonly #outbox = new Outbox();
   readonly #probes = new ProbeFilter();
-  readonly #appends: PeerStream;
-  readonly #control: PeerStream;
+  readonly #appendStream: PeerStream;
+  readonly #controlStream: PeerStream;
   /**
    * Cancels the probe that checks whether the peer's process has exited. Aborted when the peer reconnects or this link
    * is closed.
@@ -46,7 +46,7 @@ export class PeerLink {
 
   constructor(options: LinkOptions) {
     this.options = options;
-    this.#control = new PeerStream({
+    this.#controlStream = new PeerStream({
       ...options,
       onOpen: () => {
         this.#exitProbe?.abort();
@@ -62,12 +62,12 @@ export class PeerLink {
         this.#report(failure);
       },
     });
-    this.#appends = new PeerStream({
+    this.#appendStream = new PeerStream({
       ...options,
       onOpen: () => this.flush(),
       onSent: () => {
         this.flush();
-        if (this.#appends.pendingBytes === 0) this.#probes.markWritten(performance.now());
+        if (this.#appendStream.pendingBytes === 0) this.#probes.markWritten(performance.now());
       },
       onFailed: (failure) => {
         this.#probes.reset();
@@ -80,7 +80,7 @@ export class PeerLink {
 
   /** The number of bytes queued for this peer, bounded by the outbox and stream limits. */
   get backlogBytes(): number {
-    return this.#outbox.bytes + this.#appends.pendingBytes + this.#control.pendingBytes;
+    return this.#outbox.bytes + this.#appendStream.pendingBytes + this.#controlStream.pendingBytes;
   }
 
   /** Queues a message until the next `flush`. */
@@ -91,16 +91,18 @@ export class PeerLink {
   }
 
   flush(): void {
-    if (this.#outbox.hasControl && isWritable(this.#control)) this.#control.write(this.#outbox.takeControl());
-    while (this.#outbox.hasAppends && isWritable(this.#appends)) this.#appends.write(this.#outbox.takeAppends());
+    if (this.#outbox.hasControl && isWritable(this.#controlStream))
+      this.#controlStream.write(this.#outbox.takeControl());
+    while (this.#outbox.hasAppends && isWritable(this.#appendStream))
+      this.#appendStream.write(this.#outbox.takeAppends());
   }
 
   /** Sends the queued messages if possible, and closes the streams. */
   close(): void {
     this.flush();
     this.#exitProbe?.abort();
-    this.#control.close();
-    this.#appends.close();
+    this.#controlStream.close();
+    this.#appendStream.close();
   }
 
   /**
@@ -139,5 +141,5 @@ function isRejection(error: Failure["error"]): boolean {
 }
 
 function isWritable(stream: PeerStream): boolean {
-  return stream.isOpen && stream.pendingBytes < streamBytesMax;
+  return stream.isOpen && stream.pendingBytes < maxStreamBytes;
 }

@@ -27,7 +27,7 @@ export interface Failure {
 
 type OutgoingStream = grpc.ClientWritableStream<raft.Batch.$Properties>;
 
-const connectMs = 2_000;
+const connectTimeoutMs = 2_000;
 const retryMs = { first: 50, most: 1_000 } as const;
 
 /** A stream to a peer on a dedicated connection. It reconnects automatically. */
@@ -88,7 +88,7 @@ export class PeerStream {
       return;
     }
     this.#client = client;
-    client.waitForReady(Date.now() + connectMs * this.#options.slowness(), (error) => {
+    client.waitForReady(Date.now() + connectTimeoutMs * this.#options.slowness(), (error) => {
       if (this.#client !== client) return;
       if (error === undefined) this.#open(client);
       else this.#retryLater(Object.assign(error, { code: grpc.status.UNAVAILABLE }));
@@ -117,14 +117,14 @@ export class PeerStream {
   }
 
   #retryLater(error: Error | grpc.ServiceError): void {
-    const broken = this.#stream !== undefined;
-    const wasStable = broken && performance.now() - this.#openedAt > retryMs.most;
+    const wasOpen = this.#stream !== undefined;
+    const wasStable = wasOpen && performance.now() - this.#openedAt > retryMs.most;
     this.#stream = undefined;
     this.#pendingBytes = 0;
     this.#client?.close();
     this.#client = undefined;
     if (this.#closing) return;
-    this.#options.onFailed({ error, broken, wasStable });
+    this.#options.onFailed({ error, broken: wasOpen, wasStable });
     if (wasStable) this.#retryDelayMs = retryMs.first;
     this.#retry = setTimeout(() => this.#connect(), this.#retryDelayMs * (0.5 + Math.random()));
     this.#retry.unref();

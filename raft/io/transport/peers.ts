@@ -35,7 +35,7 @@ export class Peers {
    * The addresses that peers advertised when they connected. This member needs them to respond to peers before it has
    * received the configuration.
    */
-  readonly #hints = new Map<number, string>();
+  readonly #addressHints = new Map<number, string>();
 
   constructor(options: PeersOptions) {
     this.#options = options;
@@ -46,10 +46,10 @@ export class Peers {
     for (const [id, address] of this.#members) {
       // Keep the addresses of removed members, because a leader that removed itself needs responses to transfer
       // leadership.
-      if (!members.has(id) && !this.#hints.has(id)) this.#hints.set(id, address);
+      if (!members.has(id) && !this.#addressHints.has(id)) this.#addressHints.set(id, address);
     }
     for (const [id, address] of members) {
-      if (this.#members.get(id) !== address) this.#hints.delete(id);
+      if (this.#members.get(id) !== address) this.#addressHints.delete(id);
     }
     // Send delayed notices first, so that a removed member learns that its removal is committed.
     this.#notices.release();
@@ -62,11 +62,11 @@ export class Peers {
 
   hint(id: number, address: string): void {
     if (address === "" || this.getAddress(id) === address) return;
-    this.#hints.set(id, address);
+    this.#addressHints.set(id, address);
   }
 
   getAddress(id: number): string | undefined {
-    return this.#hints.get(id) ?? this.#members.get(id);
+    return this.#addressHints.get(id) ?? this.#members.get(id);
   }
 
   /** Queues a message until the next `flush`, which sends one batch per peer. */

@@ -2,12 +2,12 @@ import { totalPayloadBytes } from "../../core/entry.ts";
 import type { OutgoingMessage } from "./codec.ts";
 
 /** Smaller appends are not filtered, because they cross even a slow link within one heartbeat interval. */
-const largeBytes = 16 * 1024;
+const largeProbeBytes = 16 * 1024;
 /**
  * The minimum time to wait for a reply. An append that has been flushed to the stream still has to cross the network,
  * and the peer has to sync it to disk.
  */
-const replyMs = 1_000;
+const replyTimeoutMs = 1_000;
 
 /**
  * Drops retransmissions of a large append that is still in transit. A leader that probes a member resends its append
@@ -15,7 +15,7 @@ const replyMs = 1_000;
  * entries for minutes.
  */
 export class ProbeFilter {
-  #last:
+  #lastProbe:
     | { readonly term: number; readonly previousIndex: number; readonly queuedAt: number; repeatAt: number }
     | undefined;
 
@@ -23,10 +23,10 @@ export class ProbeFilter {
   shouldSend(message: OutgoingMessage, now: number): boolean {
     if (message.kind !== "append" || message.entries.length === 0) return true;
     const { term, previousIndex, entries } = message;
-    const last = this.#last;
+    const last = this.#lastProbe;
     if (last?.term === term && last.previousIndex === previousIndex && now < last.repeatAt) return false;
-    const isLarge = totalPayloadBytes(entries) >= largeBytes;
-    this.#last = isLarge ? { term, previousIndex, queuedAt: now, repeatAt: Number.POSITIVE_INFINITY } : undefined;
+    const isLarge = totalPayloadBytes(entries) >= largeProbeBytes;
+    this.#lastProbe = isLarge ? { term, previousIndex, queuedAt: now, repeatAt: Number.POSITIVE_INFINITY } : undefined;
     return true;
   }
 
@@ -35,12 +35,13 @@ export class ProbeFilter {
    * because sending the append again would take just as long.
    */
   markWritten(now: number): void {
-    const last = this.#last;
-    if (last !== undefined) last.repeatAt = Math.min(last.repeatAt, now + Math.max(replyMs, now - last.queuedAt));
+    const last = this.#lastProbe;
+    if (last !== undefined)
+      last.repeatAt = Math.min(last.repeatAt, now + Math.max(replyTimeoutMs, now - last.queuedAt));
   }
 
   /** Called when appends were lost, so that the next retransmission is allowed. */
   reset(): void {
-    this.#last = undefined;
+    this.#lastProbe = undefined;
   }
 }

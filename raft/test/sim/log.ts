@@ -1,4 +1,4 @@
-import { type Key, KeyRing, keyIdOf, keyName } from "../../io/keys.ts";
+import { computeKeyId, type Key, KeyRing, keyName } from "../../io/keys.ts";
 import { fileHeaderBytes, saltBytes } from "../../io/log/frame.ts";
 import { LogReplay, type ReplayedLog } from "../../io/log/replay.ts";
 import type { Segments } from "../../io/log/segments.ts";
@@ -185,7 +185,7 @@ export class SimLog {
         if (disk.failures !== failures) return;
         disk.syncNames();
         runInProcess(() => {
-          this.#segments.add({ name: segmentName(sequence), sequence, keyName: keyName(keyIdOf(key)) });
+          this.#segments.add({ name: segmentName(sequence), sequence, keyName: keyName(computeKeyId(key)) });
           then();
         });
       });

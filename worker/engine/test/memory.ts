@@ -1,5 +1,5 @@
 import { EngineError } from "../../../base/docker/error.ts";
-import { parseSince, timestampNanos } from "../../../base/log-position.ts";
+import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
 import type { Mount } from "../../../model/service/spec.ts";
@@ -292,7 +292,9 @@ export class MemoryEngine implements Engine {
     const after = request.follow && fake.status.state === "running" ? fake.logFeed.branch(signal) : [];
     const count = request.tail === "all" ? before.length : Number(request.tail);
     const since = parseSince(request.since);
-    yield* before.slice(Math.max(0, before.length - count)).filter((line) => timestampNanos(line.timestamp) >= since);
+    yield* before
+      .slice(Math.max(0, before.length - count))
+      .filter((line) => parseTimestampNanos(line.timestamp) >= since);
     for await (const line of after) if (isRequested(line)) yield line;
   }
 

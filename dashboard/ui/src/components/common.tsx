@@ -32,13 +32,13 @@ export function TaskState({ task: { ID, Status, DesiredState } }: { readonly tas
 
 /** Shows one small square per task, in slot order. */
 export function TaskSquares({ tasks }: { readonly tasks: readonly LiveTask[] }): ReactNode {
-  const shown = tasks.slice(0, 24);
+  const visibleTasks = tasks.slice(0, 24);
   return (
     <span className="pips" aria-hidden="true">
-      {shown.map((task) => (
+      {visibleTasks.map((task) => (
         <i key={task.id} className={getTaskTone(task)} title={`${task.slot || task.node}: ${task.state}`} />
       ))}
-      {tasks.length > shown.length && <em>+{tasks.length - shown.length}</em>}
+      {tasks.length > visibleTasks.length && <em>+{tasks.length - visibleTasks.length}</em>}
     </span>
   );
 }

@@ -3,7 +3,7 @@ import { type CSSProperties, type ReactNode, useEffect, useRef, useState } from 
 /** The number of rows rendered before the viewport has been measured. */
 const initialRowCount = 30;
 /** The maximum number of rows per section. */
-const sectionRowsMax = 50;
+const maxRowsPerSection = 50;
 
 interface TableSectionProps<Row> {
   readonly rows: readonly Row[];
@@ -54,6 +54,6 @@ interface Section<Row> {
  * preceding rows.
  */
 export function splitIntoSections<Row>(rows: readonly Row[], before = 0): readonly Section<Row>[] {
-  const starts = Array.from({ length: Math.ceil(rows.length / sectionRowsMax) }, (_, at) => at * sectionRowsMax);
-  return starts.map((start) => ({ rows: rows.slice(start, start + sectionRowsMax), before: before + start }));
+  const starts = Array.from({ length: Math.ceil(rows.length / maxRowsPerSection) }, (_, at) => at * maxRowsPerSection);
+  return starts.map((start) => ({ rows: rows.slice(start, start + maxRowsPerSection), before: before + start }));
 }

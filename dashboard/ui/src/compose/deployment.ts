@@ -34,7 +34,7 @@ const initialState: DeployState = {
  */
 class Deployment {
   #state = initialState;
-  #stop = new AbortController();
+  #abortController = new AbortController();
   readonly #listeners = new Set<() => void>();
 
   readonly snapshot = (): DeployState => this.#state;
@@ -48,7 +48,7 @@ class Deployment {
   edit(part: Partial<Draft> = {}): void {
     if (this.#state.step === "running") return;
     this.stop();
-    this.#set({ ...initialState, draft: { ...this.#state.draft, ...part } });
+    this.#updateState({ ...initialState, draft: { ...this.#state.draft, ...part } });
   }
 
   add(files: readonly File[]): void {
@@ -72,30 +72,30 @@ class Deployment {
 
   /** Stops the deploy. Like Ctrl-C, this does not undo requests that were already sent. */
   stop(): void {
-    this.#stop.abort(new Error("Deploy stopped. Changes already applied were not rolled back."));
+    this.#abortController.abort(new Error("Deploy stopped. Changes already applied were not rolled back."));
   }
 
   async #plan(signal: AbortSignal): Promise<void> {
     const { request, warnings } = readDraft(this.#state.draft);
-    const all = new Set(warnings);
+    const allWarnings = new Set(warnings);
     const changes = await previewStack(
-      createBrowserContext((text) => all.add(text.trim()), signal),
+      createBrowserContext((text) => allWarnings.add(text.trim()), signal),
       request,
     );
     signal.throwIfAborted();
-    this.#set({ step: "plan", stack: request.stack, changes, warnings: [...all] });
+    this.#updateState({ step: "plan", stack: request.stack, changes, warnings: [...allWarnings] });
   }
 
   async #run(signal: AbortSignal): Promise<void> {
     const confirmUnload = (event: Event): void => event.preventDefault();
     addEventListener("beforeunload", confirmUnload);
-    this.#set({ step: "running" });
+    this.#updateState({ step: "running" });
     try {
-      const context = createBrowserContext((text) => this.#set({ output: this.#state.output + text }), signal);
+      const context = createBrowserContext((text) => this.#updateState({ output: this.#state.output + text }), signal);
       const code = await deployStack(context, readDraft(this.#state.draft).request);
-      this.#set({ step: code === 0 ? "done" : "failed" });
+      this.#updateState({ step: code === 0 ? "done" : "failed" });
     } catch (error) {
-      this.#set({ step: "failed", error: getErrorMessage(error) });
+      this.#updateState({ step: "failed", error: getErrorMessage(error) });
     } finally {
       removeEventListener("beforeunload", confirmUnload);
     }
@@ -103,16 +103,16 @@ class Deployment {
 
   #attempt(work: (signal: AbortSignal) => Promise<void>): void {
     if (this.#state.isBusy) return;
-    this.#stop = new AbortController();
-    const { signal } = this.#stop;
-    this.#set({ isBusy: true, error: "" });
+    this.#abortController = new AbortController();
+    const { signal } = this.#abortController;
+    this.#updateState({ isBusy: true, error: "" });
     work(signal).then(
-      () => this.#set({ isBusy: false }),
-      (error: unknown) => signal.aborted || this.#set({ isBusy: false, error: getErrorMessage(error) }),
+      () => this.#updateState({ isBusy: false }),
+      (error: unknown) => signal.aborted || this.#updateState({ isBusy: false, error: getErrorMessage(error) }),
     );
   }
 
-  #set(part: Partial<DeployState>): void {
+  #updateState(part: Partial<DeployState>): void {
     this.#state = { ...this.#state, ...part };
     for (const listener of this.#listeners) listener();
   }

@@ -8,7 +8,7 @@ import { type Draft, readDraft } from "./draft.ts";
 import { Editor, type Finding } from "./editor.tsx";
 
 const validationDelayMs = 600;
-const findingsShownMax = 10;
+const maxVisibleFindings = 10;
 
 /** The compose file editor, with inputs for the files and flags that the CLI would use. */
 export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly hasError: boolean }): ReactNode {
@@ -31,7 +31,7 @@ export function DraftForm({ draft, hasError }: { readonly draft: Draft; readonly
         <StackNameList />
         <Editor text={draft.text} findings={findings} onChange={(text) => deployment.edit({ text })} />
         <div aria-live="polite" hidden={hasError}>
-          {findings.slice(0, findingsShownMax).map(({ severity, message }) => (
+          {findings.slice(0, maxVisibleFindings).map(({ severity, message }) => (
             <p key={message} className={`error ${severity}`}>
               {message}
             </p>

@@ -40,7 +40,7 @@ export const emptyDraft: Draft = {
 };
 
 export const fileName = "compose.yml";
-const fileBytesMax = 2 ** 20;
+const maxFileBytes = 2 ** 20;
 
 /** Loads and validates the draft like `skein stack deploy`. Throws all errors together, one per line. */
 export function readDraft(draft: Draft): { readonly request: StackRequest; readonly warnings: readonly string[] } {
@@ -108,8 +108,8 @@ function getRegistryAuthHeader({ registry, username, password }: Draft, image: s
 
 /** Classifies dropped files as the compose file, its .env file, or files that it references. */
 export async function addDroppedFiles(draft: Draft, dropped: readonly File[]): Promise<Partial<Draft>> {
-  const large = dropped.find(({ size }) => size > fileBytesMax);
-  if (large !== undefined) throw new Error(`${large.name} exceeds the 1 MiB limit for stack files.`);
+  const oversizedFile = dropped.find(({ size }) => size > maxFileBytes);
+  if (oversizedFile !== undefined) throw new Error(`${oversizedFile.name} exceeds the 1 MiB limit for stack files.`);
   const texts = await Promise.all(
     dropped.map(async (file) => ({ file, text: decodeText(new Uint8Array(await file.arrayBuffer())) })),
   );

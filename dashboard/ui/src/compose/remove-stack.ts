@@ -3,10 +3,10 @@ import { createBrowserContext } from "./context.ts";
 
 /** Removes a stack. On failure, throws the output that `skein stack rm` would have printed. */
 export async function remove(stack: string): Promise<void> {
-  const printed: string[] = [];
+  const outputChunks: string[] = [];
   const outcome = await removeStack(
-    createBrowserContext((text) => printed.push(text)),
+    createBrowserContext((text) => outputChunks.push(text)),
     stack,
   );
-  if (outcome !== "removed") throw new Error(printed.join(""));
+  if (outcome !== "removed") throw new Error(outputChunks.join(""));
 }

@@ -30,9 +30,9 @@ const retryMs = 1_000;
 export async function callApi<ResponseBody>(path: string, options: RequestOptions = {}): Promise<ResponseBody> {
   const { method = "GET", retryTimeoutMs = 30_000 } = options;
   // Container and exec requests are forwarded to a Docker Engine, which does not support idempotency keys.
-  const isKeyed = method !== "GET" && !/^\/(?:containers|exec)\//.test(path);
-  const headers = { ...options.headers, ...(isKeyed && { "idempotency-key": crypto.randomUUID() }) };
-  const deadline = performance.now() + (isKeyed || method === "GET" ? retryTimeoutMs : 0);
+  const usesIdempotencyKey = method !== "GET" && !/^\/(?:containers|exec)\//.test(path);
+  const headers = { ...options.headers, ...(usesIdempotencyKey && { "idempotency-key": crypto.randomUUID() }) };
+  const deadline = performance.now() + (usesIdempotencyKey || method === "GET" ? retryTimeoutMs : 0);
   for (;;) {
     try {
       const text = await send(path, { ...options, headers });

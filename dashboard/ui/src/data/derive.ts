@@ -10,20 +10,20 @@ export interface ServiceRow {
 }
 
 type Groups = ReadonlyMap<string, readonly LiveTask[]>;
-const latest: Record<"service" | "node", Groups> = { service: new Map(), node: new Map() };
+const latestGroups: Record<"service" | "node", Groups> = { service: new Map(), node: new Map() };
 
 /** Groups tasks by service or node. Unchanged groups keep their object identity. */
 export function groupTasksBy(cluster: Cluster, key: "service" | "node"): Groups {
   const groups = Map.groupBy<string, LiveTask>(cluster.tables.task.values(), (task) => task[key] ?? "");
-  const previousGroups = latest[key];
-  const kept = new Map<string, readonly LiveTask[]>();
+  const previousGroups = latestGroups[key];
+  const stableGroups = new Map<string, readonly LiveTask[]>();
   for (const [id, tasks] of groups) {
     const before = previousGroups.get(id);
     const isSame = before?.length === tasks.length && tasks.every((task, at) => task === before[at]);
-    kept.set(id, isSame ? before : tasks);
+    stableGroups.set(id, isSame ? before : tasks);
   }
-  latest[key] = kept;
-  return kept;
+  latestGroups[key] = stableGroups;
+  return stableGroups;
 }
 
 const noTasks: readonly LiveTask[] = [];
@@ -37,8 +37,8 @@ export function getServiceRows(cluster: Cluster): readonly ServiceRow[] {
 
 /** Returns the same object if the service and its tasks are unchanged, to avoid a re-render. */
 export function getServiceRow(service: LiveService, sourceTasks = noTasks): ServiceRow {
-  const known = rowCache.get(service);
-  if (known?.sourceTasks === sourceTasks) return known.row;
+  const cachedRow = rowCache.get(service);
+  if (cachedRow?.sourceTasks === sourceTasks) return cachedRow.row;
   const tasks = [...sourceTasks].sort(
     (left, right) => left.slot - right.slot || compare(left.node ?? "", right.node ?? ""),
   );

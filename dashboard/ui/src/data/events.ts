@@ -10,7 +10,7 @@ export interface SwarmEvent {
   readonly timeNano: number;
 }
 
-const eventsMax = 500;
+const maxEvents = 500;
 
 /** Returns the leader's buffered events and all later events, newest first. */
 export function useEvents(): readonly SwarmEvent[] {
@@ -19,10 +19,12 @@ export function useEvents(): readonly SwarmEvent[] {
     const controller = new AbortController();
     const read = async (signal: AbortSignal): Promise<void> => {
       const path = `/api${withFilters("/events", { scope: "swarm" })}&since=1`;
-      for await (const more of readJsonLines<SwarmEvent>(await fetch(path, { signal, headers: getAuthHeaders() }))) {
+      for await (const newEvents of readJsonLines<SwarmEvent>(
+        await fetch(path, { signal, headers: getAuthHeaders() }),
+      )) {
         setEvents((before) => {
-          const distinct = new Map([...more, ...before].map((event) => [getEventKey(event), event]));
-          return [...distinct.values()].sort((left, right) => right.timeNano - left.timeNano).slice(0, eventsMax);
+          const eventsByKey = new Map([...newEvents, ...before].map((event) => [getEventKey(event), event]));
+          return [...eventsByKey.values()].sort((left, right) => right.timeNano - left.timeNano).slice(0, maxEvents);
         });
       }
     };

@@ -28,11 +28,11 @@ export type PathContent = { readonly path: string } & (
   | { readonly kind: "file"; readonly size: number; readonly text: string | undefined }
 );
 
-export const previewBytesMax = 256 * 1_024;
+export const maxPreviewBytes = 256 * 1_024;
 /** Downloads are buffered in browser memory before they are saved. */
-const downloadBytesMax = 512 * 2 ** 20;
-const listedBytesMax = 64 * 2 ** 20;
-const entriesMax = 2_000;
+const maxDownloadBytes = 512 * 2 ** 20;
+const maxListingBytes = 64 * 2 ** 20;
+const maxEntries = 2_000;
 
 /** Returns a directory's entries, or the beginning of a text file. */
 export async function readPath(requested: ContainerPath): Promise<PathContent> {
@@ -46,8 +46,8 @@ export async function readPath(requested: ContainerPath): Promise<PathContent> {
   return {
     kind: "directory",
     path,
-    entries: entries.slice(0, entriesMax),
-    isComplete: isComplete && entries.length <= entriesMax,
+    entries: entries.slice(0, maxEntries),
+    isComplete: isComplete && entries.length <= maxEntries,
   };
 }
 
@@ -55,9 +55,9 @@ export async function readPath(requested: ContainerPath): Promise<PathContent> {
 export async function downloadPath(target: ContainerPath, kind: PathContent["kind"]): Promise<Blob> {
   const content = await readAtMost(
     kind === "file" ? streamFile(target) : iterateStream(await fetchArchive(target)),
-    downloadBytesMax + 1,
+    maxDownloadBytes + 1,
   );
-  if (content.size > downloadBytesMax)
+  if (content.size > maxDownloadBytes)
     throw new Error("The download exceeds the 512 MiB browser limit. Use docker cp instead.");
   return content;
 }
@@ -71,7 +71,7 @@ async function statPath(
 }
 
 async function readTextPreview(target: ContainerPath): Promise<string | undefined> {
-  const text = await (await readAtMost(streamFile(target), previewBytesMax)).text();
+  const text = await (await readAtMost(streamFile(target), maxPreviewBytes)).text();
   return text.includes("\0") ? undefined : text;
 }
 
@@ -97,8 +97,8 @@ async function listWithExec(target: ContainerPath): Promise<Listing> {
   ];
   const body = { Cmd, AttachStdout: true, Tty: true };
   const { Id } = await callApi<{ Id: string }>(`/containers/${target.container}/exec`, { method: "POST", body });
-  const started = await send(target, `/exec/${Id}/start`, { method: "POST", body: '{"Tty":true}' });
-  const output = await readAtMost(iterateStream(started.body), 2 ** 20);
+  const startResponse = await send(target, `/exec/${Id}/start`, { method: "POST", body: '{"Tty":true}' });
+  const output = await readAtMost(iterateStream(startResponse.body), 2 ** 20);
   const records = (await output.text())
     .replaceAll("\r\n", "\n")
     .matchAll(/^([\da-f])[\da-f]{3} (\d+) (-?\d+) (.+?)\/\/$/gms);
@@ -134,7 +134,7 @@ async function listWithArchive(target: ContainerPath): Promise<Listing> {
       entries.push({ name: getBaseName(name), kind: kinds[type] ?? "file", size, modifiedAt: mtime?.getTime() ?? 0 });
     }
     read += size + 512;
-    if (read > listedBytesMax) return { entries, isComplete: false };
+    if (read > maxListingBytes) return { entries, isComplete: false };
     await body.cancel();
   }
   return { entries, isComplete: true };
@@ -190,13 +190,13 @@ async function* iterateStream<Item>(stream: ReadableStream<Item> | null | undefi
   }
 }
 
-async function readAtMost(chunks: AsyncIterable<Uint8Array>, bytesMax: number): Promise<Blob> {
+async function readAtMost(chunks: AsyncIterable<Uint8Array>, maxBytes: number): Promise<Blob> {
   const parts: BlobPart[] = [];
   let size = 0;
   for await (const chunk of chunks) {
-    parts.push(chunk.slice(0, bytesMax - size));
+    parts.push(chunk.slice(0, maxBytes - size));
     size += chunk.length;
-    if (size >= bytesMax) break;
+    if (size >= maxBytes) break;
   }
   return new Blob(parts, { type: "application/octet-stream" });
 }

@@ -1,5 +1,5 @@
 const retryMs = 2_000;
-const retryMsMax = 60_000;
+const maxRetryMs = 60_000;
 
 /**
  * Reads a stream until `signal` aborts, reconnecting whenever it ends. The stream is closed while the tab is hidden,
@@ -23,7 +23,7 @@ export async function followStream(
     onEnd(error);
     // Back off when a stream ends immediately, such as the log of a task that has exited.
     const isComplete = error === undefined && performance.now() - openedAt < retryMs;
-    delayMs = isComplete ? Math.min(2 * delayMs + retryMs, retryMsMax) : retryMs;
+    delayMs = isComplete ? Math.min(2 * delayMs + retryMs, maxRetryMs) : retryMs;
     await new Promise((resolve) => setTimeout(resolve, delayMs));
   }
 }

@@ -19,7 +19,7 @@ export interface LogLine {
 /**
  * A full-screen terminal application may never end its line, so long lines are split instead of buffered without limit.
  */
-const lineBytesMax = 64 * 1024;
+const maxLineBytes = 64 * 1024;
 let linesRead = 0;
 
 /** Streams the logs of a service or task. Each line contains a timestamp, details such as the task ID, and the text. */
@@ -70,11 +70,11 @@ function createLineReader(): (chunk: Uint8Array) => readonly Frame[] {
 
 function splitLines(bytes: Uint8Array): Frames {
   const used = bytes.lastIndexOf(10) + 1;
-  if (used === 0 && bytes.length > lineBytesMax) {
+  if (used === 0 && bytes.length > maxLineBytes) {
     // Cut before the last UTF-8 character, which may be incomplete.
     const end = Math.max(
       bytes.findLastIndex((byte) => byte >> 6 !== 0b10),
-      lineBytesMax - 4,
+      maxLineBytes - 4,
     );
     return { frames: [{ stream: "stdout", text: decoder.decode(bytes.subarray(0, end)) }], used: end };
   }

@@ -12,7 +12,7 @@ export interface SearchResult {
   readonly keywords?: string;
 }
 
-const resultsMax = 12;
+const maxResults = 12;
 
 /**
  * Finds the objects that match all words. Exact names rank first, then partial names, then IDs, images and addresses.
@@ -27,8 +27,8 @@ export function searchCluster(cluster: Cluster, grants: readonly Grant[], text: 
     ...listSearchables(cluster),
     ...grants.map(({ Name }): SearchResult => ({ kind: "access", name: Name, href: "/access" })),
   ];
-  const found = all.filter(({ name, kind, keywords = "" }) => matchesAllWords(`${name} ${kind} ${keywords}`));
-  return found.sort((left, right) => rank(right) - rank(left)).slice(0, resultsMax);
+  const matches = all.filter(({ name, kind, keywords = "" }) => matchesAllWords(`${name} ${kind} ${keywords}`));
+  return matches.sort((left, right) => rank(right) - rank(left)).slice(0, maxResults);
 }
 
 function* listSearchables(cluster: Cluster): Generator<SearchResult> {

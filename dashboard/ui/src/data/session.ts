@@ -22,8 +22,8 @@ export async function redeemLink(): Promise<void> {
   const ticket = /^#open=([\w-]+)$/.exec(location.hash)?.[1];
   if (ticket === undefined) return;
   history.replaceState(undefined, "", location.pathname);
-  const opened = await fetch("/open", { method: "POST", body: ticket });
-  if (opened.ok) localStorage.setItem(storageKey, await opened.text());
+  const response = await fetch("/open", { method: "POST", body: ticket });
+  if (response.ok) localStorage.setItem(storageKey, await response.text());
 }
 
 export function signIn(token: string): void {

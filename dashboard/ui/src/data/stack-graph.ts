@@ -51,20 +51,20 @@ export function buildStackGraph(
   }));
   const getAveragePosition = ({ users }: StackResource): number =>
     users.length === 0 ? services.length : users.reduce((sum, index) => sum + index) / users.length;
-  const sorted = (all: readonly StackResource[]): readonly StackResource[] =>
+  const sortResources = (all: readonly StackResource[]): readonly StackResource[] =>
     all.toSorted((left, right) => getAveragePosition(left) - getAveragePosition(right));
   return {
-    ways: sorted([...ports, ...objects("network")]),
-    mounts: sorted([...volumes, ...objects("secret"), ...objects("config")]),
+    ways: sortResources([...ports, ...objects("network")]),
+    mounts: sortResources([...volumes, ...objects("secret"), ...objects("config")]),
   };
 }
 
 /** Sorts services breadth-first by shared networks, starting from the services with published ports. */
 export function sortFromPublishedPorts(rows: readonly ServiceRow[]): readonly ServiceRow[] {
-  const reached = new Set(rows.filter(({ service }) => service.ports.length > 0));
+  const reachedRows = new Set(rows.filter(({ service }) => service.ports.length > 0));
   // Set iteration also visits the items added during the loop.
-  for (const { service } of reached) {
-    for (const row of rows) if (row.service.networks.some((id) => service.networks.includes(id))) reached.add(row);
+  for (const { service } of reachedRows) {
+    for (const row of rows) if (row.service.networks.some((id) => service.networks.includes(id))) reachedRows.add(row);
   }
-  return [...new Set([...reached, ...rows])];
+  return [...new Set([...reachedRows, ...rows])];
 }

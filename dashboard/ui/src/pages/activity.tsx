@@ -68,8 +68,8 @@ function renderEvent(event: SwarmEvent): ReactNode {
     Actor: { Attributes },
     timeNano,
   } = event;
-  const changed = Object.keys(Attributes).flatMap((key) => /^(.*)\.new$/.exec(key)?.[1] ?? []);
-  const details = changed.map(
+  const changedKeys = Object.keys(Attributes).flatMap((key) => /^(.*)\.new$/.exec(key)?.[1] ?? []);
+  const details = changedKeys.map(
     (key) => `${key} ${Attributes[`${key}.old`] || "none"} → ${Attributes[`${key}.new`] || "none"}`,
   );
   return (

@@ -52,23 +52,23 @@ function getNoLeaderProblems({ leaderless }: Cluster): readonly Problem[] {
   ];
 }
 
-const problemsShownMax = 6;
+const maxVisibleProblems = 6;
 
 /** Shows only the first few problems by default, because one failed node can affect hundreds of services. */
 function Problems({ problems }: { readonly problems: readonly Problem[] }): ReactNode {
   const [showsAll, setShowsAll] = useState(false);
-  const more = problems.length - problemsShownMax;
+  const hiddenProblemCount = problems.length - maxVisibleProblems;
   return (
     <>
       <ul className="problems">
-        {(showsAll ? problems : problems.slice(0, problemsShownMax)).map((problem) => (
+        {(showsAll ? problems : problems.slice(0, maxVisibleProblems)).map((problem) => (
           <ProblemCard key={problem.id} problem={problem} />
         ))}
       </ul>
-      {more > 0 && (
+      {hiddenProblemCount > 0 && (
         <p>
           <button type="button" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
-            {showsAll ? "Show fewer" : `Show ${pluralize(more, "more problem")}`}
+            {showsAll ? "Show fewer" : `Show ${pluralize(hiddenProblemCount, "more problem")}`}
           </button>
         </p>
       )}

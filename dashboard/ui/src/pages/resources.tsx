@@ -23,14 +23,14 @@ const kinds = {
 type Kind = keyof typeof kinds;
 type Resource = LiveNetwork | LiveSecretOrConfig;
 
-const usersShownMax = 6;
+const maxVisibleUsers = 6;
 
 export function ResourcesPage({ kind }: { readonly kind: Kind }): ReactNode {
   const { tables } = useCluster();
   const { title, fact, create } = kinds[kind];
   const services = [...tables.service.values()];
   const renderRow = (row: Resource): ReactNode => {
-    const users = services.filter((service) => usesResource(service, kind, row)).sort(byName);
+    const users = services.filter((service) => usesResource(service, kind, row)).sort(compareByName);
     return (
       <tr key={row.id}>
         <th scope="row">
@@ -41,12 +41,12 @@ export function ResourcesPage({ kind }: { readonly kind: Kind }): ReactNode {
         </td>
         <td className="soft">{renderSummary(row)}</td>
         <td className="links">
-          {users.slice(0, usersShownMax).map(({ id, name }) => (
+          {users.slice(0, maxVisibleUsers).map(({ id, name }) => (
             <Link key={id} href={`/services/${id}`}>
               {name}
             </Link>
           ))}
-          {users.length > usersShownMax && <span className="soft">and {users.length - usersShownMax} more</span>}
+          {users.length > maxVisibleUsers && <span className="soft">and {users.length - maxVisibleUsers} more</span>}
           {users.length === 0 && <span className="soft">not in use</span>}
         </td>
       </tr>
@@ -57,7 +57,7 @@ export function ResourcesPage({ kind }: { readonly kind: Kind }): ReactNode {
       <Heading>{title}</Heading>
       <Table
         columns={{ Name: "3fr", Stack: "2fr", [fact]: "13rem", "Used by": "5fr" }}
-        rows={[...tables[kind].values()].sort(byName)}
+        rows={[...tables[kind].values()].sort(compareByName)}
         renderRow={renderRow}
         empty={
           <>
@@ -151,6 +151,6 @@ function isIngress(row: Resource): boolean {
   return "isIngress" in row && row.isIngress;
 }
 
-function byName(left: { readonly name: string }, right: { readonly name: string }): number {
+function compareByName(left: { readonly name: string }, right: { readonly name: string }): number {
   return compare(left.name, right.name);
 }

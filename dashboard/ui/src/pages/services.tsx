@@ -10,7 +10,9 @@ export function ServicesPage(): ReactNode {
   const [query, setQuery] = useSearchParams();
   const text = query.get("q") ?? "";
   const filterText = text.toLowerCase();
-  const shown = rows.filter(({ service }) => `${service.name} ${service.image}`.toLowerCase().includes(filterText));
+  const visibleRows = rows.filter(({ service }) =>
+    `${service.name} ${service.image}`.toLowerCase().includes(filterText),
+  );
   return (
     <>
       <Heading>Services</Heading>
@@ -21,10 +23,10 @@ export function ServicesPage(): ReactNode {
         value={text}
         onChange={(event) => setQuery({ q: event.target.value }, { replace: true })}
       />
-      {shown.length === 0 && text !== "" ? (
+      {visibleRows.length === 0 && text !== "" ? (
         <p className="empty">No services match this filter.</p>
       ) : (
-        <ServiceTable rows={shown} />
+        <ServiceTable rows={visibleRows} />
       )}
     </>
   );

@@ -9,7 +9,7 @@ import { useFetch } from "../../data/use-fetch.ts";
 import { Badge, type Tone } from "../common.tsx";
 import { pluralize } from "../format.ts";
 
-const movesShownMax = 30;
+const maxVisibleMoves = 30;
 
 /** Shows the tasks that remain on a draining node, and the moved tasks that are not running yet. */
 export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode {
@@ -27,20 +27,22 @@ export function DrainProgress({ node }: { readonly node: LiveNode }): ReactNode 
     const move = getMoveProgress(Slot === 0 ? tasks.filter((task) => task.node === node.id) : tasks, node.id);
     return service === undefined || move === undefined ? [] : [{ ...move, id: ID, service, slot: Slot }];
   });
-  const left = moves.filter(({ isOnNode }) => isOnNode).length;
+  const remainingCount = moves.filter(({ isOnNode }) => isOnNode).length;
   return (
     <section className="panel" aria-label="Drain">
       <div className="title">
-        <h2>{left === 0 ? "Drained" : "Draining"}</h2>
+        <h2>{remainingCount === 0 ? "Drained" : "Draining"}</h2>
         <span role="status">
-          {left === 0 ? `No tasks are running on ${node.name}.` : `${pluralize(left, "task")} remaining.`}
+          {remainingCount === 0
+            ? `No tasks are running on ${node.name}.`
+            : `${pluralize(remainingCount, "task")} remaining.`}
         </span>
       </div>
       {moves.length > 0 && <progress aria-label="Tasks moved" value={slots.size - moves.length} max={slots.size} />}
       <ul className="steps">
         {moves
           .toSorted((item, other) => item.tone.localeCompare(other.tone))
-          .slice(0, movesShownMax)
+          .slice(0, maxVisibleMoves)
           .map(({ id, service, slot, tone, label, reason }) => (
             <li key={id}>
               <Link href={`/services/${service.id}`}>
@@ -64,9 +66,9 @@ interface Move {
 
 /** Returns the drain progress of one replica, or undefined once its task has moved. */
 function getMoveProgress(tasks: readonly LiveTask[], node: string): Move | undefined {
-  const alive = tasks.filter(({ state }) => !["complete", "shutdown", "failed", "rejected"].includes(state));
-  const localTask = alive.find((task) => task.node === node && task.state !== "pending" && !task.isAway);
-  const next = alive.find((task) => task !== localTask && task.desired !== "shutdown" && !isRunning(task));
+  const activeTasks = tasks.filter(({ state }) => !["complete", "shutdown", "failed", "rejected"].includes(state));
+  const localTask = activeTasks.find((task) => task.node === node && task.state !== "pending" && !task.isAway);
+  const next = activeTasks.find((task) => task !== localTask && task.desired !== "shutdown" && !isRunning(task));
   const isOnNode = localTask !== undefined;
   if (next?.error !== undefined)
     return {

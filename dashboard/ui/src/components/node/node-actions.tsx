@@ -51,14 +51,14 @@ function LabelAction({ node }: { readonly node: LiveNode }): ReactNode {
   const [key, setKey] = useState("");
   const [value, setValue] = useState("");
   const [isMarkedForRemoval, setMarkedForRemoval] = useState(false);
-  const isKnown = Object.hasOwn(node.labels, key);
-  const removes = isKnown && isMarkedForRemoval;
-  const flag = removes
+  const labelExists = Object.hasOwn(node.labels, key);
+  const isRemoval = labelExists && isMarkedForRemoval;
+  const flag = isRemoval
     ? `--label-rm ${quoteShellArgument(key)}`
     : `--label-add ${quoteShellArgument(`${key || "KEY"}=${value}`)}`;
   const run = (): Promise<void> =>
     updateNode(node.id, ({ Labels: { [key]: _, ...others } }) => ({
-      Labels: removes ? others : { ...others, [key]: value },
+      Labels: isRemoval ? others : { ...others, [key]: value },
     }));
   return (
     <Action
@@ -75,8 +75,8 @@ function LabelAction({ node }: { readonly node: LiveNode }): ReactNode {
           <option key={known} value={known} />
         ))}
       </datalist>
-      <Field label="Value" disabled={removes} value={value} set={setValue} />
-      {isKnown && <Checkbox label="Remove this label" value={isMarkedForRemoval} set={setMarkedForRemoval} />}
+      <Field label="Value" disabled={isRemoval} value={value} set={setValue} />
+      {labelExists && <Checkbox label="Remove this label" value={isMarkedForRemoval} set={setMarkedForRemoval} />}
     </Action>
   );
 }

@@ -59,12 +59,14 @@ export function OutageImpact({
 }
 
 function describeImpact({ Tasks, Moves, Reasons }: ServiceOutage): string {
-  const moved = Moves.reduce((sum, move) => sum + move.Tasks, 0);
-  const missing = Tasks - moved;
+  const movedTaskCount = Moves.reduce((sum, move) => sum + move.Tasks, 0);
+  const unplacedTaskCount = Tasks - movedTaskCount;
   const destinations = Moves.map((move) => (move.Tasks === 1 ? move.Hostname : `${move.Hostname} (${move.Tasks})`));
   const parts = [
-    ...(moved === 0 ? [] : [`${pluralize(moved, "task")} would start on ${destinations.join(", ")}`]),
-    ...(missing === 0 ? [] : [`${pluralize(missing, "task")} could not be scheduled: ${Reasons.join("; ")}`]),
+    ...(movedTaskCount === 0 ? [] : [`${pluralize(movedTaskCount, "task")} would start on ${destinations.join(", ")}`]),
+    ...(unplacedTaskCount === 0
+      ? []
+      : [`${pluralize(unplacedTaskCount, "task")} could not be scheduled: ${Reasons.join("; ")}`]),
   ];
   return `${parts.join("; ")}.`;
 }

@@ -69,11 +69,11 @@ function renderRow(row: ServiceRow): ReactNode {
 
 const Row = memo(function Row({ row }: { readonly row: ServiceRow }): ReactNode {
   const { service, tasks, running, desired } = row;
-  const shown = stripStackPrefix(service.name, service.stack);
+  const displayName = stripStackPrefix(service.name, service.stack);
   return (
     <tr>
       <th scope="row">
-        <Link href={`/services/${service.id}`}>{shown}</Link>
+        <Link href={`/services/${service.id}`}>{displayName}</Link>
       </th>
       <td>
         <ServiceState row={row} />

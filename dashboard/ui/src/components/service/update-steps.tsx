@@ -8,7 +8,7 @@ import { useFetch } from "../../data/use-fetch.ts";
 import { Action } from "../action.tsx";
 import { Badge, NodeLink, RelativeTime, type Tone } from "../common.tsx";
 
-const stepsShownMax = 12;
+const maxVisibleSteps = 12;
 
 export function isUpdating({ update }: LiveService): boolean {
   return update !== undefined && !update.state.endsWith("completed");
@@ -31,14 +31,15 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
     `${revision} ${update?.state}`,
   );
   if (data === undefined || update === undefined) return undefined;
-  const outdated = new Set(data.map(({ ID }) => ID));
+  const outdatedTaskIds = new Set(data.map(({ ID }) => ID));
   const slots = Map.groupBy(
     tasks.filter(({ desired }) => desired !== "remove"),
     ({ slot, node }) => slot || node,
   );
-  const steps = [...slots.values()].flatMap((slotTasks) => getSlotStep(slotTasks, outdated) ?? []);
+  const steps = [...slots.values()].flatMap((slotTasks) => getSlotStep(slotTasks, outdatedTaskIds) ?? []);
   const done = steps.filter(({ tone }) => tone === "good").length;
-  const shown = steps.length <= stepsShownMax ? steps : steps.filter(({ tone }) => tone === "busy" || tone === "bad");
+  const visibleSteps =
+    steps.length <= maxVisibleSteps ? steps : steps.filter(({ tone }) => tone === "busy" || tone === "bad");
   const isRollback = update.state.startsWith("rollback");
   const title = `${isRollback ? "Rollback" : "Update"} of ${name}`;
   return (
@@ -55,7 +56,7 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
       </div>
       <progress aria-label="Tasks replaced" value={done} max={steps.length} />
       <ol className="steps">
-        {shown.slice(0, stepsShownMax).map(({ task, tone, label }) => (
+        {visibleSteps.slice(0, maxVisibleSteps).map(({ task, tone, label }) => (
           <li key={task.slot || task.node}>
             <span>
               <Link href={`/tasks/${task.id}`}>Task {task.slot || ""}</Link>
@@ -75,12 +76,12 @@ export function UpdateSteps({ row: { service, tasks } }: { readonly row: Service
   );
 }
 
-function getSlotStep(tasks: readonly LiveTask[], outdated: ReadonlySet<string>): Step | undefined {
-  const old = tasks.find(({ id, isAway }) => outdated.has(id) && !isAway);
-  const task = tasks.find(({ id, desired }) => !outdated.has(id) && desired !== "shutdown");
-  if (task === undefined) return old && { task: old, tone: "off", label: "waiting" };
+function getSlotStep(tasks: readonly LiveTask[], outdatedTaskIds: ReadonlySet<string>): Step | undefined {
+  const oldTask = tasks.find(({ id, isAway }) => outdatedTaskIds.has(id) && !isAway);
+  const task = tasks.find(({ id, desired }) => !outdatedTaskIds.has(id) && desired !== "shutdown");
+  if (task === undefined) return oldTask && { task: oldTask, tone: "off", label: "waiting" };
   if (!isRunning(task) && task.error !== undefined) return { task, tone: "bad", label: "new task failed to start" };
-  if (old?.desired === "shutdown" && isRunning(old)) return { task, tone: "busy", label: "stopping old task" };
+  if (oldTask?.desired === "shutdown" && isRunning(oldTask)) return { task, tone: "busy", label: "stopping old task" };
   return isRunning(task)
     ? { task, tone: "good", label: "replaced" }
     : { task, tone: "busy", label: `new task is ${task.state}` };

@@ -4,8 +4,8 @@ import {
   downloadPath,
   type Entry,
   getBaseName,
+  maxPreviewBytes,
   type PathContent,
-  previewBytesMax,
   readPath,
 } from "../../data/files.ts";
 import { CommandLine } from "../common.tsx";
@@ -89,8 +89,10 @@ function DirectoryListing({
 }: PathContent & { readonly kind: "directory" }): ReactNode {
   if (entries.length === 0) return <p className="empty">This directory is empty.</p>;
   const rank = ({ kind }: Entry): number => (kind === "directory" ? 0 : 1);
-  const sorted = entries.toSorted((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
-  const dates = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+  const sortedEntries = entries.toSorted(
+    (left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name),
+  );
+  const dateFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
   return (
     <>
       {!isListingComplete && (
@@ -99,13 +101,13 @@ function DirectoryListing({
         </p>
       )}
       <ul aria-label="Files">
-        {sorted.map(({ name, kind, size, modifiedAt }) => (
+        {sortedEntries.map(({ name, kind, size, modifiedAt }) => (
           <li key={name}>
             <PathLink path={`${path === "/" ? "" : path}/${name}`}>
               {kind === "directory" ? <b>{name}/</b> : name}
             </PathLink>
             <span>{kind === "file" ? formatBytes(size) : kind}</span>
-            <time>{new Date(modifiedAt).getTime() > 0 && dates.format(modifiedAt)}</time>
+            <time>{new Date(modifiedAt).getTime() > 0 && dateFormat.format(modifiedAt)}</time>
           </li>
         ))}
       </ul>
@@ -117,7 +119,7 @@ function FilePreview({ text, size }: PathContent & { readonly kind: "file" }): R
   if (!text) return <p className="empty">This file is {text === "" ? "empty" : "binary"}.</p>;
   return (
     <>
-      {size > previewBytesMax && <p className="soft">Showing the first {formatBytes(previewBytesMax)}.</p>}
+      {size > maxPreviewBytes && <p className="soft">Showing the first {formatBytes(maxPreviewBytes)}.</p>}
       <pre>{text}</pre>
     </>
   );

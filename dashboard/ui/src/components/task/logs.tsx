@@ -5,9 +5,9 @@ import { useCluster } from "../../data/live.ts";
 import { followLogs, type LogLine } from "../../data/log-stream.ts";
 
 /** The maximum number of lines kept in memory. */
-const linesMax = 5_000;
+const maxLines = 5_000;
 const bottomThresholdPixels = 40;
-const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
+const timeFormat = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 
 /** Streams the merged logs of a service's tasks, or the logs of one task. */
 export function Logs({ path }: { readonly path: string }): ReactNode {
@@ -24,18 +24,21 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     setProblem("");
     // The latest timestamp of each task. It is used to skip duplicates, because a reopened stream repeats lines that
     // are already shown.
-    const latest = new Map<string, string>();
+    const latestTimestamps = new Map<string, string>();
     const read = async (signal: AbortSignal): Promise<void> => {
-      const known = new Map(latest);
+      const previousTimestamps = new Map(latestTimestamps);
       /** The unresolved warnings from managers, keyed by node. Errors belong to no node, and use an empty key. */
       const problems = new Map<string, string>();
       for await (const part of followLogs(path, signal)) {
-        const more = part.filter(({ task, at, isWarning }) => !isWarning && at > (known.get(task) ?? ""));
-        for (const { task, at } of more) if (at >= (latest.get(task) ?? "")) latest.set(task, at);
+        const newLines = part.filter(
+          ({ task, at, isWarning }) => !isWarning && at > (previousTimestamps.get(task) ?? ""),
+        );
+        for (const { task, at } of newLines)
+          if (at >= (latestTimestamps.get(task) ?? "")) latestTimestamps.set(task, at);
         // Warnings and errors appear above the log, where they do not scroll out of sight.
         for (const line of part) trackProblem(problems, line);
         setProblem([...problems.values()].join(". "));
-        if (more.length > 0) setLines((before) => [...before, ...more].sort(byTime).slice(-linesMax));
+        if (newLines.length > 0) setLines((before) => [...before, ...newLines].sort(compareByTime).slice(-maxLines));
       }
     };
     void followStream(
@@ -45,14 +48,14 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     );
     return () => controller.abort();
   }, [path]);
-  const shown = useMemo(() => {
+  const visibleLines = useMemo(() => {
     const text = filterText.toLowerCase();
     return text === "" ? lines : lines.filter((line) => line.text.toLowerCase().includes(text));
   }, [lines, filterText]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: Each new line scrolls the log, but not the page.
   useEffect(() => {
     if (isFollowing) logRef.current?.scrollTo(0, logRef.current.scrollHeight);
-  }, [shown, isFollowing]);
+  }, [visibleLines, isFollowing]);
   const scrolledTo = useRef(0);
   // Stop auto-scrolling when the user scrolls up. The scroll position also decreases when lines are dropped or filtered
   // out. In that case the view stays at the end of the log, so auto-scrolling continues.
@@ -65,7 +68,7 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     const task = tables.task.get(id);
     return task === undefined ? id.slice(0, 6) : `${task.slot || tables.node.get(task.node ?? "")?.name}`;
   };
-  const hasHostnames = shown.some(({ task }) => tables.task.get(task)?.slot === 0);
+  const hasHostnames = visibleLines.some(({ task }) => tables.task.get(task)?.slot === 0);
   return (
     <section className="logs">
       <div className="tools">
@@ -80,7 +83,7 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
           <input type="checkbox" checked={isFollowing} onChange={(event) => setFollowing(event.target.checked)} />{" "}
           Follow
         </label>
-        <span className="soft">{shown.length} lines</span>
+        <span className="soft">{visibleLines.length} lines</span>
       </div>
       {problem !== "" && (
         <p className="error" role="alert">
@@ -96,7 +99,7 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
         tabIndex={0}
         onScroll={({ currentTarget }) => handleScroll(currentTarget)}
       >
-        {shown.map((line) => (
+        {visibleLines.map((line) => (
           <Line key={line.key} line={line} name={getTaskLabel(line.task)} hue={getTaskHue(hues, line.task)} />
         ))}
       </div>
@@ -115,7 +118,7 @@ const Line = memo(function Line({ line, name, hue }: LineProps): ReactNode {
   return (
     <div className={line.stream}>
       <time dateTime={line.at} title={at.toDateString()}>
-        {at.getTime() > 0 && clock.format(at)}
+        {at.getTime() > 0 && timeFormat.format(at)}
       </time>
       <b style={{ color: `light-dark(hsl(${hue} 70% 27%), hsl(${hue} 60% 70%))` }} title={name}>
         {name}
@@ -130,7 +133,7 @@ function trackProblem(problems: Map<string, string>, { node, at, text, isWarning
   else if (isWarning || at === "") problems.set(node, text.replace(/^skein: warning: /, ""));
 }
 
-function byTime(left: LogLine, right: LogLine): number {
+function compareByTime(left: LogLine, right: LogLine): number {
   return Number(left.at > right.at) - Number(left.at < right.at);
 }
 

@@ -34,7 +34,7 @@ function Session({
     addEventListener("resize", refit);
     let socket: WebSocket | undefined;
     let isOpen = true;
-    const begin = async (): Promise<void> => {
+    const startSession = async (): Promise<void> => {
       const body = { AttachStdin: true, AttachStdout: true, AttachStderr: true, Tty: true, Cmd: shell };
       const { Id } = await callApi<{ readonly Id: string }>(`/containers/${container}/exec`, { method: "POST", body });
       if (!isOpen) return;
@@ -56,7 +56,7 @@ function Session({
         setEnded(true);
       });
     };
-    begin().catch((reason: unknown) => setError(reason instanceof Error ? reason.message : String(reason)));
+    startSession().catch((reason: unknown) => setError(reason instanceof Error ? reason.message : String(reason)));
     return () => {
       isOpen = false;
       removeEventListener("resize", refit);

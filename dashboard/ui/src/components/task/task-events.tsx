@@ -46,12 +46,12 @@ function ContainerTimeline({ task, id }: { readonly task: Task; readonly id: str
 
 function Timeline({ events }: { readonly events: readonly TimelineEvent[] }): ReactNode {
   // Engines report year 1 for events that have not happened.
-  const sorted = events
+  const sortedEvents = events
     .filter(({ at }) => Date.parse(at) > 0)
     .sort((left, right) => Date.parse(right.at) - Date.parse(left.at));
   return (
     <ol className="timeline" aria-label="Events">
-      {sorted.map(({ at, tone, title, detail }) => (
+      {sortedEvents.map(({ at, tone, title, detail }) => (
         <li key={`${at} ${title}`}>
           <time className="soft" dateTime={at}>
             {new Date(at).toLocaleString()}

@@ -23,15 +23,15 @@ const units = {
   rate: { text: (count: number) => `${formatBytes(count)}/s`, least: 1_024, ticks: powersOfTwo },
 };
 const height = 170;
-const dark = matchMedia("(prefers-color-scheme: dark)");
+const darkModeQuery = matchMedia("(prefers-color-scheme: dark)");
 
 /** Subscribes to changes of the system theme and of the user's override on the root element. */
 function subscribeToTheme(listener: () => void): () => void {
-  dark.addEventListener("change", listener);
+  darkModeQuery.addEventListener("change", listener);
   const themeObserver = new MutationObserver(listener);
   themeObserver.observe(document.documentElement, { attributes: true });
   return () => {
-    dark.removeEventListener("change", listener);
+    darkModeQuery.removeEventListener("change", listener);
     themeObserver.disconnect();
   };
 }
@@ -48,16 +48,16 @@ export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly char
     const values = kind.lines.map(([measure]) => chart.steps.map((step) => step?.[measure] ?? null));
     const hooks = { setCursor: [({ cursor }: Plot) => setHoveredIndex(cursor.idx ?? undefined)] };
     const plot = new Plot({ ...buildPlotOptions(kind, element, textColor), hooks }, [times, ...values], element);
-    const resized = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height }));
-    resized.observe(element);
+    const resizeObserver = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height }));
+    resizeObserver.observe(element);
     return () => {
-      resized.disconnect();
+      resizeObserver.disconnect();
       plot.destroy();
     };
   }, [kind, chart, textColor]);
   const { text } = units[kind.unit];
   const at = hoveredIndex ?? chart.steps.findLastIndex((step) => step !== null);
-  const shown = chart.steps[at];
+  const displayedStep = chart.steps[at];
   const peaks = kind.lines.map(
     ([measure, name]) => `${name}: peak ${text(Math.max(...chart.steps.map((step) => step?.[measure] ?? 0)))}`,
   );
@@ -69,7 +69,7 @@ export function Chart({ kind, chart }: { readonly kind: ChartKind; readonly char
         <p>
           {kind.lines.map(([measure, name]) => (
             <span key={measure}>
-              {shown ? text(shown[measure]) : "–"} <small>{name}</small>
+              {displayedStep ? text(displayedStep[measure]) : "–"} <small>{name}</small>
             </span>
           ))}
         </p>
