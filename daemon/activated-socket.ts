@@ -7,7 +7,8 @@ export class ActivatedSocket {
   readonly #end: number;
 
   constructor(environment: Readonly<Record<string, string | undefined>>, pid: number) {
-    // Check the PID, because the environment variables may have been inherited from a parent process.
+    // The environment variables may have been inherited from a parent process, so check that LISTEN_PID is this
+    // process's PID.
     const isForThisProcess = environment["LISTEN_PID"] === `${pid}`;
     this.#end = firstFd + (isForThisProcess ? Number(environment["LISTEN_FDS"]) || 0 : 0);
   }

@@ -33,7 +33,7 @@ interface Flag {
   readonly description: string;
 }
 
-/** Port 9324, because Docker Engine's own metrics usually use 9323. */
+/** The example uses port 9324, because Docker Engine's own metrics usually use 9323. */
 const metricsExample = "127.0.0.1:9324";
 
 const flags = {
@@ -190,8 +190,8 @@ function readArguments(argv: readonly string[]): Readonly<Record<string, Value>>
   } as const;
   const options = Object.fromEntries(allFlags.map(({ name }) => [name, { type: "string" } as const]));
   const host = { type: "string", short: "H", multiple: true } as const;
-  // These boolean flags are declared as string flags, because Docker users also write --tlsverify=true. A flag without
-  // a value therefore gets "=true" appended.
+  // Boolean flags are declared as string flags, because Docker users also write --tlsverify=true. A string flag needs a
+  // value, so "=true" is appended to a boolean flag that has none.
   const args = argv.map((argument) =>
     argument === "--tlsverify" || argument === "--dashboard" ? `${argument}=true` : argument,
   );

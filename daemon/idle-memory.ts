@@ -13,13 +13,13 @@ export interface MemoryControl {
 
 const checkIntervalMs = 15_000;
 /**
- * The number of checks for which memory saver mode stays on. V8's memory reducer decides every eight seconds whether to
- * run, and then runs two collections.
+ * Memory saver mode stays on for this many checks, so that V8's memory reducer has time to run. The reducer decides
+ * every eight seconds whether to run, and then performs two garbage collections.
  */
 const memorySaverCheckCount = 2;
 /**
- * The number of consecutive idle checks before memory is released. Cluster changes come in bursts, and the first change
- * after releasing memory takes 25% more CPU time.
+ * Memory is released only after this many consecutive idle checks. Releasing it earlier would be wasteful: cluster
+ * changes come in bursts, and the first change after a release takes 25% more CPU time.
  */
 const minIdleChecks = 4;
 const maxIdleLoad = 0.05;
@@ -39,7 +39,7 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
     const isIdle = memory.load() < maxIdleLoad;
     idleChecks = isIdle ? idleChecks + 1 : 0;
     if (checksLeft === 0) {
-      // Memory left over from startup is released immediately.
+      // The first release needs only one idle check, so that memory left over from startup is freed promptly.
       if (idleChecks < (reducedBytes === 0 ? 1 : minIdleChecks)) return;
       if (memory.residentBytes() <= reducedBytes * maxGrowthRatio) return;
       checksLeft = memorySaverCheckCount;
@@ -56,8 +56,8 @@ export function createIdleMemoryCheck(memory: MemoryControl): () => void {
 }
 
 /**
- * Memory saver mode is combined with a heap growth setting. On its own, the mode makes the heap limit so tight that
- * even an idle process runs another full collection within two minutes.
+ * V8 flags that combine memory saver mode with a heap growth setting. Without that setting, the mode keeps the heap
+ * limit so low that even an idle process runs another full garbage collection within two minutes.
  */
 const memorySaverV8Flags = {
   on: "--memory-saver-mode --heap-growing-percent=20",

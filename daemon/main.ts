@@ -38,7 +38,8 @@ async function main(): Promise<void> {
   await createDurableDirectory(settings.stateDir);
   // Caches compiled code on disk, which halves the restart time.
   enableCompileCache(join(settings.stateDir, "cache"));
-  // Imported dynamically, because static imports are compiled before the cache is enabled.
+  // These modules are imported dynamically so that they use the compile cache. Static imports would be compiled before
+  // the cache is enabled.
   if (parsed.kind === "clear") {
     const { clearHost } = await import("./clear.ts");
     await clearHost(settings, log);

@@ -30,8 +30,8 @@ export interface AuditedChange {
 }
 
 /**
- * API requests that role-based access control denied before they were converted to commands. `asked` holds the HTTP
- * method and path.
+ * API requests that were denied by role-based access control. The denial happens before a request is converted to a
+ * command, so `asked` holds the HTTP method and path.
  */
 export interface DeniedRequest extends Pick<AuditedChange, "by" | "from" | "asked"> {
   readonly reason: string;

@@ -34,8 +34,8 @@ export interface Cluster {
    */
   readonly olderCertificatesUntil?: Instant;
   /**
-   * Unlock keys, newest first. Previous keys are kept, even with autolock off, for managers that were offline during a
-   * rotation.
+   * Unlock keys, newest first. Previous keys are kept even when autolock is off, because a manager that was offline
+   * during a key rotation still needs its old key.
    */
   readonly unlockKeys?: readonly string[];
   /**
@@ -60,15 +60,18 @@ export interface RootCa {
 
 export interface NextRoot extends RootCa {
   /**
-   * The new root's certificate cross-signed by the current root, for nodes and clients that trust only the current
-   * root.
+   * The new root CA's certificate, cross-signed by the current root CA. It is used by nodes and clients that trust only
+   * the current root CA.
    */
   readonly crossSigned: string;
 }
 
 interface PreviousRoot {
   readonly certificate: string;
-  /** The certificate of the next root CA (the one that replaced this root), cross-signed by this root. */
+  /**
+   * The certificate of the root CA that replaced this previous root CA. The certificate is cross-signed by this
+   * previous root CA.
+   */
   readonly successor: string;
 }
 

@@ -10,8 +10,8 @@ export interface Volume extends ReportedVolume {
   readonly id: string;
   readonly meta: Meta;
   /**
-   * The node that has this copy. The volume record is kept even after the node is removed, so that no task starts with
-   * an empty volume on another node.
+   * The node that has this copy. The volume record is kept after the node is removed. Without the record, a task could
+   * be placed on another node and start with an empty volume.
    */
   readonly nodeId: NodeId;
   readonly hostname: string;

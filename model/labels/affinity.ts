@@ -16,8 +16,8 @@ export interface Affinity {
 /** `service==db` matches nodes that run a task of db. `service!=db` matches nodes that do not. */
 export interface AffinityTerm {
   /**
-   * The service names that the term may refer to, most likely first. There can be two, because the stack prefix is
-   * optional within a stack.
+   * The service names that the term may refer to, most likely first. Within a stack there can be two names, because the
+   * user may write the name with or without the stack prefix.
    */
   readonly names: readonly string[];
   readonly isTogether: boolean;

@@ -16,7 +16,10 @@ export const autoscaleLabels: readonly string[] = [autoscaleLabel, cpuLabel, set
 export interface Autoscale {
   readonly min: number;
   readonly max: number;
-  /** Target CPU usage per task, as a fraction of its CPU reservation, its limit, or one core. Defaults to 0.8. */
+  /**
+   * The target CPU usage per task, as a fraction. Defaults to 0.8. The fraction is relative to the task's CPU
+   * reservation, its CPU limit, or one core.
+   */
   readonly cpu: number;
   /** How long the load must stay low before the service is scaled down. */
   readonly settleMs: number;
@@ -61,9 +64,9 @@ export function validateAutoscale(spec: Pick<ServiceSpec, "Labels" | "Mode">): v
 }
 
 /**
- * Returns the requested spec with the replica count that takes effect. An autoscaled service keeps its current count in
- * three cases: the request has no count, repeats the current count, or repeats the previously requested count.
- * `service` is the service being updated.
+ * Returns the requested spec with the replica count that takes effect. `service` is the service being updated. An
+ * autoscaled service keeps its current count if the request omits the count, or if the requested count equals either
+ * the current count or the previously requested count.
  */
 export function applyRequestedReplicas(spec: ServiceSpec, service?: Service): Pick<Service, "spec" | "scale"> {
   const range = parseAutoscale(spec);

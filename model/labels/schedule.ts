@@ -65,8 +65,8 @@ export function getNextRun(schedule: Schedule, after: Instant): Instant | undefi
 }
 
 /**
- * Iterates over the scheduled run times, starting at `first`. Returns `last`, the latest run time between `since`
- * (exclusive) and `now`, and `next`, the first run time after `now`.
+ * Iterates over the scheduled run times, starting at `first`. In the result, `last` is the latest run time between
+ * `since` (exclusive) and `now`. `next` is the first run time after `now`.
  */
 export function scanDueTimes(
   schedule: Schedule,

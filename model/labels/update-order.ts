@@ -5,9 +5,9 @@ import { minAvailableLabel } from "./min-available.ts";
 import { getServiceSettings } from "./settings.ts";
 
 /**
- * Returns the effective update order. To avoid a deadlock, the configured order is overridden in two cases: start-first
- * is used if all replicas must stay available, and stop-first is used if the old and new task of a replica must never
- * run at the same time.
+ * Returns the effective update order. The configured order is overridden in two cases, to avoid a deadlock. If all
+ * replicas must stay available, the order is start-first. If a replica's old and new tasks must never run at the same
+ * time, the order is stop-first.
  */
 export function getUpdateOrder(
   spec: ServiceSpec,

@@ -26,7 +26,9 @@ export interface ClusterEncryption {
   readonly covers: "nothing" | "networks" | "mesh";
   /** WireGuard's UDP port on every node. */
   readonly port: number;
-  /** A node regenerates its key pair if the pair was created for a different generation number. */
+  /**
+   * The current key generation. A node creates a new key pair if its existing pair belongs to a different generation.
+   */
   readonly generation: number;
   /** A random secret from which the preshared key for each pair of nodes is derived. Empty when redacted. */
   readonly secret: string;
@@ -59,9 +61,9 @@ export function requestsEncryption(options: Labels): boolean {
 }
 
 /**
- * Returns whether the network is encrypted. Encryption is stored as a negative VXLAN identifier instead of a flag,
- * because older versions without encryption support reject a negative identifier. They would ignore a flag and run the
- * network unencrypted.
+ * Returns whether the network is encrypted. An encrypted network is stored with a negative VXLAN identifier instead of
+ * a flag. Older versions that lack encryption would ignore a flag and run the network unencrypted, but they reject a
+ * negative identifier.
  */
 export function isEncrypted(network: { readonly vni: number } | undefined): boolean {
   return network !== undefined && network.vni < 0;
@@ -103,8 +105,9 @@ export function isOnEncryptedNetwork({ Networks = [] }: TaskSpec, view: View): b
 }
 
 /**
- * Returns whether a task must run on a node that supports encryption. If the routing mesh is encrypted, this is true
- * for every task, because a service can publish ports later without replacing its tasks.
+ * Returns whether a task must run on a node that supports encryption. If the routing mesh is encrypted, this applies
+ * even to tasks without published ports. The service may publish a port later, and its existing tasks would then
+ * receive mesh traffic.
  */
 export function needsEncryption(spec: TaskSpec, view: View): boolean {
   const cluster = view.cluster();

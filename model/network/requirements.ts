@@ -89,13 +89,13 @@ function getOverlays({ Networks = [] }: TaskSpec, view: View): readonly Network[
 }
 
 type RequirementName = keyof typeof requirements;
-/** `{ reachableOr }` is the `reachability` requirement with an exemption for the given node. */
+/** `{ reachableOr }` is the `reachability` requirement, except that the given node always meets it. */
 export type NetworkRequirement = RequirementName | { readonly reachableOr: NodeId };
 const names = Object.keys(requirements) as readonly RequirementName[]; // Object.keys returns exactly these keys.
 
 /**
- * Returns the requirements that a node must meet to run the task. The planner passes its own node list as `nodes`,
- * because `view.nodes()` copies every node if the view has uncommitted changes.
+ * Returns the requirements that a node must meet to run the task. The planner passes its own node list as `nodes` to
+ * avoid calling `view.nodes()`, which copies every node if the view has uncommitted changes.
  */
 export function getNetworkRequirements(
   spec: TaskSpec,

@@ -10,8 +10,8 @@ export const meshReachabilities = ["probing", "managers", "workers", "none"] as 
 export type MeshReachability = (typeof meshReachabilities)[number];
 
 /**
- * Returns whether the node is behind NAT: its session's source address is neither its data path address nor in any of
- * the host's subnets.
+ * Returns whether the node is behind NAT. This is the case if the source address of the node's session differs from its
+ * data path address and is outside all of the host's subnets.
  */
 export function connectsThroughNat(node: Node): boolean {
   const { address } = node.status;
@@ -27,9 +27,9 @@ export function getNatSourceAddresses(node: Node): readonly string[] {
 }
 
 /**
- * Returns the reason why the node is unreachable on the data plane, or undefined if the node is reachable or its
- * version does not send probes. A node behind NAT needs a response from a manager, because a responding worker may be
- * behind the same router. Any other node is considered reachable until its probes fail.
+ * Returns the reason why the node is unreachable on the data plane. Returns undefined if the node is reachable, or if
+ * its version does not send probes. A node behind NAT counts as reachable only if a manager responded, because a worker
+ * that responded may be behind the same router. Any other node counts as reachable until its probes fail.
  */
 export function getUnreachableReason(node: Node): string | undefined {
   const reach = node.description?.meshReach;

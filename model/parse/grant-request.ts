@@ -4,7 +4,10 @@ import { invalid } from "../../base/error.ts";
 import { type AccessRole, accessRoles, type Grant } from "../cluster/access.ts";
 import { choice, count, type Field, flag, list, objectSchema, readDocument, text } from "./schema.ts";
 
-/** The number of stacks per grant is limited because each caller's permissions are checked against every object. */
+/**
+ * Limits the number of stacks per grant, because a caller's permissions are checked against every object and a long
+ * stack list would make those checks slow.
+ */
 const maxStacks = 100;
 
 /** The body of `POST /skein/v1/access`. */

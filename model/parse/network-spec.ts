@@ -13,7 +13,7 @@ export function parseNetworkSpec(json: unknown): NetworkSpec {
   return ConfigFrom === undefined || ConfigFrom.Network === "" ? spec : { ...spec, ConfigFrom };
 }
 
-/** Throws INVALID, FORBIDDEN or 501 unless the swarm can create this network. */
+/** Validates that the swarm can create this network. Otherwise throws INVALID, FORBIDDEN or 501. */
 export function validateNetworkSpec(spec: NetworkSpec): void {
   validateName(spec.Name);
   if (["bridge", "host", "none", "default"].includes(spec.Name)) {

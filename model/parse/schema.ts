@@ -3,9 +3,9 @@ import { limits } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
 
 /*
- * Parses user JSON the way Docker does. Keys are case-insensitive and unknown keys are ignored. Null is treated as
- * absent, and so is a zero value unless the field uses `keepZero` (a pointer in Docker's code). Equivalent requests
- * therefore store identical specs.
+ * Parses user JSON the way Docker does. Keys are case-insensitive and unknown keys are ignored. Null and zero values
+ * are treated as absent, so equivalent requests store identical specs. A field that is a pointer in Docker's code uses
+ * `keepZero` to preserve its zero value.
  */
 
 /**
@@ -62,7 +62,7 @@ export function objectSchema<Value extends object>(fields: Fields<Value>, option
   return { expected: "an object", expectedPlural: "objects", read };
 }
 
-/** A string of at most `lengthMax` characters. */
+/** A string of at most `maxLength` characters. */
 export function boundedString(maxLength: number): Field<string> {
   const read = (value: unknown, path: string): string => {
     if (typeof value !== "string") return throwTypeError(path, "a string");
@@ -148,7 +148,7 @@ export function choice<Word extends string>(...allowedValues: readonly Word[]): 
   return { expected, expectedPlural: `words (${expected})`, read };
 }
 
-/** A list of at most `lengthMax` items. */
+/** A list of at most `maxLength` items. */
 export function list<Item>(item: Field<Item>, maxLength: number = limits.collectionSizeMax): Field<readonly Item[]> {
   const expected = `a list of ${item.expectedPlural}`;
   const read = (value: unknown, path: string): readonly Item[] => {

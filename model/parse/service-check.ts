@@ -70,8 +70,8 @@ const mebibyte = 1024 * 1024;
 /** The smallest limits that engines accept for a container. */
 const minLimits = { NanoCPUs: 10_000_000, MemoryBytes: 6 * mebibyte };
 /**
- * The minimum reservations that Docker Swarm accepts. They can be lower than the engine's minimum limits because only
- * the scheduler uses reservations.
+ * The minimum reservations that Docker Swarm accepts. Reservations are used only by the scheduler, so these values can
+ * be lower than the engine's minimum limits.
  */
 const minReservations = { NanoCPUs: 1_000_000, MemoryBytes: 4 * mebibyte };
 

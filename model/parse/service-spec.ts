@@ -131,8 +131,9 @@ const placement: Field<Placement> = objectSchema<Placement>(
 const unsupportedRuntime = "only container services are supported: ";
 
 /**
- * Only changes to this counter matter, not its value. Some clients send a nanosecond timestamp, which is too large to
- * increment in JavaScript, so the value is stored modulo the maximum safe integer.
+ * A counter whose exact value does not matter, because it is only checked for changes. Some clients send a nanosecond
+ * timestamp, which is too large to increment in JavaScript. The value is therefore stored modulo the maximum safe
+ * integer.
  */
 const counter: Field<number> = {
   ...count,

@@ -27,8 +27,8 @@ export function validateSwarmSpec(spec: SwarmSpec, before: SwarmSpec | undefined
 }
 
 /**
- * The heartbeat period must be within limits. If workers could not keep up with it, every node would be marked down at
- * once.
+ * Checks that the heartbeat period is within limits. If the period were too short for workers to keep up, every node
+ * would be marked down at once.
  */
 function validateHeartbeat(period: number): void {
   if (period < 0) throw invalid("heartbeat time period cannot be a negative duration");

@@ -39,8 +39,8 @@ export function findActiveRun(runs: JobRuns): JobRun | undefined {
 }
 
 /**
- * Returns the last finished run. If the last run that actually started has failed, it is returned instead of any later
- * skipped runs.
+ * Returns the last finished run. A failure takes precedence over skipped runs: if the last run that actually started
+ * has failed, that run is returned even if later runs were skipped.
  */
 export function findLastRun({ history }: JobRuns): JobRun | undefined {
   const finishedRuns = history.filter(({ outcome }) => outcome !== "running");

@@ -36,7 +36,8 @@ export function getRebalanceBlocker(service: Service): string | undefined {
     return "uses custom node ranking (skein.prefer, skein.rank)";
   }
   const state = service.updateStatus?.state;
-  // Rebalancing would continue the paused update, because a moved task is recreated with the new spec.
+  // Do not rebalance during a paused update. Moved tasks are recreated with the new spec, so rebalancing would in
+  // effect resume the update.
   if (state === "paused" || state === "rollback_paused") return "has a paused update";
   return state === "updating" || state === "rollback_started" ? "is being updated" : undefined;
 }

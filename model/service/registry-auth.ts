@@ -2,9 +2,9 @@ import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
 
 /**
- * Returns the service with the registry credentials to use after a rollback to the spec `to`. The newest credentials
- * are preferred because they are the most likely to still be valid. If the image of `to` is in a different registry,
- * the credentials that were sent with that image are used.
+ * Returns the service with the registry credentials to use after a rollback to the target spec `to`. The newest
+ * credentials are preferred because they are the most likely to still be valid. If the target spec's image is in a
+ * different registry, the credentials that were sent with that image are used instead.
  */
 export function withRollbackAuth(service: Service, to: ServiceSpec): Service {
   const { registryAuth: newest, previousRegistryAuth: previous, ...rest } = withRegistryBoundAuth(service);
@@ -25,8 +25,8 @@ export function isSameRegistry(left: ServiceSpec, right: ServiceSpec): boolean {
 }
 
 /*
- * The field in the credentials that binds them to their original registry. The Docker Engine ignores this field.
- * Without the binding, a user could steal a service's credentials by changing the image to one in the user's own
+ * The credentials field that records which registry the credentials belong to. The Docker Engine ignores this field.
+ * Without it, a user could steal a service's credentials by switching the service to an image in the user's own
  * registry. `serveraddress` cannot be used instead, because clients leave it empty or set it to a registry alias.
  */
 const registryField = "skeinregistry";

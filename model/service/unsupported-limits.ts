@@ -3,8 +3,9 @@ import type { Node } from "../node/node.ts";
 import type { TaskSpec } from "./spec.ts";
 
 /*
- * Resource limits that a node's kernel cannot enforce. The engine ignores such a limit and starts the container. Skein
- * does the same but warns the user. Nodes report these limits in `NodeDescription.unsupportedLimits`.
+ * Resource limits that a node's kernel cannot enforce. The engine ignores such a limit and starts the container anyway.
+ * Skein also starts the container, but warns the user. Nodes report these limits in
+ * `NodeDescription.unsupportedLimits`.
  */
 
 interface Limit {
@@ -67,7 +68,10 @@ export function describeDisabledControllers(unsupportedLimits: readonly string[]
     }));
 }
 
-/** Returns the `Resources` fields that the spec sets but the engine ignores because of the `unsupported` limits. */
+/**
+ * Returns the `Resources` fields that the engine will ignore. These are the fields that the spec sets and whose limit
+ * is listed in `unsupported`.
+ */
 export function findIgnoredFields({ Resources }: TaskSpec, unsupported: readonly LimitName[]): readonly string[] {
   return unsupported.filter((name) => limits[name].isRequested(Resources)).map((name) => limits[name].field);
 }

@@ -33,8 +33,8 @@ export interface Task {
   /** The earliest time at which a task with the desired state `ready` is promoted to `running`. */
   readonly startAfter?: Instant;
   /**
-   * The task that must stop before this task is promoted to `running`. The wait also ends if that task's node is gone
-   * or fails to stop the task.
+   * The predecessor task, which must stop before this task is promoted to `running`. This task also stops waiting if
+   * the predecessor's node is gone or fails to stop the predecessor.
    */
   readonly startAfterTask?: TaskId;
   /** When the managers requested that the task stop. */
@@ -52,8 +52,8 @@ export interface Task {
   /** The restart attempt number and the last error, after repeated failures. */
   readonly restart?: TaskRestart;
   /**
-   * When the task's node went down, which left the task's state unknown. Cleared by the next status report for the
-   * task, unless that report has a terminal state.
+   * When the task's node went down. The task's actual state is unknown from that time on. The next status report for
+   * the task clears this field, unless the report has a terminal state.
    */
   readonly away?: Instant;
   /**
@@ -70,11 +70,11 @@ export interface Task {
    * Set if the task was created by an update instead of a restart. Such tasks count towards the update's failure ratio.
    */
   readonly byUpdate?: boolean;
-  /** The task on another node that this task replaces. The replaced task is stopped once this task is running. */
+  /** The old task on another node that this task replaces. The old task is stopped once this task is running. */
   readonly replaces?: TaskId;
   /**
-   * Set if this task replaces a task whose node is no longer eligible. If that node becomes eligible again before this
-   * task is running, the replacement is cancelled.
+   * Set if this task replaces an old task whose node is no longer eligible. If the old task's node becomes eligible
+   * again before this task is running, the replacement is cancelled.
    */
   readonly evacuates?: boolean;
 }
@@ -136,8 +136,8 @@ export type BlockedReason = (
   | { readonly kind: "networkFull"; readonly networkId: NetworkId }
 ) & {
   /**
-   * A copy of the status's `error`. Older versions update `error` without updating `blocked`, so `blocked` is stale if
-   * the two differ.
+   * A copy of the status's `error`, used to detect a stale `blocked` value. Older versions update the status's `error`
+   * without updating `blocked`, so the copy then no longer matches.
    */
   readonly error: string;
 };

@@ -87,8 +87,8 @@ function getField(subject: Value, name: string): Value {
 }
 
 /**
- * Returns the number of extra evaluation steps that count against the budget when a long string is passed to or
- * returned from a function.
+ * Returns the cost of a long string in extra evaluation steps. The cost is deducted from the budget when the string is
+ * passed to or returned from a function.
  */
 function getStringCost(value: Value): number {
   return typeof value === "string" ? value.length / 128 : 0;

@@ -78,8 +78,8 @@ export class UsageTrack {
   }
 
   /**
-   * Merges the samples in the step range [from, to). An existing sample is kept if it covers more minutes than the
-   * incoming sample, because the node that sent the incoming sample may have lost part of its history.
+   * Merges incoming samples in the step range [from, to). If an existing sample covers more minutes than the incoming
+   * sample, the existing sample is kept. This can happen when the sending node has lost part of its history.
    */
   merge({ first, samples }: PackedTrack, from: number, to: number): void {
     const bytes = Buffer.from(samples, "base64");

@@ -41,8 +41,8 @@ const checkIntervalMs = 1_000;
 const catchUpTimeoutMs = 5_000;
 const retryMs = 50;
 /**
- * How long connections stay open while there is no leader. This is longer than an election takes. The limit is needed
- * because a partitioned manager does not learn about revoked grants.
+ * How long connections stay open while there is no leader. The value is longer than a normal election. Connections must
+ * close eventually, because a partitioned manager does not learn that a grant was revoked.
  */
 const maxLeaderlessMs = 15_000;
 
@@ -51,8 +51,8 @@ export class ApiAuthenticator {
   readonly #options: ApiAuthenticatorOptions;
   readonly #sessions = new Map<Socket, Session>();
   /**
-   * Caches the admin caller of each connection whose client certificate is signed by a trusted CA. The value is
-   * undefined if no trusted CA signed the certificate.
+   * Caches the result of client certificate verification for each connection. The value is an admin caller if a trusted
+   * CA signed the certificate, and undefined otherwise.
    */
   readonly #admins = new WeakMap<Socket, Caller | undefined>();
   #checkTimer: NodeJS.Timeout | undefined;
@@ -211,8 +211,8 @@ function unauthenticated(reason: string): SkeinError {
 }
 
 /**
- * Rewrites the error of a node that is not a manager. Such a node cannot authenticate clients, because only managers
- * store grants.
+ * Rewrites the error that is raised when this node is not a manager. Only managers store grants, so other nodes cannot
+ * authenticate clients.
  */
 function explainNonManager(error: unknown): unknown {
   if (!(error instanceof SkeinError)) return error;

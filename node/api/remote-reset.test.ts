@@ -2,7 +2,10 @@ import { connect, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { RemoteEndpoint, sha256 } from "./test/remote-endpoint.ts";
 
-/* An unhandled socket error would crash the daemon, and the vitest run with it. */
+/*
+ * These tests check that socket errors are handled. An unhandled socket error would crash the daemon, and would also
+ * crash the vitest run.
+ */
 
 let endpoint: RemoteEndpoint;
 beforeEach(async () => {

@@ -45,7 +45,7 @@ export function parseRemoteSettings(flags: RemoteFlags, environment: Environment
   const { source, values } = flags.host;
   const addresses = [...new Set(values.flatMap((value) => value.split(/[\s,]+/)).filter((text) => text !== ""))];
   const hosts = addresses.map((text) => parseHost({ source, text, hasTls }));
-  // Without a TCP address, the DOCKER_* variables may be meant only for Docker clients.
+  // If there is no TCP address, the DOCKER_* variables may have been set for Docker clients instead of skeind.
   if (!hosts.some(({ kind }) => kind === "tcp")) {
     if (!isTrue(flags.dashboard)) return { hosts };
     throw badRequest(`${flags.dashboard.source} requires a TCP address: add --host tcp://0.0.0.0:2376 --tlsverify`);

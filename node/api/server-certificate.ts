@@ -63,8 +63,8 @@ export class ApiCertificate {
     this.#options = options;
     const { node } = options;
     this.#issuedCertificate = node.memory?.read("api");
-    // With autolock, issue the certificate even if no client has connected yet, because after a restart the manager
-    // cannot sign certificates until it is unlocked.
+    // With autolock, issue the certificate in advance instead of waiting for the first client. After a restart, the
+    // manager is locked and cannot sign certificates.
     node.onCommit((changes) => {
       if (changes.length > 0 && !changes.some(({ change }) => change.table === "cluster")) return;
       void this.#issueIfAutolocked();
@@ -73,8 +73,8 @@ export class ApiCertificate {
 
   async #issueIfAutolocked(): Promise<void> {
     const { node } = this.#options;
-    // Wait until the node has finished creating or joining the swarm, because it receives the cluster state before it
-    // can sign certificates.
+    // Wait until the node has finished creating or joining the swarm. During that process, the cluster state arrives
+    // before the node is able to sign certificates.
     while (node.state().local === "pending") await setTimeout(lookupCacheMs, undefined, { ref: false });
     if (node.appliedRows()?.cluster()?.spec.EncryptionConfig.AutoLockManagers === true) await this.#refresh();
   }

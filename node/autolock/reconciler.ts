@@ -13,8 +13,8 @@ import type { DiskLock, Identity } from "../state/identity.ts";
 export interface LockedMember {
   readonly identity: Identity;
   /**
-   * Encrypts the manager's state with the given keys. Also stores the addresses in `managers`, so that this manager can
-   * request a previous unlock key from the other managers while it is locked.
+   * Encrypts this manager's state with the given keys. Also stores the other managers' addresses (`managers`). While
+   * this manager is locked, it uses those addresses to request a previous unlock key.
    */
   lockWith(lock: DiskLock, managers: readonly string[]): Promise<void>;
 }

@@ -114,7 +114,7 @@ export async function waitForManagersToLock(identity: Identity, unlockKey: strin
   const request = buildPreviousKeyRequest(nodeId, fingerprintUnlockKey(unlockKey), unlockKey);
   const confirm = async (address: string): Promise<void> => {
     try {
-      await wait(retryMs, settings.signal); // Wait before the first attempt as well, because a manager that is not ready takes a full second to reject the request.
+      await wait(retryMs, settings.signal); // Wait even before the first attempt. A request that arrives too early is costly, because a manager that is not ready takes a full second to reject it.
       await callOnce(authority.formerKey, request, { ...settings, address });
     } catch (cause) {
       const error = fromServiceError(cause);

@@ -10,9 +10,9 @@ const requestTimeoutMs = 5_000;
 const maxQueriedManagers = 5;
 
 /**
- * Compares this host's clock with a manager's. Returns a description of the skew, or undefined if the clocks agree or
- * no manager responds. The manager is not authenticated, because certificates cannot be verified with a wrong clock.
- * Use the result only in messages.
+ * Compares this host's clock with a manager's clock. Returns a description of the skew, or undefined if the clocks
+ * agree or no manager responds. The manager is not authenticated, because certificates cannot be verified with a wrong
+ * clock. The result is therefore untrusted and must be used only in messages.
  */
 export async function detectClockSkew(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
   const responses = addresses.slice(0, maxQueriedManagers).map((address) => fetchTime(address, signal));

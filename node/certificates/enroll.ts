@@ -29,7 +29,10 @@ export interface EnrollRequest {
   readonly signal: AbortSignal;
 }
 
-/** A manager responds slowly when many nodes join at once. Docker allows 20 s for the whole join. */
+/**
+ * The timeout is generous because a manager responds slowly when many nodes join at once. Docker allows 20 s for the
+ * whole join.
+ */
 const connectTimeoutMs = 15_000;
 const issueTimeoutMs = 15_000;
 /** The timeout for requests that can be postponed until there is a leader. */
@@ -164,8 +167,9 @@ async function reissueExpired(
 type IssueResponse = ReturnType<typeof authority.issue.responseDeserialize>;
 
 /**
- * Validates the certificate before it is stored, because a certificate that does not match its key or root CA would
- * lock the node out. The leader's response lists the root CAs to trust. `root` is the fallback if it lists none.
+ * Validates the certificate before it is stored. A certificate that does not match its key or root CA would lock the
+ * node out. The root CAs to trust are taken from the leader's response. If the response lists no root CA, `root` is
+ * used.
  */
 function validateIssuedCertificate(
   response: IssueResponse,

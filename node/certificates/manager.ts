@@ -78,9 +78,9 @@ export class CertificateManager {
   }
 
   /**
-   * Runs an operation that requests and stores a certificate, after all earlier operations have finished. The order
-   * matters because the managers record only a node's last two keys. If operations overlapped, the node could end up
-   * with an older key. The managers would then not recognize the node after its certificate expired or the root CA was
+   * Runs an operation that requests and stores a certificate, after all earlier operations have finished. The managers
+   * record only a node's last two keys. If operations overlapped, the node could store a key that the managers no
+   * longer have on record. The node could then not prove its identity after its certificate expired or the root CA was
    * rotated.
    */
   async runExclusive(operation: () => Promise<void>): Promise<void> {

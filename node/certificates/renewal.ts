@@ -11,7 +11,7 @@ export interface RenewalOptions {
   readonly identity: () => Identity;
   /** Requests a new certificate and stores it. */
   readonly renew: () => Promise<void>;
-  /** Describes the clock skew to the managers, if there is any. */
+  /** Describes the clock skew between this host and the managers, if there is any. */
   readonly detectClockSkew: () => Promise<string | undefined>;
   readonly clock: Clock;
   readonly random: Random;
@@ -25,7 +25,10 @@ const hourMs = 3_600_000;
  * short-lived that each new certificate was already due for renewal.
  */
 const minRenewalIntervalMs = 1_000;
-/** Caps the retry delay, because a node without a valid certificate can do nothing else. */
+/**
+ * Caps the retry delay while the node has no valid certificate, because the node cannot operate until the renewal
+ * succeeds.
+ */
 const maxLockedOutRetryMs = 60_000;
 const freshCertificateMs = 60_000;
 
@@ -36,10 +39,7 @@ export class RenewalScheduler {
   #isRejected = false;
   /** When the certificate was last renewed, on the monotonic clock. */
   #renewedAt = Number.NEGATIVE_INFINITY;
-  /**
-   * The root CAs that this node should trust, and the monotonic time at which to request a certificate that is issued
-   * under them.
-   */
+  /** The root CAs that this node should trust, and when to request a certificate from them (on the monotonic clock). */
   #desiredRoots: { readonly roots: string; readonly at: number } | undefined;
   #lastError: string | undefined;
 

@@ -5,8 +5,7 @@ import { parseProbeOutput, probeScript, type UnmetRequirement } from "./requirem
 
 /**
  * Logs the data plane requirements that this host does not meet. Throws SkeinError if task networking cannot work at
- * all, unless the node is already in a swarm. Such a node still starts, because its manager and running containers may
- * work anyway.
+ * all. A node that is already in a swarm starts regardless, because its manager and running containers may still work.
  */
 export async function checkHost(log: Logger, isInSwarm: boolean): Promise<void> {
   const unmetRequirements = await probeHost();

@@ -24,8 +24,8 @@ async function readSocketTable(path: string): Promise<readonly number[]> {
     for await (const line of createInterface({ input: createReadStream(path) })) {
       const [slot = "", address = "", , state] = line.trim().split(/\s+/);
       if (!slot.endsWith(":")) continue; // Skips the header line.
-      // The kernel lists listening sockets first, so stop at the first other socket. On a busy host, 100,000
-      // connections may follow.
+      // The kernel lists listening sockets first, so stop at the first socket that is not listening. On a busy host,
+      // 100,000 connections may follow.
       if (state !== listenState) break;
       const port = /^0+:([0-9A-F]{4})$/.exec(address)?.[1];
       if (port !== undefined) ports.push(Number.parseInt(port, 16));

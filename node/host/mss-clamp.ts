@@ -9,8 +9,9 @@ import { getFileDescriptor } from "../api/local-authenticator.ts";
 const headerBytes = 60;
 
 /**
- * Limits the TCP segment size of manager connections in both directions so that packets fit the minimum path MTU. This
- * lets a node behind a low-MTU link join and report its MTU before the path has been measured.
+ * Limits the TCP segment size of manager connections in both directions, so that packets fit the minimum path MTU. A
+ * node behind a low-MTU link can then join the swarm and report its MTU, even though the path has not been measured
+ * yet.
  */
 export function clampControlSegments(server: Server, advertiseAddress: string): void {
   const descriptor = getFileDescriptor(server);

@@ -3,7 +3,7 @@ import { DockerHttp } from "../../base/io/docker-client.ts";
 import { joinHostPort } from "../../model/network/host-port.ts";
 
 /**
- * If the error is a conflict on the manager port, adds a hint, because the port is often held by the Docker Engine's
+ * Adds a hint to the error if the manager port is already in use. The port is often held by the Docker Engine's
  * built-in swarm mode. Returns other errors unchanged.
  */
 export async function explainPortConflict(error: unknown, engineSocket: string): Promise<unknown> {
