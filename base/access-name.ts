@@ -1,6 +1,6 @@
 /**
- * Names that an access grant cannot use, because events already use them as actor names: for the root user on a node,
- * for clients on the loopback interface, and for the managers.
+ * Names that an access grant cannot use. Events already use these names to identify the root user on a node, clients on
+ * the loopback interface, and the managers.
  */
 const reservedNames: readonly string[] = ["root", "localhost", "skein"];
 

@@ -14,8 +14,8 @@ export function nextBackoffDelay({ first, max }: BackoffRange, previous: number 
 }
 
 /**
- * Scales a delay to between 50% and 150%, so that clients that failed together do not retry together. `fraction` is a
- * random number from 0 to 1.
+ * Scales a delay to between 50% and 150% of its value. This keeps clients that failed at the same time from retrying at
+ * the same time. `fraction` is a random number from 0 to 1.
  */
 export function withJitter(delay: number, fraction: number): number {
   return delay * (0.5 + fraction);

@@ -6,8 +6,8 @@ export function addToCount<Key>(counts: Map<Key, number>, key: Key, by: number):
 }
 
 /*
- * `getMinimum` and `getMaximum` replace `Math.min(...numbers)` and `Math.max(...numbers)`, which throw on very long arrays, such
- * as one number per task of a large service.
+ * `Math.min(...numbers)` and `Math.max(...numbers)` throw on very long arrays, such as an array with one number per
+ * task of a large service. Use `getMinimum` and `getMaximum` instead.
  */
 
 export function getMinimum(numbers: readonly number[]): number {

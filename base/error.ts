@@ -105,10 +105,7 @@ export class SkeinError<Code extends ErrorCode = ErrorCode> extends Error {
   get http(): number {
     return errorDefinitions[this.code].http;
   }
-  /**
-   * The message for Docker clients. It has swarmkit's "rpc error" prefix if Docker clients expect the prefix for this
-   * error.
-   */
+  /** The message for Docker clients. Errors defined with `rpc: true` get swarmkit's "rpc error" prefix. */
   get clientText(): string {
     const definition = errorDefinitions[this.code];
     return definition.rpc ? `rpc error: code = ${definition.grpc} desc = ${this.message}` : this.message;

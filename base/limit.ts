@@ -1,6 +1,4 @@
-/**
- * All resource limits, so that nothing grows without bound. Exceeding a limit produces an error that names the limit.
- */
+/** All resource limits. They prevent unbounded growth. When a limit is exceeded, the error names that limit. */
 export const limits = {
   /** Maximum number of commands and reports queued for the leader's next planning cycle. */
   inboxMax: 10_000,
@@ -21,8 +19,8 @@ export const limits = {
    */
   serviceTasksMax: 100_000,
   /**
-   * Maximum JSON size of a service spec. A single Raft entry may hold the stored service (spec, previous spec and
-   * ports) and a task with another copy of the spec, and that entry must fit into `proposalBytesMax`.
+   * Maximum JSON size of a service spec. One Raft entry may hold three specs: the service's current spec, its previous
+   * spec, and the copy in a task. These specs and the service's ports must fit into `proposalBytesMax`.
    */
   serviceSpecBytesMax: 1024 * 1024,
   /** Maximum JSON size of a network, node or swarm spec, and of a service's registry credentials. */
@@ -37,7 +35,10 @@ export const limits = {
    * these networks.
    */
   serviceNetworkBytesMax: 2 * 1024 * 1024,
-  /** Maximum JSON size of a service's ports and network attachments, multiplied by the service's number of tasks. */
+  /**
+   * Upper limit for this product: (JSON size of a service's ports and network attachments) × (number of tasks in the
+   * service).
+   */
   serviceEndpointBytesMax: 32 * 1024 * 1024,
   /** Maximum number of finished tasks that one planning cycle deletes per service. */
   taskDeletionsPerCycleMax: 20_000,
@@ -45,8 +46,8 @@ export const limits = {
   placementsPerCycleMax: 5_000,
   requestBytesMax: 16 * 1024 * 1024,
   /**
-   * A list response is serialized in batches, one per event loop iteration. These are the maximum objects and JSON
-   * characters per batch (about 5 ms of work).
+   * A list response is serialized in batches, with one batch per event loop iteration. These two values limit the
+   * objects and the JSON characters in a batch, to about 5 ms of work.
    */
   listBatchRowsMax: 1_000,
   listBatchLengthMax: 1024 * 1024,
@@ -100,8 +101,8 @@ export const limits = {
   /** Maximum total number of actions and tokens in the templates of a task spec. */
   templateTokensMax: 50_000,
   /**
-   * Maximum total number of evaluation steps for the templates of a task spec. Each operand, each range iteration and
-   * every 128 characters that a function processes count as one step.
+   * Maximum total number of evaluation steps for the templates of a task spec. Each operand and each range iteration
+   * costs one step. A function also costs one step per 128 characters that it processes.
    */
   templateStepsMax: 100_000,
   /** Maximum width and precision in a template's printf. */
@@ -178,8 +179,8 @@ export const limits = {
   /** Number of past runs that are stored with a scheduled job. */
   jobRunsMax: 10,
   /**
-   * Maximum number of concurrent DNS queries per container and per node. Each query may use up to four sockets. A mail
-   * server that sends 1,000 queries per second, 5% of which time out, has about 300 in flight.
+   * Maximum number of concurrent DNS queries per container and per node. Each query may use up to four sockets. For
+   * comparison, a mail server has about 300 queries in flight if it sends 1,000 per second and 5% of them time out.
    */
   dnsQueriesPerTaskMax: 500,
   dnsQueriesMax: 1_000,
@@ -207,18 +208,18 @@ export const times = {
   heartbeatMsMin: 100,
   heartbeatMsMax: 3_600_000,
   /**
-   * The heartbeat period is at least this value times the number of nodes, so that the leader receives at most 1,000
-   * heartbeats per second.
+   * Minimum heartbeat period = this value × number of nodes. The leader therefore receives at most 1,000 heartbeats per
+   * second.
    */
   heartbeatMsPerNode: 1,
   /**
-   * After a leader failure, workers reconnect at different times within a window. The window is this value times the
-   * number of nodes, because a manager needs about this long to accept one worker.
+   * After a leader failure, workers spread their reconnects over a time window. Window length = this value × number of
+   * nodes. This value is roughly the time that a manager needs to accept one worker.
    */
   spreadMsPerNode: 3,
   /**
-   * Each node beyond the first thousand adds this much extra time to the reconnect window, because a manager can handle
-   * only a limited queue of waiting connections.
+   * For each node beyond the first 1,000, the reconnect window grows by this additional amount. Large clusters need the
+   * extra time because a manager can queue only a limited number of connections.
    */
   spreadMsPerExtraNode: 9,
   /** Number of missed heartbeats after which a node is marked down. */
@@ -235,7 +236,10 @@ export const times = {
    * factor. The longer period gives a node time for one failed connection attempt and the backoff that follows.
    */
   lateLeaderGraceFactor: 4,
-  /** While nodes keep reconnecting, a new leader extends the reconnect grace period by up to this factor. */
+  /**
+   * A new leader extends the reconnect grace period as long as nodes keep reconnecting. The period can grow to at most
+   * its original length multiplied by this factor.
+   */
   reconnectGraceFactorMax: 10,
   restartDelayMs: 5_000,
   /**

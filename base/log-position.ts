@@ -37,8 +37,8 @@ export function advancePosition(
 }
 
 /**
- * Returns the time to resume from, in nanoseconds. It is one second before the last line received, because stdout and
- * stderr lines may be written out of timestamp order.
+ * Returns the time to resume from, in nanoseconds. This time is one second before the last line received. The margin is
+ * needed because stdout and stderr lines may be written out of timestamp order.
  */
 export function getResumeNanos({ first, stdout, stderr }: LogPosition): bigint {
   const last = maxNanos(
@@ -75,7 +75,7 @@ export function formatSince(nanos: bigint): string {
 
 /** Drops the part of a resumed log that the reader has already received. */
 export class ReplayFilter {
-  /** The streams (stdout, stderr) that are still repeating lines that the reader has already received. */
+  /** The reader's last position in each stream (stdout, stderr) that is still replaying old lines. */
   readonly #pendingPositions = new Map<TimedLine["stream"], { readonly nanos: bigint; bytes: number }>();
 
   constructor(position: LogPosition) {
@@ -93,7 +93,8 @@ export class ReplayFilter {
     if (nanos < pending.nanos) return undefined;
     const skippedBytes = nanos === pending.nanos ? Math.min(pending.bytes, text.length) : 0;
     pending.bytes -= skippedBytes;
-    // Stop filtering a stream once it has caught up, so that later lines pass even if the node's clock is set back.
+    // Stop filtering a stream once it has caught up. Otherwise, if the node's clock were set back, new lines would look
+    // old and be dropped.
     if (nanos > pending.nanos || pending.bytes === 0) this.#pendingPositions.delete(stream);
     return skippedBytes === text.length ? undefined : text.subarray(skippedBytes);
   }

@@ -14,7 +14,7 @@ import { truncate } from "./text/table.ts";
 
 /** An engine takes two seconds to measure a container, so stats requests run concurrently. */
 const maxConcurrentStatsRequests = 64;
-/** The refresh interval. It prevents a busy loop when there are no running tasks to measure. */
+/** The refresh interval. Without this delay, the refresh loop would spin when there are no running tasks to measure. */
 const refreshMs = 2_000;
 
 export const top = command({

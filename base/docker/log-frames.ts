@@ -24,7 +24,10 @@ export interface LogFrameOptions {
 export class LogFrameDecoder {
   readonly #maxLength: number;
   readonly #createError: LogFrameOptions["createError"];
-  /** Chunks are only concatenated once a frame is complete, so that many small chunks do not take quadratic time. */
+  /**
+   * The buffered chunks. They are not concatenated until a frame is complete, because concatenating after every small
+   * chunk would take quadratic time.
+   */
   #chunks: Uint8Array[] = [];
   #bufferedLength = 0;
   #requiredLength = headerLength;

@@ -1,5 +1,6 @@
 /**
- * Settles as the promise does, or rejects with the signal's reason if the signal aborts first. A later result of the promise is ignored.
+ * Returns the promise's result. If the signal aborts first, rejects with the signal's reason and ignores the promise's
+ * result.
  */
 export async function abortable<Result>(promise: Promise<Result>, signal: AbortSignal): Promise<Result> {
   const { promise: aborted, reject } = Promise.withResolvers<never>();

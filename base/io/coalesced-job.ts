@@ -13,11 +13,12 @@ export class CoalescedJob {
 
   /** Resolves when a run that started after this call has finished. Rejects if that run failed. */
   request(): Promise<void> {
-    // Check `#nextRun` first, because between two runs there is a moment when no run is active but the next run is already
+    // Check `#nextRun` first. Between two runs, there is a moment when no run is active but the next run is already
     // scheduled.
     if (this.#nextRun !== undefined) return this.#nextRun;
     if (this.#currentRun === undefined) return this.#run();
-    // An error goes to the callers that requested the current run. The next run starts regardless.
+    // Ignore the current run's error here, because the callers that requested that run already receive it. The next run
+    // must still start.
     this.#nextRun = this.#currentRun.catch(() => undefined).then(() => this.#run());
     return this.#nextRun;
   }

@@ -1,14 +1,14 @@
 /**
- * How early or late a wait may finish. This is half the default heartbeat period, so there is always a heartbeat close
- * enough to finish the wait on.
+ * How early or late a wait may finish. This is half the default heartbeat period, so a heartbeat always falls within
+ * the allowed range. The wait can then finish during that heartbeat's wakeup.
  */
 const slackMs = 500;
 
 const pendingWaits = new Set<{ readonly dueAt: number; readonly end: () => void }>();
 
 /**
- * Like `wait`, but may finish up to half a second early or late, so that periodic work runs while the process is
- * already awake. Waking up with cold caches accounts for most of an idle node's CPU time.
+ * Like `wait`, but may finish up to half a second early or late. This lets periodic work share a wakeup with other
+ * work. Fewer wakeups matter because an idle node spends most of its CPU time on waking up with cold caches.
  */
 export function waitCoalesced(ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {

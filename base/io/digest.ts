@@ -9,7 +9,8 @@ export function digestStrings(strings: readonly string[]): string {
 }
 
 /**
- * Digests are cached, because many workers have the same config, and they all reconnect at once after a leader change.
+ * Caches digests. After a leader change, all workers reconnect at once, and many of them need the digest of the same
+ * config.
  */
 const digests = new WeakMap<object, string>();
 

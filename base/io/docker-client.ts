@@ -9,11 +9,11 @@ export interface IdleTimeouts {
   /** The timeout for a ping. */
   readonly pingMs: number;
   /**
-   * The timeout for inspecting a container. While a container is busy, the engine does not respond to an inspection of
-   * it.
+   * The timeout for inspecting a container. The engine does not respond to an inspect request while the container is
+   * busy.
    */
   readonly inspectMs: number;
-  /** The timeout for all other calls. It is longer than any healthy engine needs. */
+  /** The timeout for all other calls. A healthy engine always responds within this time. */
   readonly callMs: number;
   /** The timeout for a pull to start. The engine responds only after the registry has responded. */
   readonly pullMs: number;
@@ -28,7 +28,7 @@ export interface HttpRequest {
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
-  /** The response is a stream that may stay idle indefinitely once it has started. */
+  /** True if the response is a stream that may stay idle indefinitely after it starts. */
   readonly isLongLived?: boolean;
   /** The timeout that applies to this request. Defaults to `callMs`. */
   readonly timeout?: keyof IdleTimeouts;

@@ -17,8 +17,8 @@ export function enableWindowScaling(): void {
 
 const windowBytes = { first: 65_535, most: 2 * 1024 * 1024 } as const;
 /**
- * The receive window is sized to hold the bytes that the link carries in this many milliseconds. That size also limits
- * how long data can wait in the link's queues.
+ * The receive window size is the measured throughput multiplied by this duration. The window size also limits how long
+ * data can wait in the link's queues.
  */
 const windowMs = 500;
 /**
@@ -34,8 +34,8 @@ interface WindowSample {
 }
 
 /**
- * Returns the next receive window size. A window never shrinks, and at most doubles, because a single sample may be a
- * burst.
+ * Returns the next receive window size. The window never shrinks. It at most doubles per sample, because a single
+ * sample may have measured a short burst.
  */
 function computeNextWindow(current: number, { bytes, rttMs }: WindowSample): number {
   if (rttMs < lowLatency.rttMs) return current;
@@ -52,7 +52,7 @@ function watchStream(message: unknown): void {
   if (session === undefined) return;
   const window = windows.get(session) ?? new ReceiveWindow(session);
   windows.set(session, window);
-  // Unlike on("data"), prependListener() does not switch a stream that has no reader yet to flowing mode.
+  // Use prependListener(), because on("data") would switch the stream to flowing mode before the stream has a reader.
   stream.prependListener("data", (chunk: Buffer) => window.count(chunk.length));
 }
 

@@ -6,8 +6,8 @@ export const realClock: Clock = { now: () => Date.now(), monotonic: () => perfor
 export const realRandom: Random = { bytes: takeBytes, fraction: () => Math.random() };
 
 /**
- * Random bytes are fetched in bulk, because a fetch costs the same for 25 bytes (one ID) as for thousands of bytes. One
- * planning cycle may need IDs for ten thousand tasks.
+ * Random bytes are fetched in bulk. Fetching thousands of bytes costs the same as fetching the 25 bytes of one ID, and
+ * one planning cycle may need IDs for ten thousand tasks.
  */
 const poolBytes = 4096;
 let pool = randomBytes(poolBytes);

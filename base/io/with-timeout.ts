@@ -1,7 +1,7 @@
 /**
- * Calls `work` with a signal that aborts when `outer` aborts, or with a TimeoutError after `ms`. Unlike
- * AbortSignal.timeout, this clears the timer when the work finishes. Otherwise timers would pile up at thousands of
- * calls per second.
+ * Calls `work` with a signal that aborts when `outer` aborts. The signal also aborts with a TimeoutError after `ms`.
+ * Unlike AbortSignal.timeout, this function clears the timer when the work finishes. Otherwise, thousands of calls per
+ * second would leave many pending timers.
  */
 export async function withTimeout<Result>(
   ms: number,

@@ -68,7 +68,8 @@ export function overlaps(left: Subnet, right: Subnet): boolean {
 }
 
 /**
- * Returns a task's MAC address: 02:42 followed by the four bytes of its IP address, so that every node can compute it.
+ * Returns a task's MAC address: 02:42 followed by the four bytes of the task's IP address. Every node can therefore
+ * compute the MAC address from the IP address.
  */
 export function deriveMac(address: string): string {
   const number = parseAddress(address);

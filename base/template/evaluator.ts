@@ -35,8 +35,8 @@ type Block = Extract<Part, { kind: "if" | "with" | "range" }>;
 interface Scope<Value> {
   readonly dot: Value;
   /**
-   * Each block gets a shallow copy of this map. Variables declared in a block therefore go out of scope with the block,
-   * while assignments to outer variables remain visible.
+   * Each block gets a shallow copy of this map. A variable that is declared in a block goes out of scope when the block
+   * ends. An assignment to an outer variable remains visible after the block.
    */
   readonly variables: Map<string, { value: Value }>;
 }

@@ -8,15 +8,15 @@ export type Segment =
 
 /**
  * One token of an action. The kind "mark" means punctuation. A field token includes its leading dot, and a variable
- * token includes its dollar sign. In `(…).Name`, the field is part of the closing parenthesis token, because it selects
- * from the parenthesized value and is not a separate operand.
+ * token includes its dollar sign. In `(…).Name`, `).Name` is a single token, because `.Name` selects a field of the
+ * parenthesized value and is not a separate operand.
  */
 export interface Token {
   readonly kind: "string" | "number" | "field" | "variable" | "name" | "mark";
   readonly text: string;
 }
 
-/** The number of actions and tokens that the templates may still contain. */
+/** The remaining number of actions and tokens that the lexer may read. */
 export interface TokenBudget {
   words: number;
 }

@@ -41,8 +41,8 @@ export async function pipeContext(context: Context, request: GrantRequest, ca: s
 }
 
 /**
- * Generates a certificate, saves it with `write`, and then submits the grant. In this order, a failed write leaves the
- * previous grant intact. `write` returns an undo function.
+ * Generates a certificate, saves it with `write`, and then submits the grant. The files are written first, so that a
+ * failed write leaves the previous grant intact. `write` returns an undo function.
  */
 async function grantFiles(
   context: Context,

@@ -106,8 +106,8 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
           !isChange ||
           error.isUnapplied ||
           (idempotentOptions !== options && (await capabilities)?.supportsIdempotencyKeys === true);
-        // Wait and retry only if the managers responded earlier in this command, or if they may already be applying the
-        // change.
+        // Wait and retry in only two cases: the managers responded earlier during this command, or they may already be
+        // applying the change.
         shouldWait ||= hasResponded || (isChange && !error.isUnapplied);
         if (!isSafeToRetry || !shouldWait) throw error;
         await outage.wait(error);
@@ -170,16 +170,15 @@ async function toResponseError(response: IncomingMessage): Promise<CliError> {
 }
 
 function sendRequest(endpoint: Endpoint, method: string, path: string, options: SendOptions): Promise<IncomingMessage> {
-  // Loaded here because a static import would also load the fetch implementation of node:http, which doubles the
-  // startup time.
+  // Load node:http here. A static import would also load Node's fetch implementation, which doubles the startup time.
   const { request } = process.getBuiltinModule("node:http");
   const body = options.body === undefined ? undefined : JSON.stringify(options.body);
   const headers = {
     ...options.headers,
     ...getAuthHeaders(endpoint),
     ...(body === undefined ? {} : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),
-    // Without keep-alive, a daemon that rejects the upload early closes the connection, and the client gets EPIPE
-    // instead of the daemon's error.
+    // Request keep-alive for uploads. Otherwise, a daemon that rejects the upload early closes the connection, and the
+    // client gets EPIPE instead of the daemon's error.
     ...(options.upload === undefined ? {} : { connection: "keep-alive" }),
   };
   const address = endpoint.kind === "unix" ? {} : { host: endpoint.host, port: endpoint.port };

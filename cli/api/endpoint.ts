@@ -56,9 +56,9 @@ export function chooseEndpoint(
 }
 
 /**
- * Returns the context to use when there is no --context flag. Only TCP contexts apply, because a Unix socket usually
- * belongs to a Docker Engine (as with Docker Desktop) and SSH is unsupported. On a node, `docker context use` is
- * ignored so that local scripts cannot accidentally manage a different swarm.
+ * Returns the context to use when there is no --context flag. Only TCP contexts apply: a Unix socket usually belongs to
+ * a Docker Engine (as with Docker Desktop), and SSH is unsupported. On a swarm node, the context selected with `docker
+ * context use` is ignored. Otherwise, scripts on the node could accidentally manage a different swarm.
  */
 function findImplicitContext(environment: Environment, isNode: () => boolean): string {
   const configuredHost = environment["DOCKER_CONTEXT"] ?? "";

@@ -33,7 +33,8 @@ interface DockerConfig {
  */
 export async function getRegistryAuthHeader(image: string, environment: Environment): Promise<string> {
   const json = JSON.stringify(await findCredentials(getRegistry(image), environment));
-  // Engines need the padding, which Node's "base64url" omits. Without it they ignore the header.
+  // Keep the base64 padding, which Node's "base64url" encoding would omit. Docker Engine ignores the header if the
+  // padding is missing.
   return Buffer.from(json).toString("base64").replaceAll("+", "-").replaceAll("/", "_");
 }
 
@@ -88,8 +89,8 @@ function findInAuths({ auths }: DockerConfig, registry: string, source: string):
 }
 
 /**
- * Returns the platform's default credential store, or "" if there is none. Like docker, uses that store only if the
- * config has no credential settings and the store's helper is installed.
+ * Returns the platform's default credential store, or "" if there is none. As in the docker CLI, the default store
+ * applies only if the config has no credential settings and the store's helper is installed.
  */
 async function detectDefaultStore({ auths, credHelpers }: DockerConfig, environment: Environment): Promise<string> {
   if (Object.keys({ ...auths, ...credHelpers }).length > 0) return "";

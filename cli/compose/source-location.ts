@@ -32,7 +32,7 @@ export interface Diagnostics {
   readonly warnings: string[];
   readonly budget: ParseBudget;
   /**
-   * The source locations of list items and mapping values, keyed by the parsed object. The keys stay valid after files
+   * The source locations of list items and mapping values, keyed by the parsed object. Lookups still work after files
    * are merged, because merging does not copy these objects.
    */
   readonly origins: WeakMap<object, SourceLocation>;
@@ -80,8 +80,8 @@ export function recordLocation<Value>(value: Value, location: SourceLocation): V
 }
 
 /**
- * Returns the recorded location of `part`, a parsed list item or mapping value. Without a recorded location, returns
- * the location of `path` in the last file that contains it.
+ * Returns the recorded location of `part`, which is a parsed list item or mapping value. If no location was recorded,
+ * returns the location of `path` in the last file that contains that path.
  */
 export function findLocation(files: readonly SourceFile[], path: Path, part?: unknown): SourceLocation {
   const [first, ...rest] = files.toReversed();

@@ -34,8 +34,8 @@ async function findVolumesWithData({ api }: Context, node: string): Promise<read
         (Content === "data" || Content === "mounted") && !Stale && Availability !== "removed",
     );
   } catch (error) {
-    // Skip the warning on any error. Older managers do not have this route, and the remove request that follows reports
-    // any other error.
+    // If the lookup fails, skip the data warning. Older managers do not have this route. Any other error will be
+    // reported by the remove request that follows.
     if (error instanceof CliError) return [];
     throw error;
   }

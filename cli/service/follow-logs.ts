@@ -62,8 +62,8 @@ class LogProgress {
   readonly #positions = new Map<string, LogPosition>();
   #replays = new Map<string, ReplayFilter>();
   /**
-   * Applies to tasks that have no recorded log position. After a reconnect, their lines from before this time are
-   * dropped.
+   * The cutoff time for tasks that have no recorded log position. After a reconnect, lines of those tasks are dropped
+   * if they are older than this time.
    */
   #floorNanos = 0n;
 

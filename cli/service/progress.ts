@@ -71,8 +71,9 @@ function formatSlotLine(slot: SlotView): string {
 }
 
 /**
- * Strips the countdown, so that "restarting in 9s, attempt 2: …" is not printed after "restarting in 10s, attempt 2:
- * …". The text must be parsed because the API has no separate field for the countdown.
+ * Strips the countdown from a status line. Otherwise, "restarting in 10s, attempt 2: …" and "restarting in 9s, attempt
+ * 2: …" would be printed as separate changes. The text must be parsed because the API has no separate field for the
+ * countdown.
  */
 function withoutCountdown(line: string | undefined): string | undefined {
   return line?.replace(/ (?:\d+[dhms])+,/, ",");

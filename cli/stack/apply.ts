@@ -21,8 +21,8 @@ const maxAttempts = 5;
 export async function applyStack(context: Context, request: DeployRequest): Promise<readonly WaitTarget[] | undefined> {
   for (let attempts = 1; ; attempts += 1) {
     const progress: DeployProgress = { touchedPaths: [], hasWaited: false };
-    // If the stack is removed while this deploy waits for a service, the removal is the newer command, so do not
-    // recreate the stack.
+    // Do not retry after this deploy has waited for a service. If the stack was removed during the wait, the removal is
+    // the newer command, and a retry would recreate the stack.
     const isLastAttempt = (): boolean => progress.hasWaited || attempts === maxAttempts;
     try {
       const waitTargets = await applyOnce(context, request, progress);

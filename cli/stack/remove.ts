@@ -11,8 +11,8 @@ import { compareStrings } from "../text/strings.ts";
 
 const pollMs = 200;
 /**
- * The maximum number of passes that remove the stack's objects. It is lower than the number of attempts that a deploy
- * makes. A concurrent deploy therefore finishes last and leaves a complete stack.
+ * The maximum number of passes that remove the stack's objects. A deploy makes more attempts than this. If both
+ * commands run concurrently, the deploy therefore finishes last and leaves a complete stack.
  */
 const maxRounds = 3;
 
@@ -76,8 +76,8 @@ export interface StackObject {
 /** Lists the stack's objects. Services come first, because managers do not remove objects that are in use. */
 export async function listStackObjects(api: Api, stack: string): Promise<readonly StackObject[]> {
   const filters = encodeFilters([], { label: [`${namespaceLabel}=${stack}`] });
-  // Check the label again, so that a daemon or proxy that ignores the filter cannot cause other stacks' objects to be
-  // removed.
+  // Check the stack label again. If a daemon or proxy ignored the filter, this command would otherwise remove the
+  // objects of other stacks.
   const belongsToStack = (labels: Labels | null | undefined): boolean => labels?.[namespaceLabel] === stack;
   const services = (await api.get<readonly Service[]>("/services", { filters })).filter(({ Spec }) =>
     belongsToStack(Spec.Labels),

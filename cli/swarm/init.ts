@@ -69,8 +69,8 @@ export const init = command({
 });
 
 /**
- * Lists the fields that the user explicitly set to their default value. The docker CLI sends default values for omitted
- * flags too, so without this list the daemon could not distinguish the two cases.
+ * Lists the fields that the user explicitly set to their default value. The docker CLI also sends default values for
+ * omitted flags. The daemon needs this list to distinguish an explicit default from an omitted flag.
  */
 function getExplicitDefaults(
   autolock: boolean | undefined,

@@ -49,7 +49,7 @@ function renderRows(template: string, listing: Listing, sanitize: ((text: string
   return listing.rows.map((row) => `${render(template, row, { strict: true, sanitize })}\n`).join("");
 }
 
-/** Converts \t and \n to a tab and a newline, because shells pass each of them as two literal characters. */
+/** Converts the two-character sequences \t and \n to a tab and a newline, because shells do not convert them. */
 function unescapeFormat(format: string): string {
   return format.replaceAll("\\t", "\t").replaceAll("\\n", "\n");
 }

@@ -63,7 +63,10 @@ function createDialect(sanitize: Sanitizer | undefined): Dialect<unknown> {
   };
 }
 
-/** Checks whether a pipeline ends in a literal or a string function, so that its result is no longer raw data. */
+/**
+ * Returns true if a pipeline ends in a literal or a string function. The result of such a pipeline is generated text
+ * instead of raw data.
+ */
 function isGeneratedText({ commands }: Pipe): boolean {
   const head = commands.at(-1)?.[0];
   return head?.kind === "literal" || (head?.kind === "call" && (isStringFunction(head.name) || head.name === "json"));

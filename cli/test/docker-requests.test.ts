@@ -32,8 +32,8 @@ test("has recorded requests for every command line", () => {
 });
 
 /**
- * Flags without a recorded request: flags that only control waiting, and flags for which the docker CLI sends a
- * different request (it drops the health check start interval).
+ * Flags that have no recorded request. These flags either only control waiting, or make the docker CLI send a different
+ * request (docker drops the health check start interval).
  */
 const unrecorded = {
   create: ["quiet", "timeout"],
@@ -41,8 +41,8 @@ const unrecorded = {
 };
 
 /**
- * Every flag must appear in a recorded command line, so that an unimplemented flag is detected: docker's recorded
- * request would have a field that Skein's request lacks.
+ * Every flag must appear in a recorded command line. This detects unimplemented flags, because docker's recorded
+ * request would then have a field that Skein's request lacks.
  */
 test.each([
   ["create", createFlags],

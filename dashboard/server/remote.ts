@@ -60,7 +60,8 @@ function connectAsCaller(request: IncomingMessage, upgrade: Upgrade): Duplex {
   const server = createServer().on("upgrade", (upgradeRequest: IncomingMessage, end: Duplex, head: Buffer) => {
     const token = getBearerToken(request);
     if (token !== undefined) upgradeRequest.headers.authorization = `Bearer ${token}`;
-    // Use the browser's socket, which identifies the caller and is closed when access is revoked.
+    // Reuse the browser's socket for this request. That socket identifies the caller, and is closed when the caller's
+    // access is revoked.
     upgradeRequest.socket = request.socket;
     upgrade(upgradeRequest, end, head);
   });

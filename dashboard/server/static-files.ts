@@ -45,14 +45,14 @@ const contentTypes: Readonly<Record<string, string>> = {
 };
 
 interface StaticFile {
-  /** The gzipped content. Browsers accept it directly, and it uses a third of the memory. */
+  /** The gzipped content. Browsers accept gzip directly, and the compressed content needs a third of the memory. */
   readonly body: Buffer;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 /**
- * Serves the directory's files from memory. There are only a few files, and an upgrade replaces them on disk while the
- * process is running. Any other path gets index.html for client-side routing.
+ * Serves the directory's files from memory. The files are few, and they are not read on demand because an upgrade
+ * replaces them on disk while the process is running. Unknown paths get index.html for client-side routing.
  */
 export function createStaticHandler(directory: string): StaticHandler {
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());

@@ -8,8 +8,8 @@ import { parseConstraints } from "../../../scheduler/constraint.ts";
 import { buildDocumentWithKey, everyKey, getDeployRequests } from "../test/every-key.ts";
 
 /*
- * The CLI must detect every input that the managers would reject, before it changes anything. So for any value of any
- * key, either the CLI rejects the file or the managers accept all of the resulting requests.
+ * The CLI must detect invalid input before it makes any change to the swarm. These tests try unusual values for every
+ * key. For each value, either the CLI must reject the file, or the managers must accept all resulting requests.
  */
 
 const unusualValues = [

@@ -41,8 +41,8 @@ export function diffService(stored: ServiceSpec | undefined, sent: SentSpec): Se
     ),
     ...(isStopped(before) && !isStopped(after) ? ["starts the stopped service"] : []),
   ];
-  // If no other difference was found, the change must be in the label that records the image as written in the compose
-  // file.
+  // The service has a label that records the image name from the compose file. If no other difference was found, that
+  // label must have changed.
   return { effect, details: details.length > 0 ? details : ["labels"], before, after };
 }
 

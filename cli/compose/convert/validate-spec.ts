@@ -32,8 +32,9 @@ function validate(sent: ServiceSpec): string | undefined {
 }
 
 /**
- * Validators do not report which field is invalid, so this function removes fields until the error goes away. If no
- * removal helps, returns an empty path, which refers to the whole service.
+ * Finds the compose key that causes a validation error. Validators do not report which field is invalid, so this
+ * function removes fields until the error goes away. If no removal helps, returns an empty path, which refers to the
+ * whole service.
  */
 function locateError(spec: ServiceSpec, reason: string): Path {
   // The image is a required field, so test it by substituting a valid image instead of removing it.

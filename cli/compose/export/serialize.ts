@@ -8,8 +8,8 @@ import { serializeTmpfs } from "../schema/tmpfs.ts";
 import { isMapping } from "../tree.ts";
 
 /**
- * Serializes a stack as a portable compose file. If `hasVariables` is set, $ still starts a variable. Otherwise it is
- * escaped as a literal dollar sign.
+ * Serializes a stack as a portable compose file. If `hasVariables` is set, dollar signs are left as variable
+ * references. Otherwise they are escaped as `$$`.
  */
 export function serializeCompose(compose: Compose, hasVariables: boolean): string {
   const services = Object.entries(compose.services ?? {}).map(([name, service]) => [name, serializeService(service)]);

@@ -11,9 +11,9 @@ import { type Declarations, exportService, withoutStackLabels } from "./service.
 type Section = "networks" | "volumes" | "secrets" | "configs";
 
 /**
- * Exports services as a compose file. Deploying the file under the same stack name changes nothing, unless a header
- * comment lists settings that have no compose key. Secrets and configs are declared external, so their contents are not
- * included.
+ * Exports services as a compose file. Deploying that file under the same stack name normally changes nothing. The
+ * exception is settings that have no compose key, which are listed in a comment at the top of the file. Secrets and
+ * configs are declared external, so their contents are not included.
  */
 export function exportCompose(specs: readonly ServiceSpec[], networks: readonly Network[]): string {
   const stack = specs[0]?.Labels[namespaceLabel];
@@ -84,8 +84,8 @@ class TopLevelDeclarations implements Declarations {
 }
 
 /**
- * Returns undefined for a network that a compose file cannot create. Overlay subnets and VXLAN IDs are omitted, because
- * managers usually assign them and a copy of the stack could not reuse them.
+ * Returns a network's compose settings, or undefined if a compose file cannot create the network. Overlay subnets and
+ * VXLAN IDs are omitted. Managers usually assign those values, and a copy of the stack could not reuse them.
  */
 function exportNetworkSettings(network: Network): object | undefined {
   const { Driver, ConfigFrom, IPAM, Internal, Attachable, EnableIPv6, Options, Labels } = network;

@@ -49,7 +49,8 @@ const maxFileLength = 2 * 1024 * 1024;
 interface QuotedValue {
   readonly quote: string;
   /**
-   * The text between the quotes. Escapes are still unresolved in double quotes, and already resolved in single quotes.
+   * The text between the quotes. For a single-quoted value, escape sequences have been resolved. For a double-quoted
+   * value, they have not been resolved yet.
    */
   readonly text: string;
 }
@@ -81,8 +82,9 @@ function parseAssignments({ name, text }: NamedText, budget: ParseBudget): reado
 }
 
 /**
- * Parses a quoted value that starts in `first` and may continue from `lines[next]`. `extraLines` is the number of extra lines
- * consumed. Returns "open" if the quote is never closed, and undefined if anything but a comment follows it.
+ * Parses a quoted value that starts in `first` and may continue from `lines[next]`. `extraLines` is the number of extra
+ * lines consumed. Returns "open" if the quote is never closed. Returns undefined if the closing quote is followed by
+ * anything other than a comment.
  */
 export function parseQuotedValue(
   first: string,
@@ -104,8 +106,8 @@ export function parseQuotedValue(
 
 function findClosingQuote(line: string, quote: string): number {
   for (let at = line.indexOf(quote); at >= 0; at = line.indexOf(quote, at + 1)) {
-    // In single quotes, the last quote on the line closes the value even after a backslash, so that a path such as
-    // 'C:\data\' works.
+    // The last single quote on a line always closes the value, even after a backslash. This allows a path such as
+    // 'C:\data\'.
     const isLast = quote === "'" && line.indexOf(quote, at + 1) < 0;
     if (isLast || !isEscaped(line, at)) return at;
   }

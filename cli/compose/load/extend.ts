@@ -19,7 +19,7 @@ interface ExtendsSource {
 }
 
 const maxChainLength = 100;
-/** The parse budget that is consumed by copying one line of a service, in characters. */
+/** The cost of copying one line of a service. It is charged to the parse budget, which is measured in characters. */
 const copyCost = 100;
 
 /** Resolves `extends` for all services. As in docker compose, all keys are inherited, including profiles. */

@@ -6,8 +6,7 @@ import { consumeBudget, type ParseBudget } from "./parse-budget.ts";
 const maxDepth = 100;
 const maxEntries = 10_000;
 /**
- * The parse budget that each value consumes, in characters. This cost represents the work of processing the value after
- * parsing.
+ * The cost of processing one value after parsing. It is charged to the parse budget, which is measured in characters.
  */
 const valueCost = 100;
 

@@ -13,8 +13,9 @@ const maxIncludeDepth = 20;
 type Include = NonNullable<Compose["include"]>[number];
 
 /**
- * Merges files, resolving `extends` and `include` in each. A later file is merged over an earlier file's includes, so
- * an override file can change included services. `ancestors` lists the files that include these files.
+ * Merges files, after resolving `extends` and `include` in each file. An override file can change included services,
+ * because the earlier file's includes are resolved before the override is merged. `ancestors` lists the files that
+ * include these files.
  */
 export function readProject(files: readonly ParsedFile[], ancestors: readonly SourceFile[] = []): Compose {
   let merged: Compose | undefined;

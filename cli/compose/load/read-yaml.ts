@@ -20,7 +20,7 @@ interface YamlInput {
 
 /** The maximum file length. Very large real-world files are about a tenth of this size. */
 const maxFileLength = 1024 * 1024;
-/** The parse budget that each file consumes in addition to its length. */
+/** The fixed cost of one file. It is charged to the parse budget in addition to the file's length. */
 const fileCost = 10_000;
 
 /**

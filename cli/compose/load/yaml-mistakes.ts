@@ -23,7 +23,10 @@ const mistakes: readonly (readonly [RegExp, (found: string) => string])[] = [
   [/^(?:<{7} |>{7} )/m, () => "found a Git merge conflict marker: resolve the conflict"],
 ];
 
-/** Finds the usual cause of a syntax error. Call it only for invalid YAML: a valid file may contain these patterns in a string. */
+/**
+ * Finds a common mistake that explains a syntax error. Call this only for invalid YAML, because a valid file may
+ * contain the same patterns in a string.
+ */
 export function findYamlMistake(text: string, errorOffset: number): YamlMistake | undefined {
   for (const [pattern, describe] of mistakes) {
     const found = pattern.exec(text);

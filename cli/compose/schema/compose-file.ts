@@ -112,8 +112,8 @@ const constraint: Parser<string> = (value, location) => {
 
 const swarmCondition = oneOfIgnoringCase("none", "on-failure", "any");
 /**
- * Aliases for `restart_policy.condition`. docker compose passes the condition to the engine, so real files also use the
- * names of the engine's restart policies.
+ * Aliases for `restart_policy.condition`. docker compose passes the condition directly to Docker Engine, so some
+ * compose files use the engine's restart policy names here.
  */
 const conditionAliases: ReadonlyMap<string, string> = new Map([
   ["always", "any"],

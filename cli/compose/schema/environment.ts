@@ -51,7 +51,7 @@ const fileLines: Parser<readonly string[]> = (value, location) => {
 
 /**
  * Splits an env file into single-line entries and multi-line values. Single-line entries are read literally. Multi-line
- * values follow docker compose's rules, because a literal read would turn each of their lines into a separate variable.
+ * values follow docker compose's rules, because reading them literally would turn each line into a separate variable.
  * Both parts keep their line numbers for error messages.
  */
 function splitMultilineValues(content: string): { readonly singleLine: string; readonly multiLine: string } {

@@ -34,8 +34,8 @@ export const ports: Parser<readonly Port[]> = (value, location) =>
   });
 
 /**
- * The parse budget that each port consumes, in characters. Ports have a cost because a few characters can specify a
- * range of many ports.
+ * The cost of one port. It is charged to the parse budget, because a short range such as "1-65535" expands to many
+ * ports.
  */
 const portCost = 100;
 
@@ -69,9 +69,9 @@ type LocatePort = (port: Port) => SourceLocation;
 
 /**
  * Returns the ports that can be published as the file specifies. All ports of a service must use the same host
- * addresses. A port that is restricted to fewer addresses is therefore dropped, so that it is not exposed more widely
- * than intended. If a port is listed both for all addresses and for one address, the entry for one address is
- * redundant.
+ * addresses. If a port is restricted to fewer addresses than the other ports, it is dropped. Publishing that port would
+ * expose it more widely than intended. If a port is listed both for all addresses and for one address, the entry for
+ * one address is redundant.
  */
 export function selectPublishablePorts(all: readonly Port[], locate: LocatePort): readonly Port[] {
   const unrestrictedPorts = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));

@@ -19,8 +19,9 @@ export function resolveCapabilities(add: readonly string[], drop: readonly strin
 }
 
 /**
- * Applies --cap-add and --cap-drop to existing capabilities. Dropping an added capability only cancels the addition,
- * and vice versa. RESET clears the existing list.
+ * Applies --cap-add and --cap-drop to existing capabilities. Dropping a previously added capability only removes it
+ * from the add list. Adding a previously dropped capability only removes it from the drop list. RESET clears the
+ * existing list.
  */
 export function updateCapabilities(
   before: Capabilities,

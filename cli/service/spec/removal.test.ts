@@ -32,7 +32,10 @@ const allFlags = [
   ...["--generic-resource", "gpu=2", "--sysctl", "a.b=1", "--ulimit", "nofile=5:6"],
 ];
 
-/** Runs an update and returns the list and map items that it removed from and added to the spec, as strings. */
+/**
+ * Runs an update. Returns the items that the update removed from the spec's lists and maps, and the items that it
+ * added, as strings.
+ */
 async function change(...args: readonly string[]) {
   const before = flattenItems(getCurrentSpec());
   const { exitCode, stderr } = await run("update", ...args, "web");

@@ -11,7 +11,10 @@ export interface Removals {
 }
 
 interface ItemMatcher<Item> {
-  /** Predicates that test whether a flag value refers to an item. The first predicate that matches any item is used. */
+  /**
+   * Predicates that test whether a flag value refers to an item. They are tried in order until a predicate matches at
+   * least one item.
+   */
   readonly predicates: readonly ((item: Item, value: string) => boolean)[];
   /** Formats an item for messages. */
   readonly text: (item: Item) => string;

@@ -238,8 +238,8 @@ function updateFileReferences(
 }
 
 /**
- * The minimum length of a value that is matched as an ID prefix. This is the length of a truncated ID. A shorter value
- * could be the name of an object that was already removed.
+ * The minimum length of an ID prefix, which equals the length of a truncated ID. Shorter values are not matched against
+ * IDs, because such a value could be the name of an object that was already removed.
  */
 const minIdPrefixLength = 12;
 

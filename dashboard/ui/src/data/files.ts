@@ -76,11 +76,12 @@ async function readTextPreview(target: ContainerPath): Promise<string | undefine
 }
 
 /**
- * The engine has no API to list a directory, so this runs find and stat in the container. Throws if they are missing or
- * the container has exited.
+ * Lists a directory by running find and stat in the container, because Docker Engine has no API for listing
+ * directories. Throws if either command is missing or the container has exited.
  */
 async function listWithExec(target: ContainerPath): Promise<Listing> {
-  // Names may contain newlines but never slashes, so each record ends with two slashes.
+  // Each record ends with two slashes. That separator is unambiguous because file names can contain newlines but not
+  // slashes.
   const Cmd = [
     "find",
     target.path,

@@ -1,6 +1,6 @@
 /*
- * The localStorage key of the session token. A cookie is not used because it would be sent to every port on the host,
- * including published services, whereas localStorage is per origin.
+ * The localStorage key of the session token. localStorage is private to this origin. A cookie would be sent to every
+ * port on the host, including the ports of published services.
  */
 
 const storageKey = "session";

@@ -31,8 +31,8 @@ class SharedClock {
   };
 
   /**
-   * Returns the cluster's time as of the latest tick. If `at` is later than that time by less than one tick, returns
-   * `at` instead, so that a recent event does not appear to be in the future.
+   * Returns the cluster's time as of the latest tick. If `at` is less than one tick after that time, returns `at`
+   * instead. Otherwise, an event that happened since the tick would appear to be in the future.
    */
   nowAtLeast(at: number): number {
     const now = this.#now + this.#offset;

@@ -11,8 +11,8 @@ import { Gauges } from "../usage/gauges.tsx";
 export function NodeCards(): ReactNode {
   const cluster = useCluster();
   const tasks = groupTasksBy(cluster, "node");
-  // Ignore a leader that is down. Leader updates arrive only every ten seconds, whereas a down node is reported
-  // immediately.
+  // Ignore a leader whose node is down. The leader information can be stale because it is updated only every ten
+  // seconds, whereas node failures are reported immediately.
   const leader = cluster.managers.find(
     ({ Leader, NodeID }) => Leader && cluster.tables.node.get(NodeID)?.state !== "down",
   )?.NodeID;

@@ -24,8 +24,8 @@ interface Step {
 /** Shows the progress of an update or rollback for each replica. */
 export function UpdateSteps({ row: { service, tasks } }: { readonly row: ServiceRow }): ReactNode {
   const { id, name, update, revision } = service;
-  // Fetch the outdated tasks only when the revision or update state changes, because tasks become outdated only through
-  // a spec change.
+  // Refetch the outdated tasks only when the revision or update state changes. A task can become outdated only when the
+  // spec changes.
   const { data } = useFetch<readonly Task[]>(
     withFilters("/tasks", { service: id, "_up-to-date": "false" }),
     `${revision} ${update?.state}`,

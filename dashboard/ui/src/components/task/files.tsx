@@ -14,8 +14,8 @@ import "./files.css";
 
 /** A file browser for a container, with downloads. The path is stored in the URL. */
 export function Files({ container }: { readonly container: string }): ReactNode {
-  // `useSearch` is called only to trigger a re-render. The path is read directly from the URL, because the hook's
-  // result would be decoded twice, which breaks names that contain "%".
+  // `useSearch` is called only to trigger a re-render. The path is read directly from the URL. Reading it from the hook
+  // would decode it twice, which breaks names that contain "%".
   useSearch();
   const names = new URLSearchParams(location.search).get("path")?.match(/[^/]+/g) ?? [];
   const paths = names.map((_, at) => `/${names.slice(0, at + 1).join("/")}`);

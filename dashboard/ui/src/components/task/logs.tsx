@@ -57,8 +57,8 @@ export function Logs({ path }: { readonly path: string }): ReactNode {
     if (isFollowing) logRef.current?.scrollTo(0, logRef.current.scrollHeight);
   }, [visibleLines, isFollowing]);
   const scrolledTo = useRef(0);
-  // Stop auto-scrolling when the user scrolls up. The scroll position also decreases when lines are dropped or filtered
-  // out. In that case the view stays at the end of the log, so auto-scrolling continues.
+  // Stop auto-scrolling when the user scrolls up. Dropping or filtering lines also decreases the scroll position, but
+  // leaves the view at the end of the log. Auto-scrolling continues in that case.
   const handleScroll = ({ scrollTop, scrollHeight, clientHeight }: HTMLElement): void => {
     if (scrollTop < scrolledTo.current && scrollHeight - scrollTop - clientHeight > bottomThresholdPixels)
       setFollowing(false);
@@ -137,7 +137,10 @@ function compareByTime(left: LogLine, right: LogLine): number {
   return Number(left.at > right.at) - Number(left.at < right.at);
 }
 
-/** Offsets each new task's hue by the golden angle, so that a few tasks get clearly different colors. */
+/**
+ * Offsets each new task's hue by the golden angle (137.5°). This gives clearly different colors when there are only a
+ * few tasks.
+ */
 function getTaskHue(hues: Map<string, number>, task: string): number {
   const hue = hues.get(task) ?? (210 + hues.size * 137.5) % 360;
   hues.set(task, hue);

@@ -14,8 +14,8 @@ export interface ChartKind {
 const powersOfTwo = Array.from({ length: 56 }, (_, power) => 2 ** power);
 const fractionTicks = [0.001, 0.01, 0.1, 1, 10, 100, 1_000].flatMap((item) => [item, item * 2, item * 5]);
 /**
- * The formatting and scale of each unit. The y-axis extends to at least `least`, so that tiny values do not fill the
- * chart.
+ * The formatting and scale of each unit. `least` is the smallest allowed maximum of the y-axis. It keeps tiny values
+ * from filling the chart.
  */
 const units = {
   cores: { text: formatPercent, least: 0.01, ticks: fractionTicks },
@@ -125,7 +125,7 @@ function withOpacity(rgb: string, opacity: number): string {
   return rgb.replace(")", `, ${opacity})`);
 }
 
-/** Finds isolated values, which would be invisible in a line and are drawn as points. */
+/** Finds values that have no neighbors. A line chart would not show them, so they are drawn as points. */
 function findIsolatedPoints({ data }: Plot, series: number): number[] {
   const values = [...(data[series] ?? [])];
   return [...values.keys()].filter((at) => values[at] != null && values[at - 1] == null && values[at + 1] == null);
