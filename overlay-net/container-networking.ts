@@ -20,7 +20,7 @@ export const networkOption = { network: "skein.network", vni: "skein.vni", slice
 export const endpointOption = {
   /** The task's mesh address. Set on the network that provides the default route. */
   mesh: "skein.mesh-address",
-  /** The interface name prefix. The engine appends a number. */
+  /** The prefix of the container's interface name, such as "eth". The engine appends a number to the prefix. */
   prefix: "skein.interface",
 } as const;
 /**
@@ -30,9 +30,9 @@ export const endpointOption = {
 const interfacePrefix = { first: "eth", other: "eth1" } as const;
 
 /**
- * Resolver options that make a container retry a DNS query after one second instead of five, in case the query was lost
- * while skeind restarted. `timeout` appears twice: musl (Alpine) uses the first value and divides it by the number of
- * attempts, while other C libraries use the last value.
+ * Resolver options that make a container retry a DNS query after one second instead of five. Queries can be lost while
+ * skeind restarts. `timeout` appears twice on purpose. musl (Alpine) divides the first value by the number of attempts
+ * (5 s / 5 = 1 s), while other C libraries use the last value (1 s).
  */
 const dnsOptions = ["timeout:5", "timeout:1", "attempts:5"] as const;
 /** Network names reserved by Docker Engine or Skein. */
@@ -157,9 +157,9 @@ function toOverlayNetwork(network: NetworkItem): EngineNetwork {
 }
 
 /**
- * Returns the gateway network for a task's container. Docker Engine resolves the names of all containers that share a
- * network. Task container names contain a unique id, but a standalone container's name could shadow a service, so each
- * standalone container gets a dedicated gateway network.
+ * Returns the gateway network for a task's container. Each standalone container gets a dedicated gateway network,
+ * because Docker Engine resolves the names of all containers that share a network. On a shared network, a standalone
+ * container's name could shadow a service name. Names of service containers cannot, because they contain a unique id.
  */
 function getTaskGatewayNetwork(task: TaskItem, self: SelfItem): EngineNetwork {
   const shared = getSharedGatewayNetwork(self);
@@ -199,8 +199,8 @@ function toLocalAttachment(
   };
   const { id, name, local, options, subnet, gateway, internal } = network;
   if (local === undefined) return { ...baseAttachment, network: toPredefinedNetwork(name) };
-  // Do not register a name as an alias with the engine if the name should resolve to a virtual IP. The engine's DNS
-  // server would respond to queries for that name before they reached Skein's resolver.
+  // If a name should resolve to a virtual IP, do not register it as an alias with the engine. Otherwise the engine's
+  // DNS server would answer queries for the name itself, and Skein's resolver would never receive them.
   const vipNames = overlays.flatMap((entry) => [task.serviceName, ...entry.attachment.aliases]);
   const labels = { ...network.labels, [networkOption.network]: id };
   return {

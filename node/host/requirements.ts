@@ -1,7 +1,7 @@
 /** A requirement that this host does not meet, with a message for the administrator. */
 export interface UnmetRequirement {
   readonly text: string;
-  /** Whether task networking cannot work unless this requirement is met. */
+  /** True if task networking cannot work without this requirement. */
   readonly isFatal: boolean;
 }
 

@@ -13,7 +13,7 @@ import type { WorkerHandle } from "./worker-handle.ts";
 export interface AttachmentClientOptions {
   /** Returns the running worker, or undefined before it has started. */
   readonly worker: () => WorkerHandle | undefined;
-  /** Resolves when the worker is not being restarted, which happens when autolock is enabled or disabled. */
+  /** Waits for any worker restart in progress. The worker is restarted when autolock is enabled or disabled. */
   readonly waitForWorkerRestart: () => Promise<void>;
   readonly leaderCall: (signal: AbortSignal) => LeaderCallSettings;
   readonly log: Logger;
@@ -63,7 +63,8 @@ export class AttachmentClient {
   async detach(id: ServiceId): Promise<void> {
     const { leaderCall, log } = this.#options;
     try {
-      // Uses a separate timeout, because the client that requested the attachment may have disconnected.
+      // Uses its own timeout instead of the client's abort signal, because the client that requested the attachment may
+      // have disconnected.
       await callLeader(dispatcher.detach, { id }, leaderCall(AbortSignal.timeout(detachTimeoutMs)));
     } catch (error) {
       log.info("failed to release network attachment; the managers will release it later", {

@@ -141,8 +141,8 @@ test("sends the certificate requests for a role change and a CA rotation one at 
     if (presented.length === 2) both.resolve();
     if (presented.length > 1) return;
     context.onDesiredRole("manager");
-    // Wait by issuing two certificates to another node. If this node wrongly sent its second request early, the request
-    // would arrive during that time.
+    // Let some time pass by issuing two certificates to another node. If the node under test wrongly sent its second
+    // request early, that request would arrive during this time.
     for (let times = 0; times < 2; times += 1) await renew(other, [address], AbortSignal.timeout(5_000));
     expect(presented).toHaveLength(1);
   };

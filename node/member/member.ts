@@ -40,7 +40,10 @@ export interface MemberOptions {
 /** Long enough for an election, which takes a second or two. */
 const leaderTimeoutMs = 15_000;
 
-/** This node as a member of a swarm. Starts and stops the node's worker and, on managers, its manager. */
+/**
+ * This node's membership in a swarm. Starts and stops the worker component and, if the node has the manager role, the
+ * manager component.
+ */
 export class Member {
   readonly certificates: CertificateManager;
   readonly attachments: AttachmentClient;
@@ -135,7 +138,7 @@ export class Member {
     await worker?.stop();
     await this.#roles.idle();
     await this.#autolock.stop();
-    if (this.#worker !== worker) await this.#worker?.stop(); // If the worker instance has changed, autolock was restarting the worker, so stop the new instance too.
+    if (this.#worker !== worker) await this.#worker?.stop(); // If the worker instance has changed, an autolock change restarted the worker concurrently. Stop the new instance too.
     if (handOver) await this.#manager?.transferLeadership();
     await this.#manager?.stop();
     await this.#identity.idle(); // Wait for pending identity writes, because the caller may write or remove the identity file next.
@@ -183,7 +186,8 @@ export class Member {
     });
     this.#manager = manager;
     if (onCommit !== undefined) manager.store.onCommit(onCommit);
-    // Raft detects a new leader long before the worker would notice that the old leader is down.
+    // Pass leader changes from Raft to the worker, because Raft detects a new leader long before the worker would
+    // notice that the old leader is down.
     manager.raft.on("status", ({ leaderAddress }) => {
       if (leaderAddress !== undefined && manager === this.#manager) this.#worker?.switchLeader(leaderAddress);
     });
@@ -297,7 +301,10 @@ export class Member {
     await rm(statePaths(this.#options.stateDir).raft, { recursive: true, force: true });
   }
 
-  /** A Raft member that has lost its log has also lost its record of votes, so it must not reuse its ID. */
+  /**
+   * Assigns a new Raft ID if the Raft log is missing. A member that has lost its log has also lost its record of votes,
+   * so it must not reuse its ID.
+   */
   async #replaceRaftIdIfLogMissing(): Promise<void> {
     const { raft } = this.identity;
     if (raft === undefined || (await hasRaftLog(this.#options.stateDir))) return;
@@ -307,7 +314,8 @@ export class Member {
   }
 
   /**
-   * Makes the running Raft log use the encryption key from the identity, which is the key that the next start will use.
+   * Switches the running Raft log to the encryption key in the identity. The next start will use that key to read the
+   * log.
    */
   async #applyRaftKey(): Promise<void> {
     const { raft } = this.identity;

@@ -17,7 +17,7 @@ import {
 export interface RoleReconcilerOptions {
   readonly certificates: CertificateManager;
   readonly currentRole: () => CurrentRole;
-  /** Role changes are delayed until the worker is running, because the worker has the latest manager addresses. */
+  /** Whether the worker is running. Role changes wait for the worker, because it has the latest manager addresses. */
   readonly isWorkerRunning: () => boolean;
   readonly joinRaft: (signal: AbortSignal) => Promise<void>;
   readonly promote: (issued: IssuedIdentity) => Promise<void>;

@@ -10,7 +10,7 @@ interface WorkerContext {
   readonly identity: () => PublicIdentity;
   /** Addresses of managers to try. */
   readonly managers: () => readonly string[];
-  /** The last known leader's address. A node that has just joined already has it. */
+  /** The last known leader's address. A node that has just joined the swarm already has this address. */
   readonly leader: string | undefined;
   /** Called for every connection, because certificates are renewed while the process runs. */
   readonly credentials: () => grpc.ChannelCredentials;

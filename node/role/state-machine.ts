@@ -3,7 +3,7 @@ import type { Role } from "../../model/node/node.ts";
 /** A node's progress towards the role that the leader has assigned to it. */
 export interface RoleState {
   readonly desired: Role;
-  /** The role that the leader has assigned since the last certificate request was sent, if any. */
+  /** The role that the leader assigned after the last certificate request was sent, if any. */
   readonly assignedSinceRequest: Role | undefined;
   /** Whether Raft has removed this manager. It can then only rejoin with a new Raft ID. */
   readonly isRemoved: boolean;
@@ -41,9 +41,9 @@ export function applyRoleEvent(state: RoleState, event: RoleEvent): RoleState {
     case "certificateRequested":
       return { ...state, assignedSinceRequest: undefined };
     case "certificateIssued":
-      // If the leader assigned a role while the certificate request was in flight, prefer that role, because it may be
-      // newer than the role in the certificate. If the assigned role turns out to be outdated, the next certificate
-      // corrects it.
+      // If the leader assigned a role while the certificate request was in flight, the assigned role takes precedence,
+      // because it may be newer than the certificate. If the assigned role is in fact outdated, the next certificate
+      // will carry the correct role.
       return { ...state, desired: state.assignedSinceRequest ?? event.role };
     case "joinedRaft":
       return { ...state, hasJoined: true };

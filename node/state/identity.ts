@@ -15,7 +15,9 @@ export interface RaftIdentity {
   readonly key: string;
   /** Previous keys that may still be needed to decrypt Raft log files. */
   readonly olderKeys?: readonly string[];
-  /** The Raft IDs of the members that the cluster had before this manager forced a new cluster after loss of quorum. */
+  /**
+   * The Raft IDs of the previous cluster's members. Set when this manager forces a new cluster after loss of quorum.
+   */
   readonly formerIds?: readonly number[];
 }
 
@@ -169,8 +171,8 @@ export async function removeState(stateDir: string): Promise<void> {
     memoryDirectory(stateDir, "worker"),
     memoryDirectory(stateDir, "credentials"),
   ];
-  // Rename the Raft log directory before deleting it, so that a crash cannot leave a partly deleted log from which the
-  // manager could not start.
+  // Rename the Raft log directory before deleting it. Otherwise a crash could leave a partly deleted log, which would
+  // prevent the manager from starting.
   const removedRaft = `${raft}.removed`;
   await rm(removedRaft, { recursive: true, force: true });
   await rename(raft, removedRaft)

@@ -11,8 +11,9 @@ export type WorkerStorage = "disk" | "memory";
 /**
  * Moves the worker's state directory to disk or to memory. Managers with autolock keep the directory in memory, because
  * it holds unencrypted task specs and configs. The path does not change, because containers mount files from the
- * directory. After a reboot the in-memory directory is empty, but no tasks are running then either. The worker must be
- * stopped during the move. Failures are only logged, because keeping containers and DNS running matters more, and the
+ * directory. A reboot empties the in-memory directory, which is harmless because a reboot also stops all tasks.
+ *
+ * The worker must be stopped during the move. A failure is only logged, so that containers and DNS keep running. The
  * next start retries the move.
  */
 export async function moveWorkerDirectory(stateDir: string, storage: WorkerStorage, log: Logger): Promise<void> {

@@ -5,8 +5,8 @@ import { splitHostPort } from "../../model/network/host-port.ts";
 const connectTimeoutMs = 5_000;
 
 /**
- * Returns the first manager address that accepts a connection. If none does, returns the first address, so that the
- * join attempt reports the cause.
+ * Returns the first manager address that accepts a connection. If no manager accepts, returns the first address in the
+ * list. Joining through that address then fails with an error that names the cause.
  */
 export async function chooseRemote(addresses: readonly string[], aborted: AbortSignal): Promise<string> {
   const [first = ""] = addresses;

@@ -153,8 +153,8 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * Whether this node's manager is receiving and storing changes from a leader, and therefore learns about changes such
-   * as revoked access. False while the manager's disk is full.
+   * Whether this node's manager is receiving and storing changes from a leader. Only then does it learn about changes
+   * such as revoked access. False while the manager's disk is full.
    */
   get hasLeader(): boolean {
     const manager = this.#membership.kind === "member" ? this.#membership.member.manager : undefined;
@@ -167,7 +167,8 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * The managers to relay API clients to while this node cannot sign a server certificate. Undefined outside a swarm.
+   * The managers that receive this node's API connections while this node cannot sign a server certificate. Undefined
+   * outside a swarm.
    */
   get apiRelayTarget(): ApiRelayTarget | undefined {
     const membership = this.#membership;
@@ -410,12 +411,12 @@ export class SwarmNode implements NodeBackend {
     return await startMember(member, async () => {
       if (identity.role !== "manager") return;
       await member.startManager({ bootstrap: false });
-      // Save the identity before joining Raft. Once quorum depends on this manager's vote, a crash without a saved
-      // identity could cause loss of quorum.
+      // Save the identity before joining Raft. After the join, quorum may depend on this manager's vote. If the manager
+      // then crashed without a saved identity, the swarm could lose quorum.
       await member.save();
       await member.joinManagers(ended).catch(async (error: unknown) => {
-        // Leave Raft after a failed join, because the leader may already have added this manager as a member. If the
-        // swarm has only one other manager, an absent second member would cause loss of quorum.
+        // Leave Raft after a failed join, because the leader may already have added this manager as a member. In a
+        // swarm with only one other manager, leaving this manager registered but offline would cause loss of quorum.
         await this.#leaveRaft(member, AbortSignal.timeout(leaveRaftTimeoutMs));
         throw error;
       });
@@ -466,8 +467,8 @@ export class SwarmNode implements NodeBackend {
   }
 
   /**
-   * Removes this manager from Raft, which reduces the quorum size. The request fails if this is the only manager or
-   * there is no quorum, and that failure is only logged.
+   * Removes this manager from Raft, which reduces the quorum size. The request fails if this is the only manager or if
+   * there is no quorum. A failure is only logged.
    */
   async #leaveRaft(member: Member, signal: AbortSignal): Promise<void> {
     await member.leaveManagers(signal).catch((error: unknown) => {

@@ -48,8 +48,8 @@ export async function prepareRecovery(
   const members = manager?.raft.status().members ?? [];
   const formerIds = [...new Set([...(raft.formerIds ?? []), raft.id, ...members.map(({ id }) => id)])];
   // Sign a new certificate, because the old certificate may have expired while there was no quorum to renew it. Keep
-  // the existing private key. If this node later misses a CA rotation, the managers must recognize it by its key, and
-  // they would have no record of a new key.
+  // the existing private key, because the managers would have no record of a new key. They need the recorded key to
+  // identify this node if it later misses a CA rotation.
   const previous = { key, validity: getValidity(certificate) };
   return {
     addresses: { ...toAddressFields(addresses), managers: [addresses.advertise] },
@@ -90,7 +90,10 @@ export async function recover(
   return recoveredMember;
 }
 
-/** Returns the node's previous addresses as defaults, if the user specified none and this host still has them. */
+/**
+ * Returns the node's previous addresses as defaults. They apply only if the user specified no addresses and this host
+ * still has the previous addresses.
+ */
 export function previousAddresses(identity: Identity, request: InitRequest): Partial<Pick<NodeOptions, "defaults">> {
   const { advertiseAddress: advertise, listenAddress: listen, dataPathAddress: dataPath } = identity;
   if (request.advertiseAddress !== "" || !isLocalAddress(getHost(advertise))) return {};

@@ -44,7 +44,10 @@ export async function prepareSettings(
   return { spec: { ...merged, Labels, CAConfig: config, EncryptionConfig: { AutoLockManagers } }, availability };
 }
 
-/** Throws if a flag would change a setting that running containers and the other nodes depend on. */
+/**
+ * Throws if a flag would change a fixed setting. These settings cannot change because running containers and other
+ * nodes depend on them.
+ */
 function requireUnchanged<Value>(flag: string, requested: Value | undefined, current: Value): void {
   if (requested === undefined || isSame(requested, current)) return;
   const reason = `${flag} cannot change with --force-new-cluster: omit the flag to keep the current value (${String(current)})`;

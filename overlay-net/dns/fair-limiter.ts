@@ -6,8 +6,8 @@ export interface FairLimiterOptions {
 }
 
 /**
- * Limits concurrent work across clients. Each unit of work occupies a slot. When all slots are taken, the busiest
- * client loses its oldest slot to a client with fewer slots, so that no client can starve the other clients.
+ * Limits concurrent work across clients, so that no client can starve the other clients. Each unit of work occupies a
+ * slot. When all slots are taken, the busiest client's oldest slot is revoked and given to a client with fewer slots.
  */
 export class FairLimiter {
   readonly #options: FairLimiterOptions;

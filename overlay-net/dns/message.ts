@@ -35,8 +35,8 @@ const datagramBytes = { least: 512, most: 4_096 } as const;
 
 /**
  * Parses a query. Returns undefined for a response, or for a malformed, oversized or multi-question message.
- * Compression pointers are not followed, because they can form long chains. The only name that is needed is in the
- * question, and that name is never compressed.
+ * Compression pointers are not followed, because they can form long chains. Following them is also unnecessary: the
+ * parser needs only the name in the question, which is never compressed.
  */
 export function parseQuery(message: Uint8Array): DnsQuery | undefined {
   const view = toDataView(message);

@@ -17,8 +17,8 @@ export interface QueryStep {
 /** How long to wait for one nameserver before also querying the next. Recursive resolution rarely takes longer. */
 const hedgeDelayMs = 1_000;
 /**
- * After one nameserver responds with NXDOMAIN, how long to wait for an answer from the nameservers that follow it in
- * resolv.conf.
+ * How long to keep waiting after a nameserver responds with NXDOMAIN. This grace period applies to the nameservers that
+ * are listed after it in resolv.conf.
  */
 const nxdomainGraceMs = 1_000;
 /**
@@ -55,7 +55,7 @@ export class NameserverHealth {
     this.#penalties.delete(server);
   }
 
-  /** Records that `server` had not responded for `waitedMs` when another nameserver's response completed the query. */
+  /** Records that another nameserver completed the query first, after `server` had been silent for `waitedMs`. */
   overtaken(server: string, waitedMs: number, now: number): void {
     const before = this.#getPenalty(server, now);
     this.#penalties.set(server, {

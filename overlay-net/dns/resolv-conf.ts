@@ -14,8 +14,8 @@ export interface ResolvConf {
 /** The C library and Docker use at most three nameservers. */
 const maxNameservers = 3;
 /**
- * The default timeout is shorter than the C library's five seconds, because the Docker Engine would time out before
- * such a late retry.
+ * The default retry timeout is shorter than the C library's five seconds. The Docker Engine would abandon the query
+ * before a retry that late.
  */
 const defaults = { attempts: 2, timeoutMs: 1_500 } as const;
 const bounds = { attempts: 5, timeoutS: 30 } as const;
@@ -75,9 +75,9 @@ export function selectNameservers({ host, systemd, isSkeinResolver, fallback }: 
       .filter((address) => !(isIpv4(address) && isSkeinResolver(address)))
       .slice(0, maxNameservers);
   if (host.nameservers.length === 0) return fallback;
-  // As in Docker, the upstream servers of systemd-resolved are queried before its stub resolver. The stub refuses
-  // single-label names, and it serves the host's /etc/hosts, where the hostname maps to a loopback address. The stub
-  // remains as a last resort, because only the stub can resolve names through a VPN.
+  // As in Docker, the upstream servers of systemd-resolved are queried before its stub resolver. The stub has two
+  // drawbacks: it refuses single-label names, and it resolves the host's name to a loopback address from the host's
+  // /etc/hosts. The stub remains as a last resort, because only the stub can resolve names through a VPN.
   return systemd === undefined
     ? getUsableNameservers(host)
     : [...new Set([...getUsableNameservers(systemd), ...getUsableNameservers(host)])];

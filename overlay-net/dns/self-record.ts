@@ -6,9 +6,10 @@ import type { DesiredNetwork } from "../desired-state.ts";
 import { createIpv6Mapper } from "../ipam/dual-stack.ts";
 
 /*
- * The leader distributes a task's DNS record, so the record arrives only after the container has started. An
- * application that resolves `tasks.NAME` at startup would find no address, and might exit. A query from a task proves
- * that the task has started, so the resolver adds the task's own address to the response.
+ * A task's own DNS record, available before the leader distributes it. The leader's record arrives only after the
+ * container has started. An application that resolves `tasks.NAME` at startup would therefore find no address, and
+ * might exit. A query from a task proves that the task has started, so the resolver adds the task's own address to the
+ * response.
  */
 
 export interface SelfRecord {
@@ -25,10 +26,7 @@ export function getSelfRecord({ serviceId, spec, desiredState, attachments }: Ta
   return { serviceId, addresses: Object.fromEntries(addresses) };
 }
 
-/**
- * If `name` is a DNS name for the tasks of this task's service on the network, returns this task's own address on that
- * network.
- */
+/** Returns the task's own address on the network, if `name` is a DNS name that resolves to the tasks of its service. */
 export function findOwnAddress(
   { serviceId, addresses }: SelfRecord,
   network: DesiredNetwork,

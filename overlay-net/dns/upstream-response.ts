@@ -6,7 +6,7 @@ const nxdomain = 3;
 
 /**
  * Classifies an upstream nameserver's response by the same rules as the C library and Docker. NXDOMAIN is a separate
- * outcome, because older Docker Engines try the next server after it.
+ * outcome, because older Docker Engines try the next server after an NXDOMAIN response.
  */
 export function classifyResponse(reply: Uint8Array, protocol: "udp" | "tcp"): DnsOutcome {
   const view = toDataView(reply);

@@ -123,7 +123,7 @@ test("logs an invalid assignment only once, even when other assignments change",
   }
   await dataPlane.stop();
   const fault = 'ignoring peer n2 in the data plane: "here" is not a valid host address';
-  expect(logged).toEqual([fault, fault]); // The item was valid in between, so the error is logged a second time.
+  expect(logged).toEqual([fault, fault]); // The error is logged a second time, because the item was valid between the two failures.
 });
 
 test("delays a DNS response until the starting container's rules are written", async () => {

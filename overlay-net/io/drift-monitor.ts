@@ -42,7 +42,7 @@ export class DriftMonitor {
   #lastReconcileAt = 0;
   /** When the last full check succeeded. Undefined if a full check is needed. */
   #lastFullCheckAt: number | undefined;
-  /** The time of the first failure to reapply assignments that had previously been applied successfully. */
+  /** When repairs started failing. Only failures to reapply previously applied assignments count. */
   #failingSince: number | undefined;
   #onApplied: () => void = () => {};
   #onCutOff: (reason: string | undefined) => void = () => {};
@@ -108,8 +108,8 @@ export class DriftMonitor {
   #recordFailure(error: unknown): void {
     this.#needsReconcile = true;
     this.#log("failed to reconcile the data plane; retrying", error);
-    // If the failure concerns new assignments, it is reported to the caller of apply() and does not count as loss of
-    // connectivity.
+    // A failure to apply new assignments does not count as loss of connectivity. It is reported to the caller of
+    // apply() instead.
     if (this.#target.assignments() !== this.#lastApplied) return;
     this.#failingSince ??= performance.now();
     if (performance.now() - this.#failingSince >= connectivityLossMs) this.#onCutOff(getErrorMessage(error));

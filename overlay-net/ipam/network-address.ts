@@ -22,8 +22,8 @@ export function allocateNextAddress(
 }
 
 /**
- * Returns the IPv4 addresses that are never allocated: the auxiliary addresses, and the IPv4 addresses that correspond
- * to the IPv6 gateway and to the IPv6 auxiliary addresses.
+ * Returns the IPv4 addresses that are never allocated. These are the auxiliary addresses, plus the IPv4 counterparts of
+ * the IPv6 gateway and the IPv6 auxiliary addresses.
  */
 export function getReservedAddresses(network: Network): readonly string[] {
   const auxiliaryAddresses = getIpamConfigs(network.spec, 4).flatMap(getAuxiliaryAddresses);

@@ -20,9 +20,10 @@ export function chooseMeshPool(networks: readonly string[]): string {
 }
 
 /**
- * Allocates a node index. Indexes are grouped into blocks of 256, and the blocks are filled in order. Within a block, a
- * binary search finds a free index just above a used index, so that large clusters need few lookups. If no node has
- * ever left, the result is the lowest free index. Throws PRECONDITION if no index is free.
+ * Allocates a node index. Throws PRECONDITION if no index is free. Indexes are grouped into blocks of 256, and the
+ * blocks are filled in order. Within a block, a binary search finds a free index that directly follows a used index.
+ * The binary search keeps the number of lookups low in large clusters. If no node has ever left, the result is the
+ * lowest free index.
  */
 export function allocateNodeIndex(taken: (nodeIndex: number) => boolean): number {
   for (let block = 0; block < blocks; block += 1) {
@@ -54,8 +55,8 @@ export function getMeshBlock(nodeIndex: number): number {
 }
 
 /**
- * Returns the numbers of the /16 blocks after the mesh pool that overlap any of the subnets and therefore cannot be
- * used for nodes.
+ * Returns the numbers of the /16 blocks that cannot be used for nodes because they overlap one of the given subnets.
+ * Only blocks after the mesh pool are checked.
  */
 export function findConflictingBlocks(meshPool: string, subnets: readonly string[]): ReadonlySet<number> {
   const ranges = subnets.map(parseSubnet);

@@ -14,9 +14,9 @@ export interface OverlaySetup {
   /** Changes to apply in the overlay's namespace. */
   readonly before: readonly KernelChange[];
   /**
-   * Changes to apply in the host's namespace. The VXLAN is created there because its UDP socket stays in the namespace
-   * where it was created, and only the host can reach the underlay network. Encrypted networks use the WireGuard
-   * namespace instead.
+   * Changes to apply in the host's namespace. The VXLAN must be created there, because only the host can reach the
+   * underlay network and a VXLAN's UDP socket stays in the namespace where the VXLAN was created. Encrypted networks
+   * use the WireGuard namespace instead.
    */
   readonly host: readonly KernelChange[];
   /** Changes to apply in the overlay's namespace. */

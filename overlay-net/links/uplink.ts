@@ -136,8 +136,8 @@ export function buildNatRules(all: readonly AddressMapping[], family: IpFamily =
 
 const suppressDnsUnreachable = [
   // Suppresses ICMP "port unreachable" errors for DNS, because clients retry a lost query but not a refused query. Such
-  // errors occur when the process exits and its sockets close before the DNS redirect is removed. The offset selects
-  // the destination port of the original packet inside the ICMP error.
+  // errors occur while this process exits, because its sockets close before the DNS redirect is removed. The offset in
+  // the rule selects the destination port of the original packet, which is embedded in the ICMP error.
   script`chain patient {`,
   script`  type filter hook output priority 0;`,
   script`  icmp type destination-unreachable icmp code port-unreachable @th,240,16 53 drop`,

@@ -7,8 +7,8 @@ import { type Script, script, token } from "../nft/script.ts";
  */
 const tag = 0x40000000;
 /**
- * The value of the mark's upper five node index bits for the first 256 nodes. With this value, marks start with 0x5c in
- * most clusters.
+ * The value of the upper five bits of the mark's node index field, for the first 256 nodes. As a result, marks start
+ * with 0x5c in most clusters.
  */
 const firstBlock = 0x1c;
 
@@ -19,7 +19,7 @@ export const replyMarkTag = token.mark(tag);
 /** The bits of a packet's mark that Skein does not use. */
 export const replyMarkRest = script`0x0000ffff`;
 
-/** The masks and tag value that identify a packet mark as Skein's, and that select its node index. */
+/** The tag that identifies a packet mark as Skein's, and the masks that select the tag and the node index. */
 export const replyMarkBits = { tag, tagMask: mask, nodeMask: 0xffff0000 } as const;
 
 /** Returns the mark for connections that entered through the node with this index. */

@@ -32,7 +32,7 @@ const reversePathRule: MarkRule = {
 };
 const skipRule: MarkRule = { priority: priorities.skip, mark: tag, mask: tagMask, unmarkedGoto: priorities.end };
 
-/** The routing rules of one IP family, and that family's routes through mesh0 in all tables except the main table. */
+/** The routing rules and mesh0 routes of one IP family. Routes in the main table are excluded. */
 export interface ObservedReplyRouting {
   readonly rules: readonly RuleRow[];
   readonly replyRoutes: readonly RouteRow[];

@@ -6,8 +6,8 @@ export const minPathMtu = 1_280;
 const minReportedMtu = 576;
 const maxProbePeers = 16;
 /**
- * The number of probe bursts that must confirm a new path MTU. Even at 50% packet loss, only 1 in 65,536 results is
- * wrong.
+ * The number of probe bursts that must confirm a new path MTU. Even at 50% packet loss, the chance of a wrong result is
+ * only 0.5^16, or 1 in 65,536.
  */
 const confirmations = 16;
 const maxEmptyBursts = 4;
@@ -27,8 +27,8 @@ export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pa
 }
 
 /**
- * Returns the peers to probe. In a small swarm these are all peers. In a large swarm they are an evenly spaced sample
- * that starts with the next node index, so that every node is probed by some peer.
+ * Returns the peers to probe. A small swarm probes all peers. In a large swarm, each node probes an evenly spaced
+ * sample that starts at the next node index after its own. Every node is therefore probed by at least one peer.
  */
 export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
   ownSlice: number,
@@ -42,9 +42,9 @@ export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
 
 /**
  * Searches for the largest packet size that reaches a peer, up to the interface MTU. The generator yields bursts of
- * packet sizes to send in order, and receives the sizes that were acknowledged. The last size in each burst is small
- * enough that it should arrive, which distinguishes a low MTU from an unreachable peer. Returns undefined if the peer
- * does not respond.
+ * packet sizes to send in order, and receives the sizes that were acknowledged. Each burst ends with a small packet
+ * that should always arrive. If only that packet is acknowledged, the peer is reachable but the MTU is low. Returns
+ * undefined if the peer does not respond.
  */
 export function* searchMtu(
   maxMtu: number,

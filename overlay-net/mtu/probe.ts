@@ -7,9 +7,9 @@ import { bigEndian16, concatBytes, toDataView } from "../netlink/wire.ts";
 
 /*
  * A path MTU probe is a mesh VXLAN packet that is built in user space, so no interface MTU limits its size. The packet
- * contains a padded TCP SYN, which the peer's nftables rules reject with a TCP reset because of its destination
- * address. The probe therefore follows the same path as task traffic, and needs no ICMP, extra port or process on the
- * peer.
+ * contains a padded TCP SYN. The peer's nftables rules reject the SYN's destination address with a TCP reset, which
+ * acknowledges the probe. The probe follows the same path as task traffic, and needs no ICMP, extra port or process on
+ * the peer.
  */
 
 /** The probe fields that the TCP reset echoes back. */

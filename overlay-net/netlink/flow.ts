@@ -22,7 +22,8 @@ export function buildFlowsRequest(family: IpFamily, sequence: number): Uint8Arra
 
 /**
  * Builds the request for the number of conntrack entries in the namespace. The kernel flags the response as multipart,
- * so the request asks for an acknowledgement to mark the end of the response.
+ * so the reader needs a final message to know that the response is complete. The request therefore asks for an
+ * acknowledgement.
  */
 export function buildFlowCountRequest(sequence: number): Uint8Array {
   return encodeMessage({ type: statistics, flags: 0x5, sequence }, inet, []);

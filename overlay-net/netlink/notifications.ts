@@ -49,8 +49,8 @@ export function mayAffectDataPlane(message: Message, ownPort: number | undefined
     case types.newRoute:
     case types.deleteRoute:
       return body[5] !== kernelProtocol && body[5] !== routerAdvertisementProtocol;
-    // Ignores IPv6 addresses, because each router advertisement renews them and each default bridge container adds a
-    // link-local address.
+    // Ignores IPv6 address notifications, because they are frequent. Each router advertisement renews addresses, and
+    // each container on the default bridge adds a link-local address.
     case types.newAddress:
       return body[0] !== kernelFamily[6];
     case types.deleteAddress:
@@ -90,8 +90,9 @@ function wasTakenDown(link: Uint8Array): boolean {
 }
 
 /**
- * Returns whether forwarding was just turned off on an interface. The notification for a change has only two attributes
- * (the interface index and the setting), whereas the notification for a new interface includes all settings.
+ * Returns whether forwarding was just turned off on an interface. The attribute count distinguishes a change from a new
+ * interface. A change has only two attributes (the interface index and the setting), whereas the notification for a new
+ * interface includes all settings.
  */
 function isForwardingOff(setting: Uint8Array): boolean {
   const attributes = parseAttributes(setting, 4);

@@ -182,7 +182,10 @@ export class Resolver {
     return assigned.aborted ? this.#options.zone() : undefined;
   }
 
-  /** Waits for the task's nftables rules, without which it could not connect to the virtual IP in the response. */
+  /**
+   * Waits for the task's nftables rules. Without the rules, the task could not connect to the virtual IP in the DNS
+   * response.
+   */
   async #waitForRules(client: string, signal: AbortSignal): Promise<void> {
     const ready = this.#options.ready(client);
     // On timeout the response is sent anyway, because the rules may be in place by the time the task connects.

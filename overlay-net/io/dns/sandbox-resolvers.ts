@@ -29,9 +29,8 @@ export class SandboxResolvers {
   }
 
   /**
-   * Starts the container's resolver after `ready` resolves. If the container's network namespace already exists, waits
-   * until the resolver has started. Otherwise does not wait, because the engine creates the namespace of a starting
-   * container later.
+   * Starts the container's resolver after `ready` resolves. Waits for the resolver to start only if the container's
+   * network namespace already exists. For a container that is still starting, the engine creates the namespace later.
    */
   async expect(sandbox: string, ready: Promise<void>): Promise<void> {
     const applied = ready.then(() => this.apply());

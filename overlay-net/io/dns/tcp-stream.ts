@@ -17,8 +17,8 @@ export async function serveStream(stream: Stream, handleQuery: QueryHandler): Pr
   stream.on("error", () => {}); // The client disconnected.
   try {
     await serveQueries(stream, handleQuery);
-    // The client may still be reading responses. Further queries are read and discarded, because closing a socket with
-    // unread data would drop the responses in flight.
+    // Close gracefully, because the client may still be reading responses. Further queries are read and discarded,
+    // because closing a socket with unread data would drop the responses in flight.
     stream.end();
     stream.resume();
   } catch {

@@ -10,11 +10,12 @@ import { createProcessTable } from "../nft/process-table.ts";
 import { getTestEndpoint } from "./test-endpoint.ts";
 
 /*
- * Probes the path that external requests take through the routing mesh. Such a request is DNATed by the node that
- * receives it, and reaches the task's node with a source address outside the mesh. Only these requests depend on
- * reverse-path filtering and on the routes that send replies back through the first node. This node's test endpoint
- * acts as the client, using the node's data path address as its source. Peers need no setup, so they may run an older
- * version.
+ * Probes the path that external requests take through the routing mesh. The ingress node DNATs such a request, so the
+ * request reaches the task's node with a source address outside the mesh. Unlike other mesh traffic, external requests
+ * depend on reverse-path filtering and on the routes that send replies back through the ingress node.
+ *
+ * This node's test endpoint acts as the client, and uses the node's data path address as its source address. Peers need
+ * no setup, so they may run an older version.
  */
 
 /** Returns the destination that is DNATed to the peer's test endpoint. */
@@ -41,8 +42,8 @@ export async function publishTestEndpoints(
     peers.map((peer) => endpointToken(peer.slice)),
     ", ",
   );
-  // If the node's data path address is IPv6, real IPv4 requests come from the relay, so the probe uses the relay's
-  // source address (the mesh address).
+  // Use the same source address as real IPv4 requests. If the node's data path address is IPv6, those requests come
+  // from the relay, whose source address is the node's mesh address.
   const source = token.address(isIpv4(dataPathAddress) ? dataPathAddress : getNodeGateway(meshPool, slice));
   const stack = cleanup.adopt(new NetworkStack(), (opened) => opened.close());
   const table = await createProcessTable(stack, script`ip skein-doctor-client`, [

@@ -47,8 +47,9 @@ export class EndpointRepair {
   }
 
   /**
-   * Returns the endpoints whose interfaces were set up completely. If several endpoints have the same address, only the
-   * newest is returned, because a container that exits while skeind is stopped leaves its endpoint behind.
+   * Returns the endpoints whose interfaces were set up completely. A container that exits while skeind is stopped
+   * leaves a stale endpoint behind, so several endpoints can have the same address. In that case only the newest
+   * endpoint is returned.
    */
   #getJoinedEndpoints(): readonly Endpoint[] {
     const endpoints = [...this.#store.endpoints];

@@ -64,7 +64,7 @@ export class Endpoints implements EndpointHandler {
     sandboxes.expect(sandbox, isConnected || isReconnected);
     if (isConnected) {
       await resolvers.expect(sandbox, sandboxes.ready(sandbox));
-      await reconcile(); // Needed so that withOtherRoutes sees the new endpoint.
+      await reconcile(); // This call is needed so that `withOtherRoutes` takes the new endpoint into account.
     }
     if (network.kind === "overlay") await this.setMappings(network);
   }

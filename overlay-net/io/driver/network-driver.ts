@@ -106,8 +106,8 @@ export function buildNetworkRecord({
 }: EngineNetworkInfo): NetworkRecord {
   const slice = options[networkOption.slice];
   const network = options[networkOption.network];
-  // Check that this is not an overlay network, because a user could give an overlay an option with the same name as the
-  // node index option.
+  // The node index option alone does not identify a gateway network, because a user could set an option with the same
+  // name on an overlay network. So also check that this is not an overlay network.
   if (slice !== undefined && network === undefined) return { kind: "gateway", slice: Number(slice), gateway };
   const vni = Number(options[networkOption.vni]);
   if (network === undefined || !(vni > 0)) {
@@ -141,7 +141,8 @@ async function createEndpoint(store: AttachmentStore, handler: EndpointHandler, 
   const mac = deriveMac(address);
   const requestedMac = Interface?.MacAddress ?? "";
   if (requestedMac !== "" && requestedMac !== mac) {
-    // The MAC address must be derived from the IP address, because other nodes compute it.
+    // The MAC address must be derived from the IP address, because other nodes compute the MAC address from the IP
+    // address too.
     throw new SkeinError("BAD_REQUEST", {
       reason: `custom MAC addresses are not supported on swarm networks; ${address} must use ${mac}`,
     });

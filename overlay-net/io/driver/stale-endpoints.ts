@@ -5,8 +5,8 @@ import type { Overlays } from "../overlay/overlays.ts";
 import type { AttachmentStore } from "./attachment-store.ts";
 
 /**
- * Removes endpoint records that have no interface, and interfaces that have no record. Both can exist after a restart,
- * because a power loss removes the interfaces and containers may have exited while skeind was not running.
+ * Removes endpoint records that have no interface, and interfaces that have no record. Both cases can occur after a
+ * restart: a power loss removes the interfaces, and containers may exit while skeind is not running.
  */
 export async function removeStaleEndpoints(
   store: AttachmentStore,

@@ -3,9 +3,8 @@ import { linkNames } from "../../links/names.ts";
 import { CommandError, run } from "../command.ts";
 
 /*
- * firewalld rejects all forwarded packets, except packets that this host DNATed and packets from a zone that allows
- * forwarding. By default, it would therefore reject requests that another node DNATed, and all outbound traffic from
- * tasks.
+ * firewalld forwards a packet only if this host DNATed it or if it comes from a zone that allows forwarding. By
+ * default, firewalld would therefore reject requests that another node DNATed, and all outbound traffic from tasks.
  */
 
 /** Skein's interfaces on the host. In firewalld, a trailing "+" is a wildcard. */

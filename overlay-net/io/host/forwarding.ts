@@ -52,8 +52,8 @@ export class Forwarding {
   }
 
   /**
-   * Like `ensure`, but also verifies the rules again if Skein itself has changed any rules. Another process may have
-   * made a change at the same time, and that change could otherwise go unnoticed.
+   * Like `ensure`, but also verifies the rules again after Skein has changed any rules. Skein's own change could hide a
+   * simultaneous change by another process.
    */
   async check(): Promise<void> {
     this.#backend.enable();

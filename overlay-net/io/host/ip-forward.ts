@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 const sysctlDirectory = "/proc/sys/net/ipv4";
 
 /**
- * Enables IPv4 forwarding on each interface instead of setting the global `ip_forward`. Docker sets the FORWARD policy
- * to DROP only if `ip_forward` is off when Docker starts, and without that policy the host would forward any traffic.
- * The per-interface settings are enough for the kernel to forward packets.
+ * Enables IPv4 forwarding on each interface, which is enough for the kernel to forward packets. The global `ip_forward`
+ * setting is deliberately left alone. If it were on when Docker starts, Docker would not set the FORWARD policy to
+ * DROP, and the host would forward any traffic.
  */
 export function enableForwarding(): void {
   if (isOn(`${sysctlDirectory}/ip_forward`)) return;

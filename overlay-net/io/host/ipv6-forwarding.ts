@@ -12,8 +12,8 @@ export function kernelHasIpv6(): boolean {
 
 /**
  * Controls IPv6 forwarding on the host. Only `all/forwarding` decides whether packets are forwarded, but writing it
- * also sets `forwarding` on every interface. That makes the host ignore router advertisements and drop the routes
- * learned from them, so the per-interface settings are restored afterwards.
+ * also sets `forwarding` on every interface. An interface with that setting ignores router advertisements and drops the
+ * routes learned from them. This class therefore restores the per-interface settings after the write.
  */
 export class Ipv6Forwarding {
   readonly #marker: string;
@@ -24,8 +24,8 @@ export class Ipv6Forwarding {
   }
 
   /**
-   * Whether forwarding would be off without Skein. If another process also enables forwarding later, this check detects
-   * it, because writing `all/forwarding` also changes `default/forwarding`.
+   * Whether forwarding is on only because Skein enabled it. This becomes false if another process later enables
+   * forwarding too. Such a write to `all/forwarding` is detectable because it also changes `default/forwarding`.
    */
   get isEnabledOnlyBySkein(): boolean {
     return read("all/forwarding") === "0" || (existsSync(this.#marker) && read("default/forwarding") === "0");

@@ -46,8 +46,8 @@ export class UnderlayLink {
 }
 
 /**
- * Returns the IPv4 address of the interface with the default route if the host is behind NAT, that is, if no interface
- * has the data path address.
+ * If the host is behind NAT, returns the IPv4 address of the interface that has the default route. The host is behind
+ * NAT if none of its interfaces has the data path address.
  */
 export function getAddressBehindNat(dataPathAddress: string): string | undefined {
   if (!isIpv4(dataPathAddress) || findLinkByAddress(dataPathAddress) !== undefined) return undefined;

@@ -5,8 +5,8 @@ import { getTaskLinkIpv4Sysctls, meshSysctls, repairSysctls } from "./sysctl.ts"
 
 /**
  * Restores the sysctls of Skein's interfaces and overlay namespaces, and returns the names of the settings that had
- * changed. They can change at any time: udev applies sysctl.d to each new interface shortly after its creation, `sysctl
- * --system` applies sysctl.d to all interfaces, and the br_netfilter module may be loaded late.
+ * changed. The settings can change at any time, for three reasons. udev applies sysctl.d to each new interface shortly
+ * after its creation. `sysctl --system` applies sysctl.d to all interfaces. The br_netfilter module may be loaded late.
  */
 export function repairHostSysctls(overlayNamespaces: readonly string[]): readonly string[] {
   const links = listHostLinks();

@@ -47,8 +47,8 @@ export const meshSysctls: Readonly<Record<string, string>> = {
   // When a request arrives for a task that has exited, this setting routes the kernel's rejection back through the node
   // that the client connected to.
   "net/ipv4/fwmark_reflect": "1",
-  // Reverse-path filtering must be loose, because client addresses are routed over other interfaces. The kernel uses
-  // the maximum of this value and `all`.
+  // Reverse-path filtering must be loose, because requests arrive on the mesh interface while the route to the client
+  // uses another interface. The kernel uses the higher of this value and `all/rp_filter`.
   [`net/ipv4/conf/${linkNames.mesh}/rp_filter`]: "2",
   ...getLinkSysctls(linkNames.mesh),
 };

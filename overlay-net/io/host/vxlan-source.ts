@@ -4,8 +4,9 @@ import type { NetworkStack } from "../kernel/network-stack.ts";
 const localTable = 255;
 
 /**
- * Detects whether the data path address is assigned to this host. Behind 1:1 NAT it is not, and Linux would drop every
- * packet with that source address. VXLANs and probes then let the routing table choose the source.
+ * Detects whether the data path address is assigned to this host. Behind 1:1 NAT the address is not assigned, and Linux
+ * would drop every packet that uses it as the source address. In that case, VXLANs and probes let the routing table
+ * choose the source address.
  */
 export class VxlanSource {
   readonly #host: Pick<NetworkStack, "routes">;
@@ -21,8 +22,9 @@ export class VxlanSource {
   }
 
   /**
-   * Returns whether the address was assigned to the host since the last call, such as by DHCP after boot. Losing the
-   * address is ignored, so that a brief interface outage does not recreate every VXLAN twice.
+   * Returns whether the address was assigned to the host since the last call, for example by DHCP after boot. Removal
+   * of the address is ignored. Otherwise a brief interface outage would recreate every VXLAN twice: when the address
+   * disappears and when it returns.
    */
   async hasAppeared(): Promise<boolean> {
     const cached = this.#cached;

@@ -87,7 +87,7 @@ const nftables = lazy(() => {
     keepOutput: lib.func<[NftContext], number>("int nft_ctx_buffer_output(void *context)"),
     errors: lib.func<[NftContext], string>("const char *nft_ctx_get_error_buffer(void *context)"),
     run: lib.func<[NftContext, string], number>("int nft_run_cmd_from_buffer(void *context, const char *commands)"),
-    hasSharedState: !hasFunction(lib, "uint32_t nft_ctx_get_optimize(void *context)"), // This function was added in libnftables 1.0.2, so its absence identifies an older version.
+    hasSharedState: !hasFunction(lib, "uint32_t nft_ctx_get_optimize(void *context)"), // Tests for a function that was added in libnftables 1.0.2. If the function is missing, the library is older.
   };
 });
 
@@ -153,7 +153,7 @@ function switchNamespace<Result>(enter: () => void, job: () => Result): Result {
   try {
     return job();
   } finally {
-    if (libc().setns(original, networkNamespace) !== 0) process.abort(); // Continuing would run everything in the wrong namespace.
+    if (libc().setns(original, networkNamespace) !== 0) process.abort(); // Continuing after this failure would run all later code in the wrong network namespace.
   }
 }
 

@@ -129,8 +129,8 @@ export class NetworkStack {
 
   async routes(family: IpFamily = 4): Promise<readonly RouteRow[]> {
     const rows = await this.#list((sequence) => dumpRequests.routes(family, sequence));
-    // Filter by IP family, because a kernel without IPv6 responds to an IPv6 request with the routes of all other
-    // families.
+    // Filter by IP family. If the kernel has no IPv6 support, it responds to an IPv6 request with the routes of all
+    // other families.
     return rows.filter((body) => body[0] === kernelFamily[family]).map(parseRoute);
   }
 
@@ -258,7 +258,7 @@ export class NetworkStack {
   }
 
   /**
-   * Returns an interface's index. A cached index is revalidated instead of looked up again, because the validation
+   * Returns an interface's index. If the index is cached, it is only revalidated. Unlike a new lookup, revalidation
    * takes no kernel locks.
    */
   async #getLinkIndex(name: string): Promise<number> {

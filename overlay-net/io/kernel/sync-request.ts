@@ -7,7 +7,7 @@ const [errorType, doneType, multipart] = [2, 3, 2];
 
 /**
  * Sends a netlink request synchronously and returns the response bodies. Use this only for requests that take no slow
- * kernel locks, where a worker thread would cost more than the call.
+ * kernel locks. For such requests, switching to a worker thread would cost more than the call itself.
  */
 export function requestSync(socket: number, request: Uint8Array): readonly Uint8Array[] {
   const requestSequence = parseMessages(request)[0]?.sequence;

@@ -13,9 +13,9 @@ interface HostIpv6Options {
 }
 
 /**
- * Manages IPv6 routing and the IPv6-to-IPv4 relay on the host. Failures are logged and retried at the next check
- * instead of thrown. A single IPv6 service affects every node, so a node that cannot configure IPv6 must still be able
- * to run its other tasks.
+ * Manages IPv6 routing and the IPv6-to-IPv4 relay on the host. Failures are not thrown; they are logged and retried at
+ * the next check. A single IPv6 service requires IPv6 setup on every node, and a node where that setup fails must still
+ * be able to run its other tasks.
  */
 export class HostIpv6 {
   readonly #log: HostIpv6Options["log"];

@@ -9,7 +9,7 @@ export interface MeshReachabilityOptions {
   readonly log: (message: string) => void;
 }
 
-/** The probe interval while a manager responds. Otherwise, every check sends probes. */
+/** The probe interval while a manager is responding. While no manager responds, probes are sent on every check. */
 const healthyIntervalMs = 20_000;
 /**
  * The number of consecutive failed probe rounds before a failure is reported. The first rounds may fail because peers
@@ -64,8 +64,8 @@ export class MeshReachabilityMonitor {
   ): Promise<void> {
     const anyResponds = async (nodes: readonly PeerItem[]): Promise<boolean> =>
       (await Promise.all(nodes.map((peer) => this.#options.probe(self, peer)))).includes(true);
-    // The only manager of a cluster always counts as reachable. If no node responds to its probes, the reason may be
-    // that all other nodes are down.
+    // If this node is the only manager, it always counts as reachable. Its probes may go unanswered simply because all
+    // other nodes are down.
     if (managers.length === 0 || (await anyResponds(managers))) {
       [this.#failedRounds, this.#hasWorkerResponded, this.#dueAt] = [0, false, this.#options.now() + healthyIntervalMs];
       return this.#report("managers");

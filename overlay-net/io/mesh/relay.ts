@@ -39,14 +39,17 @@ export class Relay {
   /** Ordered from least to most recently used. */
   readonly #udpSessions = new Map<string, UdpSession>();
 
-  /** `clientsMax` is a per-protocol limit, so that clients cannot exhaust skeind's file descriptors and memory. */
+  /**
+   * `clientsMax` limits the number of clients per protocol, so that clients cannot exhaust skeind's file descriptors
+   * and memory.
+   */
   constructor(clientsMax = 2_048) {
     this.#maxClients = clientsMax;
   }
 
   /**
-   * Listens on exactly these ports. Existing TCP connections are kept. If a port is in use, opens all other ports and
-   * then throws.
+   * Listens on exactly these ports. Existing TCP connections are kept. If a port is already in use, this method still
+   * opens the remaining ports before it throws.
    */
   async set(ports: readonly RelayedPort[]): Promise<void> {
     const desired = new Map(ports.map((port) => [getListenerKey(port), port]));

@@ -55,7 +55,8 @@ async function search(
   const { self, interfaceMtu, before, namespace, tunnel } = request;
   const isEncrypted = tunnel !== undefined && isMeshEncrypted(self);
   const { slice } = peer;
-  // Uses one socket per peer, because packets to a dead peer stay in the socket's send buffer.
+  // Uses one socket per peer. Packets to a dead peer stay in the send buffer, so they could fill the buffer of a shared
+  // socket.
   const socket = runInNamespace(isEncrypted ? tunnel : namespace, () =>
     openDontFragmentSocket(getVxlanSource(self, isEncrypted)),
   );

@@ -13,7 +13,7 @@ export interface UnderlayOptions extends Pick<ProbeRequest, "tunnel"> {
   readonly onChange: () => void;
 }
 
-/** The interval between measurements: normally, and after a suspected change. */
+/** The normal interval between measurements, and the interval after a suspected MTU change. */
 const [normalIntervalMs, recheckIntervalMs] = [60_000, 3_000];
 
 /** Tracks the path MTU of the underlay network between the nodes. */

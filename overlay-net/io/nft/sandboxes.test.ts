@@ -32,7 +32,7 @@ test("delays rule updates with increasing backoff for added tasks, but applies t
     await serve(count);
     await vi.advanceTimersByTimeAsync(100);
   }
-  expect(nft).toHaveBeenCalledTimes(5); // Five seconds, with delays of 250 ms, 500 ms, 1 s and 2 s.
+  expect(nft).toHaveBeenCalledTimes(5); // Five seconds pass, during which the debounce delays are 250 ms, 500 ms, 1 s and 2 s.
   await vi.advanceTimersByTimeAsync(2_000);
   expect(nft).toHaveBeenCalledTimes(6);
   expect(await serve(50)).toBe(6);

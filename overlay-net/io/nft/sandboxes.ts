@@ -15,8 +15,8 @@ const maxConcurrency = 4;
 /** The debounce delay for adding new tasks to the rules. */
 const debounceMs = { firstMs: 250, maxMs: 2_000 } as const;
 /**
- * The minimum debounce delay grows by this amount for each local container, because each container's rules are written
- * separately. The delay never exceeds the maximum.
+ * The minimum debounce delay is this value multiplied by the number of local containers, capped at the maximum delay.
+ * It scales this way because each container's rules are written separately.
  */
 const debounceMsPerSandbox = 200;
 /** How long to wait after the driver's Join call for the engine to create the container's network namespace. */
@@ -94,8 +94,9 @@ export class Sandboxes {
   }
 
   /**
-   * Returns true if the container's rules need no change. In that case the current services array is recorded as
-   * applied, so that the next update can use the same cached script as other containers.
+   * Returns true if the container's rules need no change. In that case, the current services array is still recorded as
+   * applied. Scripts are cached by array identity, so this lets the container's next update share a cached script with
+   * other containers.
    */
   #skipIfUnchanged(sandbox: string): boolean {
     const [before, services] = [this.#appliedRules.get(sandbox), this.#options.getServices(sandbox)];
@@ -144,8 +145,8 @@ export class Sandboxes {
 
   /**
    * Writes the rules as soon as the container's network namespace exists. The engine creates the namespace after the
-   * driver's Join call, without notifying the driver. The container's process starts about 100 ms later, and writing
-   * the rules takes about 10 ms.
+   * driver's Join call, without notifying the driver. The rules are normally ready in time: writing them takes about 10
+   * ms, and the container's process starts after about 100 ms.
    */
   expect(sandbox: string, mayHaveRules = false): void {
     if (!mayHaveRules && !this.#appliedRules.has(sandbox))
@@ -254,7 +255,8 @@ async function waitForNamespace(path: string, signal: AbortSignal): Promise<void
     });
     created.catch(() => {}); // This promise is never awaited if the namespace already exists.
     if (!isNamespace(path)) await created;
-    // Polls, because the mount follows the file's creation and raises no event.
+    // Polls until the namespace is mounted. The engine mounts it after creating the file, and a mount raises no file
+    // system event.
     while (!isNamespace(path)) await wait(1, signal);
   } finally {
     events.close();

@@ -54,8 +54,8 @@ export class Overlays {
   async #remove(id: NetworkId): Promise<void> {
     const overlay = this.get(id);
     await overlay.remove();
-    // Keep the object if another caller started using it during the removal, because all callers must share the same
-    // object.
+    // Keep the Overlay object if another caller started using it during the removal. All callers must share one object
+    // per network.
     if (overlay.isIdle) this.#overlays.delete(id);
   }
 }

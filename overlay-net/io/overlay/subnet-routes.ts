@@ -79,7 +79,7 @@ export class SubnetRoutes {
       await stack.change(planContainerRoutes(link.name, address, gateways));
       return true;
     } finally {
-      void stack.close(); // The close is not awaited, because it waits for all queued nftables changes and would delay a DNS response that is waiting for this call.
+      void stack.close(); // Do not await the close, because closing waits for all queued nftables changes. A DNS response may be waiting for this method to return.
     }
   }
 }
