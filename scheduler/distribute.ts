@@ -56,7 +56,10 @@ function findFillLevel(bins: readonly Bin[], total: number): number {
   return low;
 }
 
-/** Returns 1 if giving this bin one more task lets an existing task stay in place. */
+/**
+ * Returns 1 if raising this bin's target by one task would let an existing task stay in the bin instead of moving.
+ * Otherwise returns 0.
+ */
 function getGain(bin: Bin, level: number): number {
   return countKeptTasks(bin, level + 1) - countKeptTasks(bin, level);
 }

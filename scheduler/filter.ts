@@ -39,8 +39,8 @@ export interface Requirements {
 export interface Filter {
   readonly name: FilterName;
   /**
-   * Returns all inputs of the filter except the node, as a JSON-serializable cache key. For equal keys, the filter
-   * rejects the same nodes. Absent if the result also depends on other tasks.
+   * Returns all inputs of the filter except the node, as a JSON-serializable cache key. Two equal keys mean that the
+   * filter rejects the same nodes. This method is absent if the result also depends on other tasks.
    */
   cacheKey?(requirements: Requirements): unknown;
   /** True if placing a task on a node can change the filter's result for that node. */

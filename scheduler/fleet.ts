@@ -6,8 +6,8 @@ import { Host } from "./host.ts";
 import { Load } from "./load.ts";
 
 /**
- * The cluster's nodes and their loads, indexed by ID and ordered by load. If tasks refer to a node that is not in the
- * swarm, that node's load is still tracked, so that the load is correct if the node joins or returns.
+ * The cluster's nodes and their loads, indexed by ID and ordered by load. Loads are also tracked for nodes that have
+ * tasks but are not in the swarm. The load is then already correct if such a node joins or returns.
  */
 export class Fleet {
   readonly #hosts = new Map<NodeId, Host>();
@@ -88,8 +88,8 @@ export class Fleet {
   }
 
   /**
-   * Iterates over hosts, starting with the host that has the fewest desired tasks. Ties are broken by ID. During
-   * iteration, only hosts that were already returned may receive tasks.
+   * Iterates over hosts in ascending order of desired task count, then by ID. During iteration, the caller may add
+   * tasks only to hosts that the iterator has already returned.
    */
   fewestFirst(): IterableIterator<Host> {
     return this.#ranking.fewestFirst();

@@ -154,8 +154,8 @@ class RankedSelector implements HostSelector {
 }
 
 /**
- * Prefers hosts that have no task of this service, least loaded first, so that placing a few tasks runs the filters on
- * only a few hosts. The hosts that already run the service are ranked only after all unused hosts are taken.
+ * Prefers hosts that have no task of this service, starting with the least loaded host. Placing a few tasks then runs
+ * the filters on only a few hosts. Hosts that already run the service are ranked only after all unused hosts are taken.
  */
 class UnusedFirstSelector implements HostSelector {
   readonly #hosts: Iterator<Host>;

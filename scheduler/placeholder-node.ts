@@ -1,8 +1,8 @@
 import type { Node } from "../model/node/node.ts";
 
 /**
- * Stands in for a quarantined node during planning. It accepts no new tasks, keeps its current tasks, and omits all
- * other fields of the possibly corrupt row. Never stored.
+ * A placeholder that replaces a quarantined node during planning. It accepts no new tasks and keeps its current tasks.
+ * It omits all other fields of the node's row, which may be corrupt. It is never stored.
  */
 interface PlaceholderNode extends Node {
   readonly quarantineReason: string;

@@ -35,8 +35,8 @@ export class PlacementFailure {
   }
 
   /**
-   * Whether the filters still give the recorded result for this host. Returns false if a filter throws. The error is
-   * then thrown again, and handled, when the tasks are next scheduled.
+   * Whether the filters still give the recorded result for this host. Returns false if a filter throws. The next
+   * attempt to schedule the tasks then hits the same error and handles it.
    */
   isUnchanged(host: Host): boolean {
     try {

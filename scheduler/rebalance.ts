@@ -11,7 +11,7 @@ import { buildRequirements, type Group, getActiveFilters } from "./place.ts";
 import { getLabels } from "./spread.ts";
 
 /**
- * Returns the fewest moves that spread the tasks as evenly as scheduling them from scratch would. Ineligible nodes (not
+ * Returns the fewest moves that make the task distribution as even as a fresh placement would be. Ineligible nodes (not
  * ready, paused, or excluded by constraints) neither lose nor gain tasks. Nodes where the service failed recently gain
  * no tasks.
  */

@@ -41,13 +41,14 @@ export interface NodeBackend {
    */
   waitUntilLockedWith(unlockKey: string, signal: AbortSignal): Promise<void>;
   /**
-   * Resolves when `state` reliably reports this node's role and leader. That takes a second or two after startup, and
-   * at most five.
+   * Resolves once `state` reliably reports this node's role and leader. This usually takes one or two seconds after
+   * startup, and never more than five seconds.
    */
   waitUntilSettled(): Promise<void>;
   /**
-   * Returns where cluster API calls must be served: on this manager if it is the leader, or else through the leader.
-   * Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY, MANAGER_STARTING, or NO_LEADER after waiting for a leader.
+   * Returns where to serve cluster API calls: locally if this manager is the leader, and otherwise through the leader.
+   * Throws SkeinError: NOT_MANAGER, LOCKED, WORKER_ONLY or MANAGER_STARTING. Throws NO_LEADER if the wait for a leader
+   * times out.
    */
   access(signal: AbortSignal): Promise<ClusterAccess>;
   /**
@@ -92,7 +93,7 @@ export interface AttachmentRequest {
   readonly Container?: string;
   /** The networks by ID or name, in the container's order, each with the container's aliases. */
   readonly Networks: readonly NetworkAttachmentConfig[];
-  /** The published ports, for leaders that run an older version and ignore `Bindings`. */
+  /** The published ports in the old format. Leaders that run an older version read this field and ignore `Bindings`. */
   readonly Ports: readonly AttachedPort[];
   readonly Bindings?: readonly PortBinding[];
   /** Whether the container is about to start or remains stopped. See the "attach" command. */
@@ -134,7 +135,8 @@ export type ClusterAccess =
       forward: Forward;
       /**
        * Returns the local state once it includes everything committed before the call. Returns undefined if the call
-       * must be forwarded, because the leader is too old to provide a read index or this follower is far behind.
+       * must be forwarded to the leader instead. That happens if the leader's version cannot provide a read index, or
+       * if this follower is far behind.
        */
       rows(signal: AbortSignal): Promise<ReadBackend | undefined>;
     };
@@ -187,7 +189,10 @@ export interface InitRequest {
   readonly forceNewCluster: boolean;
   readonly availability: Availability;
   readonly spec: SwarmSpec;
-  /** With `forceNewCluster`, the settings that the client set explicitly. The swarm keeps all other settings. */
+  /**
+   * The settings that the client set explicitly. Used only with `forceNewCluster`, which keeps the swarm's other
+   * settings.
+   */
   readonly explicit?: Partial<
     Pick<InitRequest, "availability" | "dataPathPort" | "defaultAddressPool" | "subnetSize">
   > & {
@@ -234,8 +239,8 @@ export interface ManagerBackend extends ReadBackend {
   /** Resolves when committed. Throws SkeinError. */
   submit(command: Command, signal: AbortSignal): Promise<CommandResult>;
   /**
-   * Records that an update changed nothing. The record is lost on a leader change, which is harmless because tools
-   * inspect the service right after updating it.
+   * Records that an update changed nothing. A leader change loses this record. That is harmless, because tools read the
+   * record only immediately after their update.
    */
   recordNoOpUpdate(service: Service): void;
   /** The moves that would spread a service's tasks evenly. */
@@ -255,16 +260,16 @@ export interface ManagerBackend extends ReadBackend {
   /** Generates an autolock unlock key. */
   mintUnlockKey(): string;
   /**
-   * Streams the log lines of the requested tasks. The stream ends when every task's log has ended, unless the client is
-   * following a service. Problems are reported as `warning` records if `follow` is set, and as `error` records
-   * otherwise.
+   * Streams the log lines of the requested tasks. The stream ends when every task's log has ended, but stays open if
+   * the client is following a service. Problems are reported as `warning` records if `follow` is set, and as `error`
+   * records otherwise.
    */
   logs(request: LogsRequest, signal: AbortSignal): AsyncIterable<LogRecord>;
   /** Streams future committed changes, each with the previous row. Fails if the reader is too slow. */
   watch(signal: AbortSignal): AsyncIterable<CommittedChange>;
   /** Returns recent past events in Docker's format, oldest first. */
   latestEvents(): readonly SwarmEvent[];
-  /** The whole cluster state at this moment, keys included, in the store's snapshot format. */
+  /** Returns a snapshot of the whole cluster state, including its keys, in the store's snapshot format. */
   snapshot(): { readonly index: number; readonly chunks: Iterable<Uint8Array> };
 }
 

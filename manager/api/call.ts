@@ -59,7 +59,7 @@ export interface ClusterClient {
 
 export function json(status: number, value: unknown): ApiResponse {
   const body = Buffer.from(`${JSON.stringify(value)}\n`);
-  // The content type must be exactly this, because otherwise Docker's Go client does not read an error's message.
+  // Docker's Go client reads an error's message only if the content type is exactly this string.
   return { status, headers: { "content-type": "application/json" }, body };
 }
 

@@ -62,7 +62,10 @@ export function hasExactLabels(filters: Filters, key: string, labels: Labels): b
   return (filters.get(key) ?? []).every((selector) => hasExactLabel(selector, labels));
 }
 
-/** Whether the labels match at least one value of the filter. Prune uses this for `label!`, to skip such objects. */
+/**
+ * Whether the labels match at least one value of the filter. Prune uses this for the `label!` filter, to skip matching
+ * objects.
+ */
 export function hasAnyLabel(filters: Filters, key: string, labels: Labels): boolean {
   return (filters.get(key) ?? []).some((named) => hasExactLabel(named, labels));
 }
@@ -123,7 +126,7 @@ function parseFilterJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return fail(text); // The input is more useful in the message than the parser's error.
+    return fail(text); // Ignore the parser's error. The error message quotes the invalid input instead, which is more useful.
   }
 }
 

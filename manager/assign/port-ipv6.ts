@@ -14,8 +14,8 @@ export function hasIpv6(view: View, { attachments }: Task): boolean {
 }
 
 /**
- * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. Checks the spec as well as
- * the tasks, so that nodes keep routing open connections while no task is ready.
+ * Determines whether the kernel routes the service's ports directly to its tasks over IPv6. The spec is checked as well
+ * as the tasks. The result then stays the same while no task is ready, so nodes keep routing open connections.
  */
 export function getDirectIpv6(
   view: View,
@@ -32,8 +32,8 @@ export function getDirectIpv6(
 }
 
 /**
- * Whether a task on these networks can be routed over IPv6. This is false if one of the networks uses a Docker Engine
- * driver. That network has the default route, so replies would bypass the routing mesh.
+ * Whether a task on these networks can be routed over IPv6. False if any of the networks uses a Docker Engine driver.
+ * Such a network provides the task's default route, so replies would bypass the routing mesh.
  */
 function isRouted(view: View, networkIds: readonly string[]): boolean {
   const open = networkIds.flatMap((id) => view.network(asId(id)) ?? []).filter(({ spec }) => !spec.Internal);

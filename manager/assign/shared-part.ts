@@ -13,7 +13,8 @@ const encoder = new TextEncoder();
 const maxTrackedChanges = 10_000;
 
 /**
- * A set of assignments that many nodes share. It keeps a change history, so that each node can be sent only a delta.
+ * A set of assignments that is shared by many nodes. The set keeps a change history, so that a node can be sent only
+ * the changes since its last update.
  */
 export class SharedPart {
   readonly #items = new Map<string, SharedItem>();

@@ -10,8 +10,8 @@ import { isRemoved } from "../ca/issue.ts";
 import { formatClockTime, getSigningTime } from "../ca/renewal.ts";
 
 /**
- * The callers that an RPC allows. `node` is any node of this cluster. `peer` is like `manager`, but also allows a
- * demoted manager, so that Raft can notify that manager of its removal.
+ * The kinds of caller that an RPC can allow. `node` is any node of this cluster. `peer` is any manager, including a
+ * demoted manager. Raft needs `peer` to notify a demoted manager of its removal.
  */
 export type CallerRule = "anybody" | "node" | "manager" | "peer";
 
@@ -110,8 +110,9 @@ function getCallerWorkerIdentity(call: AuthenticatedCall): WorkerIdentity | unde
 }
 
 /**
- * Whether the caller presents a manager certificate although its node has since been demoted. False if the certificate
- * is newer than the node's row, because the node was then promoted and this manager has not applied the promotion yet.
+ * Whether the caller presents a manager certificate although its node has been demoted. Returns false if the
+ * certificate is newer than the node's row. In that case the node was promoted, and this manager has not applied the
+ * promotion yet.
  */
 export function isDemotedManager(view: Pick<View, "node">, call: AuthenticatedCall): boolean {
   const certificate = call.getAuthContext().sslPeerCertificate;

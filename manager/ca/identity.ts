@@ -38,8 +38,9 @@ export function getOrganizationalUnit(role: CertificateRole): string {
 }
 
 /**
- * Parses the identity in a certificate's subject. Returns undefined if it is not a node certificate. The certificate of
- * a locked manager is not accepted either, so that it can never be renewed or exchanged for a manager certificate.
+ * Parses the identity in a certificate's subject. Returns undefined if the certificate is not a node certificate. Also
+ * returns undefined for a locked manager's certificate, which must never be renewed or exchanged for a manager
+ * certificate.
  */
 export function parseIdentity(subject: Subject): Identity | undefined {
   const identity = parseWorkerIdentity(subject);

@@ -10,7 +10,7 @@ export interface IssueRequest {
   readonly cluster: Cluster;
   /** A join token; empty for a renewal, which needs `caller`. */
   readonly token: string;
-  /** The identity in the caller's certificate; undefined without one. */
+  /** The identity in the caller's certificate, or undefined if the caller has no certificate. */
   readonly caller?: Identity;
   /** The row of the caller's node. */
   readonly node?: Node;
@@ -31,7 +31,8 @@ export function decideIssue({ cluster, token, caller, node }: IssueRequest): Iss
   if (node === undefined || node.id !== caller.nodeId) {
     throw new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} is not part of this swarm. ${rejoinHint}` });
   }
-  // The node gets the role that its spec has now, so a promotion or demotion takes effect with the next certificate.
+  // The new certificate carries the role in the node's current spec. A promotion or demotion therefore takes effect at
+  // the next renewal.
   return { kind: "renew", nodeId: node.id, role: node.spec.Role };
 }
 

@@ -38,7 +38,7 @@ export function formatClockTime(time: Instant): string {
   return new Date(time).toISOString().replace(/:\d\d\.\d+Z$/, "Z");
 }
 
-/** When a node's certificate was signed, computed from the start of its validity. */
+/** Returns the time at which a node's certificate was signed, computed from the start of its validity period. */
 export function getSigningTime(notBefore: Instant): Instant {
   return notBefore + backdateMs;
 }

@@ -23,8 +23,9 @@ export function requireRow<Name extends Exclude<TableName, "cluster">>(
 }
 
 /**
- * Whether the caller has seen the latest spec, judging by the object version that it sent. A spec written earlier in
- * the same planning cycle counts as unseen. Status changes made by the managers are ignored.
+ * Whether the object version that the caller sent shows that the caller has seen the latest spec. The caller cannot
+ * have seen a spec that was written earlier in the same planning cycle. Status changes made by the managers are
+ * ignored.
  */
 export function isInSequence(draft: Draft, table: TableName, { id, meta }: Rows[TableName], version: number): boolean {
   const { specIndex = draft.touched(table, id) ? 0 : meta.version } = meta;
@@ -46,7 +47,10 @@ export function listSubnets(draft: Draft): readonly string[] {
   return getNetworkSubnets([...draft.networks()]);
 }
 
-/** The networks that have not been removed. A user may request the subnet or VXLAN ID of a removed network at once. */
+/**
+ * Returns the networks that have not been removed. The subnet and VXLAN ID of a removed network can be requested again
+ * immediately.
+ */
 export function listActiveNetworks(draft: Draft): readonly Network[] {
   return [...draft.networks()].filter(({ removedAt }) => removedAt === undefined);
 }

@@ -45,7 +45,8 @@ function observeReport(draft: Draft, nodeId: NodeId, report: TaskReport, now: In
   const { away, ...present } = task; // A report about the task means that its node is back, so `away` is cleared.
   if (isForwardTransition(task, report)) {
     const status = withPullStatus(withReportedNames(buildStatus(task, report, now), report), report);
-    // A task that exited while its node was down keeps `away`, because the node was at fault rather than the task.
+    // A task that exited while its node was down stays marked `away`. The mark shows that the node caused the exit, not
+    // the task.
     draft.put("task", isTerminal({ status }) ? { ...task, status } : { ...present, status });
   } else if (report.state === task.status.state) {
     const statusWithNames = withPullStatus(withReportedNames(task.status, report), report);
@@ -93,8 +94,8 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
 }
 
 /**
- * Returns the status updated with the progress message and warning of the image pull, which can change while the task
- * state stays the same. Returns the same object if nothing changed, so that a repeated report writes nothing.
+ * Copies the image pull's progress message and warning from the report into the status. Both can change while the task
+ * state stays the same. Returns the same status object if nothing changed, so that a repeated report causes no write.
  */
 function withPullStatus(status: TaskStatus, report: TaskReport): TaskStatus {
   const { imageWarning: previousWarning, ...rest } = status;
@@ -105,8 +106,8 @@ function withPullStatus(status: TaskStatus, report: TaskReport): TaskStatus {
 }
 
 /**
- * Returns the status updated with the reported fields that DNS records depend on. These can change while the task's
- * state stays the same. Returns `status` itself if nothing changed.
+ * Copies the fields that DNS records depend on from the report into the status. These fields can change while the task
+ * state stays the same. Returns the same status object if nothing changed.
  */
 function withReportedNames(status: TaskStatus, report: TaskReport): TaskStatus {
   const { hostname: _hostname, containerName: _name, isStarted: _started, ...rest } = status;

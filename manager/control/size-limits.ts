@@ -12,8 +12,8 @@ import { isPortTaken } from "../store/published-ports.ts";
 import { precondition } from "./check.ts";
 
 /**
- * Enforces object size limits (docs/reference/limits.md). It is not enough for the command's own Raft entry to fit,
- * because later entries may contain the object several times or together with many other objects. Call this after the
+ * Enforces object size limits (docs/reference/limits.md). Checking the size of the command's own Raft entry is not
+ * enough. Later entries may contain the object several times, or together with many other objects. Call this after the
  * command has made its changes.
  */
 export function enforceSizeLimits(draft: Draft, command: Command): void {
@@ -47,7 +47,7 @@ const checkedCommands: ReadonlySet<Command["kind"]> = new Set([
 
 interface ServiceLimit {
   readonly subject: string;
-  readonly bytesMax: number;
+  readonly maxBytes: number;
   readonly fix: string;
   measure(spec: ServiceSpec, draft: Draft): number;
 }
@@ -55,32 +55,32 @@ interface ServiceLimit {
 const serviceLimits: readonly ServiceLimit[] = [
   {
     subject: "service spec",
-    bytesMax: limits.serviceSpecBytesMax,
+    maxBytes: limits.serviceSpecBytesMax,
     fix: "move large values into configs",
     measure: jsonBytes,
   },
   {
     subject: "total size of the service's secrets and configs",
-    bytesMax: limits.serviceSecretBytesMax,
+    maxBytes: limits.serviceSecretBytesMax,
     fix: "put large files into the image or a volume",
     measure: measureSecretsAndConfigs,
   },
   {
     subject: "total size of the service's networks",
-    bytesMax: limits.serviceNetworkBytesMax,
+    maxBytes: limits.serviceNetworkBytesMax,
     fix: "use fewer networks, or networks with fewer labels",
     measure: (spec, draft) => sum(getNetworks({ spec }).map(({ Target }) => jsonBytes(draft.get("network", Target)))),
   },
   {
     subject: "total size of the ports and network attachments of the service's tasks",
-    bytesMax: limits.serviceEndpointBytesMax,
+    maxBytes: limits.serviceEndpointBytesMax,
     fix: "use fewer replicas, ports or aliases",
     measure: measureEndpoints,
   },
 ];
 
 function enforceServiceLimits(draft: Draft, { spec }: Service, stored: Service | undefined): void {
-  for (const { subject, bytesMax: maxBytes, fix, measure } of serviceLimits) {
+  for (const { subject, maxBytes, fix, measure } of serviceLimits) {
     const bytes = measure(spec, draft);
     if (bytes > maxBytes && newlyExceedsLimit(maxBytes, bytes, stored === undefined ? 0 : measure(stored.spec, draft)))
       throw tooLargeError(subject, bytes, maxBytes, fix);
@@ -107,8 +107,8 @@ function measureSecretsAndConfigs({ TaskTemplate }: ServiceSpec, draft: Draft): 
 }
 
 /**
- * Measures the ports and network attachments of all tasks. The size is multiplied by the task count, because every task
- * stores its own copy, and the assignment for each port lists every task.
+ * Returns the total size of the ports and network attachments of all tasks: the size for one task multiplied by the
+ * number of tasks. Every task stores its own copy, and the assignment for each port lists every task.
  */
 function measureEndpoints(spec: ServiceSpec, draft: Draft): number {
   const mode = getMode(spec.Mode);

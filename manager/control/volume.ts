@@ -41,8 +41,8 @@ export function reportVolumes(
   const reportedNames = new Set(volumes.map(({ name }) => name));
   for (const copy of draft.find("volume", "node", node.id)) {
     if (reportedNames.has(copy.name) || copy.isChosen === true) continue;
-    // An unreported volume may still have its data if the node now uses a different volume store, or if the list is
-    // incomplete.
+    // A volume that is missing from the report may still have its data. That is possible if the node now uses a
+    // different volume store, or if the report is incomplete.
     const isUnknown = belongsToOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
     if (!isUnknown || !holdsData(copy)) draft.drop("volume", copy.id);
   }
@@ -132,7 +132,8 @@ function abandonCopy(draft: Draft, copy: Volume, now: Instant): readonly string[
       const fix = `stop the service first with "skein service stop ${service.spec.Name}"`;
       throw precondition(`volume ${name} on ${hostname} is in use by service ${service.spec.Name}: ${fix}`);
     }
-    // Stop the task now. Otherwise, when its node returns, the task would displace the replacement task.
+    // Stop the task now. Otherwise, when the task's node returns, the task would be kept and its replacement would be
+    // stopped.
     const neverStarted = task.desiredState === "ready" && { neverStarted: true };
     draft.put("task", { ...task, ...neverStarted, desiredState: "shutdown", stoppingSince: now });
   }

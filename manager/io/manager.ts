@@ -61,8 +61,8 @@ export interface ManagerOptions {
 }
 
 /**
- * The minimum time that a request waits for a leader, even if there has been none for a long time. An election takes a
- * second or two and may have just started.
+ * The minimum time that a request waits for a leader, even if the swarm has had no leader for a long time. An election
+ * takes one or two seconds and may have just started.
  */
 const minLeaderTimeoutMs = 5_000;
 const transferTimeoutMs = 2_000;
@@ -236,8 +236,8 @@ export class Manager {
   }
 
   /**
-   * Returns a read index that a quorum has confirmed. Once a follower has applied this index, it can serve the reads
-   * that it received before this call. Throws NotLeaderError.
+   * Returns a read index that a quorum has confirmed. After a follower has applied this index, it can serve all reads
+   * that arrived before it requested the index. Throws NotLeaderError.
    */
   async readPoint(
     { raftId, term }: skein.v1.ReadPointRequest.$Properties,

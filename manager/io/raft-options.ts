@@ -11,9 +11,9 @@ import type { ManagerOptions } from "./manager.ts";
 import type { Store } from "./store.ts";
 
 /**
- * The Raft heartbeat interval in ticks. It is long because heartbeats account for most of an idle manager's work. This
- * does not slow down failover, because a follower's election timer starts at the last heartbeat. The shortest election
- * timeout still spans three heartbeats.
+ * The Raft heartbeat interval in ticks. The interval is long because heartbeats account for most of an idle manager's
+ * work. A long interval does not slow down failover, because a follower's election timer starts at the last heartbeat.
+ * Even the shortest election timeout covers three heartbeat intervals.
  */
 export const heartbeatTicks = 3;
 
@@ -55,8 +55,8 @@ export function buildRaftOptions(options: ManagerOptions, store: Store): Paramet
 const smallStateBytes = 16 * 1024 * 1024;
 
 /**
- * The default interval grows with the cluster state, so that the snapshot cost per change stays constant. A
- * user-defined interval is used unchanged.
+ * Returns the number of entries between snapshots. The default interval grows with the size of the cluster state, so
+ * that the snapshot cost per change stays constant. A user-defined interval is used unchanged.
  */
 export function getSnapshotEntries(interval: number, snapshotBytes: number): number {
   if (interval !== defaultSwarmSpec.Raft.SnapshotInterval) return interval;

@@ -55,15 +55,15 @@ export class Store implements StateMachine {
    * proposal is in flight at a time.
    */
   propose(entry: Proposal): void {
-    // If a proposal from an earlier term is still pending, it was lost, because a re-elected leader has already applied
-    // all earlier entries.
+    // A proposal from an earlier term that is still pending was lost. A re-elected leader has already applied all
+    // earlier entries, so the proposal would have been settled if it had been committed.
     this.#settle("lost");
     this.#pendingProposal = entry;
   }
 
   /**
-   * Resolves with the outcome of the last proposal. The next applied entry decides it: that entry is either the
-   * proposal, or another leader's entry that replaced it.
+   * Resolves with the outcome of the last proposal. The next applied entry determines the outcome, because that entry
+   * is either the proposal itself or another leader's entry that replaced the proposal.
    */
   proposalOutcome(): Promise<ProposalOutcome> {
     if (this.#pendingProposal === undefined) return Promise.resolve(this.#lastOutcome);
@@ -120,8 +120,8 @@ export class Store implements StateMachine {
       try {
         listener(changes);
       } catch (error) {
-        // Rethrow outside apply(), because Raft would treat the error as its own. A failing listener is a bug and
-        // terminates the process.
+        // Rethrow asynchronously. If the error were thrown inside apply(), Raft would treat it as a Raft failure. A
+        // failing listener is a bug and terminates the process.
         queueMicrotask(() => {
           throw new Error(`commit listener failed: ${getErrorMessage(error)}`, { cause: error });
         });

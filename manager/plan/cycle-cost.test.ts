@@ -74,8 +74,9 @@ interface Cost {
 }
 
 /**
- * A cluster with `services` services of four tasks each, one service of 300 tasks and one global service, all running.
- * Some extra services wait for a virtual IP on a full network. Their number grows by one for every eight services.
+ * A cluster in which all tasks are running. It has `services` services of four tasks each, one service of 300 tasks and
+ * one global service. Some extra services wait for a virtual IP on a full network. One such service is added for every
+ * eight regular services.
  */
 class Cluster {
   readonly world: TestLeader;

@@ -20,7 +20,8 @@ export function enforceReservations(draft: Draft, nodeId: NodeId, cycle: PlanCon
   if (node?.description === undefined || node.status.state === "down" || node.spec.Availability !== "active")
     return never;
   const host = cycle.clusterIndex.fleet.get(nodeId);
-  // The node's load also includes tasks that are stopping. If even that load fits, the live tasks certainly fit.
+  // The node's load also includes tasks that are stopping. If this total load fits on the node, the live tasks alone
+  // fit too.
   const hasEnoughCapacity = host !== undefined && new NodeCapacity(node.description).fits(host.load);
   if (hasEnoughCapacity && !cycle.clusterIndex.overcommitted.has(nodeId)) return never;
   const liveTasks = draft.tasksOfNode(nodeId).filter((task) => isLive(task) && isAssigned(task));
@@ -78,7 +79,7 @@ class NodeCapacity {
   }
 
   fits({ nanoCpus, memoryBytes, generic }: Amounts): boolean {
-    // A task that reserves none of a resource fits even if that resource is overcommitted.
+    // A task that does not reserve a resource still fits when that resource is overcommitted.
     if (nanoCpus > 0 && nanoCpus > this.#nanoCpus) return false;
     if (memoryBytes > 0 && memoryBytes > this.#memoryBytes) return false;
     return [...generic].every(([kind, count]) => count <= (this.#generic.get(kind) ?? 0));

@@ -98,7 +98,8 @@ export function plan(draft: Draft, options: PlanOptions): { readonly wakeAt: Ins
 }
 
 /**
- * Returns the services whose new tasks got no node or address in this cycle. Their old tasks may have to stop first.
+ * Returns the services whose new tasks got no node or address in this cycle. Their old tasks may have to stop first to
+ * free a node or an address.
  */
 function findNewlyBlockedServices(draft: Draft): readonly ServiceId[] {
   return draft.changes().flatMap((change) => {
@@ -134,8 +135,8 @@ interface ServiceResult {
 /** Reconciles one service until it converges. */
 function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): ServiceResult {
   const unfinishedResult = { wakeAt: cycle.now, isSeen: true };
-  // Check before reading any rows. Otherwise a cycle with an exhausted budget would still read every service that it
-  // defers.
+  // Check the budget before reading any rows. Otherwise a cycle with an exhausted budget would still read every service
+  // that it defers.
   if (!cycle.budget.mayVisit()) return { ...unfinishedResult, isSeen: false };
   for (let pass = 0; pass < maxPasses; pass += 1) {
     const row = draft.service(id);
@@ -211,8 +212,8 @@ function reap(
 }
 
 /**
- * Marks replica slots as dirty if changes to these nodes may affect them. These are the slots with a task on one of
- * the nodes, and each global service's slots for those nodes.
+ * Marks the replica slots that may be affected by changes to these nodes as dirty. This covers every slot that has a
+ * task on one of the nodes. For global services, it covers the slots of these nodes even if they are empty.
  */
 function markNodeSlotsDirty(draft: Draft, clusterIndex: ClusterIndex, nodes: readonly NodeId[]): void {
   const everywhere = nodes.length === 0 ? [] : draft.find("service", "trait", "everywhere");

@@ -30,8 +30,8 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
 }
 
 /**
- * Marks the tasks of removed nodes as orphaned. Such tasks remain if they did not all fit into the Raft entry that
- * removed the node. Returns true if no such task was found.
+ * Marks the tasks of removed nodes as orphaned. Removing a node normally orphans its tasks, but some are left over if
+ * they did not all fit into that Raft entry. Returns true if no such task was found.
  */
 function orphanOnRemovedNodes(
   draft: Draft,
@@ -120,6 +120,6 @@ function findRequiredTask(service: Service, history: readonly Task[]): Task | un
   return history.findLast((task) => task.byUpdate === true && task.meta.createdAt >= updateStatus.startedAt);
 }
 
-function byAge(tasksToOrphan: Task, right: Task): number {
-  return tasksToOrphan.meta.createdAt - right.meta.createdAt || (tasksToOrphan.id < right.id ? -1 : 1);
+function byAge(left: Task, right: Task): number {
+  return left.meta.createdAt - right.meta.createdAt || (left.id < right.id ? -1 : 1);
 }

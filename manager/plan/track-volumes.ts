@@ -65,8 +65,8 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
 }
 
 /**
- * Infers volume copies from tasks and services that are about to be deleted, and stores the copies. This is needed for
- * nodes that do not report their volumes.
+ * Infers volume copies from tasks and services that are about to be deleted, and stores the copies. For nodes that do
+ * not report their volumes, those rows are the only evidence that the copies exist.
  */
 function storeInferredCopies(draft: Draft, services: Iterable<Service>, now: Instant, only?: Node): void {
   const findNode = (id: NodeId) => (only === undefined ? draft.node(id) : id === only.id ? only : undefined);
@@ -136,8 +136,8 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
 const maxFormerNodeIds = 8;
 
 /**
- * Whether two rows with the same volume name and hostname describe the same copy. Without a store ID, the presence of
- * data is the only evidence that the host is the same.
+ * Whether two rows with the same volume name and hostname describe the same copy. If there is no store ID to compare,
+ * the host is assumed to be the same only if the volume has data.
  */
 function isSameCopy(previous: Volume, current: Volume): boolean {
   return previous.storeId === undefined ? current.content === "data" : previous.storeId === current.storeId;
@@ -156,7 +156,7 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
   }
 }
 
-/** Binds the tasks that were placed before the node's first report to the node's volume store. */
+/** Binds tasks to the node's volume store if they were placed before the node first reported its store. */
 function bindTasksToVolumeStore(draft: Draft, nodeId: NodeId): void {
   for (const task of draft.tasksOfNode(nodeId)) {
     if (!isAssigned(task) || !isLive(task) || task.volumeStoreId !== undefined) continue;

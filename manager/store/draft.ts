@@ -47,7 +47,7 @@ export function createDraft(base: IndexedView): Draft {
   return new Overlay(base);
 }
 
-/** Copies the changes of the nested draft `sub` into its parent `draft`. */
+/** Copies the changes of the nested draft `subDraft` into its parent `draft`. */
 export function mergeDraft(draft: Draft, subDraft: Draft): void {
   for (const change of subDraft.changes()) {
     if (change.row === undefined) draft.drop(change.table, change.id);
@@ -56,8 +56,9 @@ export function mergeDraft(draft: Draft, subDraft: Draft): void {
 }
 
 /**
- * Records the version at which the spec of a node or service last changed. The managers also write status to these
- * rows, but only a spec change by another user should cause a version conflict.
+ * Records the version at which the spec of a node or service last changed. The row's own version is not enough, because
+ * it also changes when the managers write the status. Only a spec change by another user should cause a version
+ * conflict.
  */
 function withSpecIndex<Row extends { readonly meta: Meta; readonly spec?: unknown }>(
   before: Row | undefined,

@@ -57,7 +57,7 @@ export function textBytes(text: string | undefined): number {
 }
 
 /**
- * Practical upper bounds for a task row without its spec and strings, a port or generic resource, a network attachment,
- * and a deletion.
+ * Practical upper bounds, in bytes, for four things: a task row without its spec and strings; a port or generic
+ * resource; a network attachment; and a deletion.
  */
 const [taskBytes, itemBytes, attachmentBytes, dropBytes] = [670, 100, 160, 40];

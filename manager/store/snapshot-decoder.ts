@@ -16,7 +16,10 @@ const sharedTag = 0x1a;
  */
 export class SnapshotDecoder {
   readonly #onRow: (change: Change) => void;
-  /** The beginning of an incomplete field. The pieces are joined only once `#neededBytes` have arrived. */
+  /**
+   * The bytes received so far of an incomplete field. The pieces are concatenated only after `#neededBytes` bytes have
+   * arrived.
+   */
   #bufferedChunks: Uint8Array[] = [];
   #bufferedBytes = 0;
   #neededBytes = 0;

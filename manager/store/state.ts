@@ -108,8 +108,8 @@ class CommittedState extends BaseView implements State {
 }
 
 /**
- * Returns a function that sets the version and update time of a changed row. Rows with the same `createdAt`, which are
- * most rows in an entry, share one `meta` object to save memory.
+ * Returns a function that sets the version and update time of a changed row. To save memory, rows with the same
+ * `createdAt` share one `meta` object. That covers most rows in an entry.
  */
 function createStamper(version: number, updatedAt: Instant): (change: Change) => Change {
   let meta: Meta = { version, createdAt: updatedAt, updatedAt };

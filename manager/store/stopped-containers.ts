@@ -31,7 +31,7 @@ export function releaseContainer(draft: Draft, task: Task): void {
 }
 
 /**
- * Frees one address on a full network by detaching the oldest stopped container, except for the task `spared`. Returns
+ * Frees one address on a full network by detaching the oldest stopped container, except for `excludedTask`. Returns
  * false if there is no such container.
  */
 export function releaseAddress(draft: Draft, networkId: NetworkId, excludedTask?: Task): boolean {

@@ -104,8 +104,8 @@ export function isDetached(view: View, copy: Volume): boolean {
 }
 
 /**
- * Returns new rows for this task's volumes on this node that have no row yet. Docker Engine must have created these
- * volumes for the task.
+ * Returns new volume rows for those of the task's volumes on this node that have no row yet. These volumes must exist,
+ * because Docker Engine creates them for the task.
  */
 export function inferCopies(
   view: View,
@@ -129,9 +129,9 @@ export function inferCopies(
 }
 
 /**
- * Infers which volumes exist on nodes that do not report their volumes, for tasks that an older version placed there.
- * It uses the service's tasks and `homes` (the node on which each slot last ran). `findNode` may also return a node
- * that is being removed.
+ * Infers which volumes exist on nodes that do not report their volumes. This covers tasks that an older version placed
+ * on those nodes. The inference uses the service's tasks and `homes` (the node on which each slot last ran). `findNode`
+ * may also return a node that is being removed.
  */
 export function inferUnreportedCopies(
   view: View,

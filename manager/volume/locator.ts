@@ -35,8 +35,8 @@ export type VolumeLocation =
 interface MountedVolume {
   readonly source: string;
   /**
-   * True if no other slot of the service mounts the volume, so a second copy is a conflict rather than another
-   * replica's data.
+   * True if no other slot of the service mounts the volume. A second copy is then a conflict, because it cannot be
+   * another replica's data.
    */
   readonly isExclusive: boolean;
   readonly copies: readonly Volume[];
@@ -267,8 +267,8 @@ export class VolumeLocator {
 
   #selectCopiesWithData(copies: readonly Volume[], isExclusive: boolean): readonly Volume[] {
     const copiesWithData = copies.filter(holdsData);
-    // A mounted copy on a reachable node is treated as empty, because the node would have reported any files in the
-    // copy. A global backup agent, for example, mounts such an empty copy on every node.
+    // A copy that is only marked as mounted is treated as empty if its node is reachable, because the node would have
+    // reported any files in the copy. For example, a global backup agent mounts such an empty copy on every node.
     const isUnwritten = (copy: Volume): boolean =>
       copy.content === "mounted" &&
       copy.isChosen !== true &&

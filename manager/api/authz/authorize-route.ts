@@ -46,9 +46,9 @@ function getAuthor({ name, from }: Caller): Pick<Command, "by" | "askedFrom"> {
 }
 
 /**
- * Redacts the names of other stacks' objects from the leader's errors, such as the name of the service that already
- * publishes a port. Such names can appear because the leader validates against the full cluster state. All other errors
- * are left unchanged, because a rewritten error would reveal that something is hidden.
+ * Redacts the names of other stacks' objects from the leader's errors. The leader validates against the full cluster
+ * state, so an error can name a hidden object, such as the service that already publishes a port. Errors without such
+ * names are left unchanged, because rewriting them would reveal that something is hidden.
  */
 async function withRedactedErrors<Result>(
   caller: Caller,
@@ -81,7 +81,7 @@ function restrictReads(caller: Caller, rows: ReadBackend): ReadBackend {
     view: () => new VisibleView(caller, rows.view()),
     now: () => rows.now(),
     managerStates: () => rows.managerStates(),
-    // These functions compare specs, so they need the unredacted rows.
+    // These functions compare specs, so they must be given the unredacted rows.
     isUpToDate: (task) => rows.isUpToDate(unrestrictedView.task(task.id) ?? task),
     wasLastUpdateNoOp: (service) => rows.wasLastUpdateNoOp(unrestrictedView.service(service.id) ?? service),
   };

@@ -36,8 +36,8 @@ function getKey({ asked: requested, reason }: Line): string {
 }
 
 /**
- * Returns the audit entry under which a denied request is counted. A request is never counted under the reason of a
- * different request.
+ * Returns the audit entry under which a denied request is counted. Requests with different denial reasons never share
+ * an entry that names only one of the reasons.
  */
 function selectLine(lines: ReadonlyMap<string, unknown>, line: Line): Line {
   if (lines.has(getKey(line)) || lines.size < maxKindsPerCaller) return line;

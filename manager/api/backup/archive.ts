@@ -114,8 +114,8 @@ async function* prependChunk(first: Uint8Array, rest: AsyncIterator<Uint8Array>)
 }
 
 /**
- * Errors can be ignored here, because `pipeline` also destroys its last stream with the error, so the reader of that
- * stream receives it.
+ * Errors can be ignored here. `pipeline` also destroys its last stream with the error, so the reader of that stream
+ * receives the error.
  */
 function ignoreError(): void {}
 

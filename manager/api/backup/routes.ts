@@ -31,7 +31,8 @@ async function backUp(manager: ManagerBackend, { query, signal }: Call): Promise
   const { backupFormat, createEncrypter: encrypterFor } = await import("./archive.ts");
   const recipients = query.getAll("recipient");
   const encrypt = encrypterFor(recipients);
-  // This commit is also the read barrier: the snapshot contains every write that was acknowledged before the request.
+  // This commit also acts as a read barrier. Once it completes, the snapshot contains every write that was acknowledged
+  // before the backup request.
   await withTimeout(times.requestMs, signal, (within) => manager.submit({ kind: "noteBackup", recipients }, within));
   const { index, chunks } = manager.snapshot();
   const { id: clusterId } = assertPresent(manager.view().cluster(), "the cluster");

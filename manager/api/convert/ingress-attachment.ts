@@ -5,9 +5,10 @@ import type { NetworkAttachment, Task } from "../../../model/task/task.ts";
 export type IngressLookup = (task: Task) => NetworkAttachment | undefined;
 
 /**
- * Returns a lookup that reports a task's mesh address as an attachment to `ingress`, if the task is reachable only
- * through the routing mesh. Prometheus needs this, because it creates targets only for tasks with an address. Tasks
- * that have another address get no such attachment, because proxies such as Traefik may pick any of a task's addresses.
+ * Returns a lookup that reports a task's mesh address as an attachment to `ingress`. Prometheus needs this attachment,
+ * because it creates targets only for tasks that have an address. A task that already has an address on another network
+ * gets no such attachment. Otherwise proxies such as Traefik, which may pick any of a task's addresses, could pick the
+ * mesh address.
  */
 export function createIngressLookup(view: View): IngressLookup {
   const ingress = [...view.networks()].find(({ kind, removedAt }) => kind === "ingress" && removedAt === undefined);

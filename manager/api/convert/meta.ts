@@ -28,8 +28,8 @@ type AllFields<Body> = {
 };
 
 /**
- * Builds a response object without its undefined fields. Even optional fields must be passed, so that the compiler
- * catches fields that are missing or misspelled.
+ * Builds a response object and drops its undefined fields. The caller must pass even the optional fields, so that the
+ * compiler catches missing or misspelled fields.
  */
 export function buildResponse<Body extends object>(fields: AllFields<Body>): Body {
   const definedFields: Record<string, unknown> = {};

@@ -26,8 +26,8 @@ export function convertSwarm(cluster: Cluster, nodes: Iterable<Node>): answer.Sw
 }
 
 /**
- * Returns the trusted root CA and the issuer of new node certificates. The two differ during a CA rotation. The
- * issuer's subject is copied from a node that has such a certificate, because clients compare the raw bytes.
+ * Returns the trusted root CA and the issuer of new node certificates. The two differ during a CA rotation. Clients
+ * compare the issuer's subject byte for byte, so the subject is copied from a node whose certificate has that issuer.
  */
 function getTlsInfo(cluster: Cluster, nodes: Iterable<Node>): Partial<answer.TlsInfo> {
   const TrustRoot = cluster.rootCa.certificate;

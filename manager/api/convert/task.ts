@@ -45,8 +45,8 @@ export function convertTask(task: Task, { networkOf, ingressOf, now }: TaskConte
 }
 
 /**
- * Omits nameservers that are not IP addresses. Older versions stored such values, and a single one makes Go clients
- * reject the whole list.
+ * Omits nameservers that are not IP addresses. Older versions stored such values, and a single invalid value makes Go
+ * clients reject the whole list.
  */
 export function convertTaskSpec(spec: TaskSpec): TaskSpec {
   const { DNSConfig } = spec.ContainerSpec;
@@ -56,9 +56,9 @@ export function convertTaskSpec(spec: TaskSpec): TaskSpec {
 }
 
 /**
- * Returns the desired state to report. While a task on a down node is being replaced, it is reported as "shutdown",
- * because clients assume that "running" means that the task can serve traffic. The task is still kept if the node
- * returns.
+ * Returns the desired state to report to clients. A task on a down node is reported as "shutdown" while it is being
+ * replaced, because clients assume that a "running" task can serve traffic. Internally, the task is still kept if its
+ * node returns.
  */
 export function getReportedDesiredState(
   { desiredState, away, status, serviceLabels }: Task,
@@ -91,8 +91,8 @@ function convertStatus(task: Task, now: Instant): answer.TaskStatus {
 }
 
 /**
- * Returns the restart message for a task that failed before its scheduled start time. The managers create the next
- * attempt at that time.
+ * Returns the restart message for a task that failed before its scheduled start time. The managers wait until that
+ * start time before they create the next attempt.
  */
 function describeRetry(
   { desiredState, status, startAfter = 0, restart, away }: Task,

@@ -11,8 +11,8 @@ export interface Problem {
 }
 
 /**
- * The maximum number of findings for each check and severity, so that a fault affecting every pair of nodes does not
- * displace other findings.
+ * The maximum number of findings for each combination of check and severity. Without this limit, a fault that affects
+ * every pair of nodes would crowd out all other findings.
  */
 const maxFindings = 200;
 

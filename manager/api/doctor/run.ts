@@ -114,8 +114,8 @@ class DoctorRun {
     const { manager, egress } = this.#options;
     const results = new Map<Node, ProbeResult[]>(group.map((node) => [node, []]));
     /**
-     * A node that fails a step is excluded from the rest of the run, and the probe results of other nodes about that
-     * node are discarded.
+     * A node that fails a step is excluded from the rest of the run. The results of other nodes' probes to that node
+     * are discarded.
      */
     const runOnAll = async (work: (node: Node) => Promise<readonly ProbeResult[]>): Promise<void> => {
       const runOnNode = async ([node, nodeResults]: [Node, ProbeResult[]]): Promise<void> => {
@@ -158,8 +158,8 @@ class DoctorRun {
   }
 
   /**
-   * Sends a request to a node. It is not cancelled if the client disconnects, so that nodes still clean up their test
-   * resources.
+   * Sends a request to a node. The request continues even if the client disconnects, so that nodes still clean up their
+   * test resources.
    */
   async #request({ id }: Node, topic: string, body: unknown, ms: number): Promise<unknown> {
     const client = this.#options.manager.questionsOf(id);

@@ -18,8 +18,8 @@ export interface Endpoint {
 }
 
 /**
- * Returns the networks in a container create request, primary network first. Empty if the container has no network
- * namespace of its own. Throws BAD_REQUEST if there are too many.
+ * Returns the networks in a container create request, starting with the primary network. The list is empty if the
+ * container does not have its own network namespace. Throws BAD_REQUEST if the request names too many networks.
  */
 export function getRequestedEndpoints(body: Document): readonly Endpoint[] {
   const mode = asString(getField(body["HostConfig"], "NetworkMode"));
@@ -42,8 +42,8 @@ export function withPrimaryEndpoint(body: Document, { network, endpoint }: Endpo
 }
 
 /**
- * Builds a container's request to attach to a swarm network. It contains the same DNS names as on a Docker Engine
- * network, and optionally an address and driver options.
+ * Builds a container's request to attach to a swarm network. The request contains the DNS names that the container
+ * would have on a Docker Engine network. It may also contain an address and driver options.
  */
 export function toAttachmentRequest(
   { endpoint }: Endpoint,
@@ -109,8 +109,8 @@ export function buildEndpoints(
 }
 
 /**
- * Builds an endpoint, including the user's endpoint settings if the network uses a Docker Engine driver such as
- * macvlan. Overlay networks do not take them, because the MAC address there is derived from the IP address.
+ * Builds an endpoint. The user's endpoint settings are included only if the network uses a Docker Engine driver such as
+ * macvlan. They do not apply to overlay networks, where the MAC address is derived from the IP address.
  */
 function toEndpointWithUserSettings(attachment: EngineAttachment, requested: readonly Endpoint[]): Endpoint {
   const connection = toEndpoint(attachment);
@@ -123,7 +123,7 @@ function toEndpointWithUserSettings(attachment: EngineAttachment, requested: rea
   return { ...connection, endpoint: { Links, MacAddress, GwPriority, ...connection.endpoint } };
 }
 
-/** Drops the gateway network, for a container that needs it for neither DNS nor published ports. */
+/** Drops the gateway network. Used for a container that does not need that network for DNS or for published ports. */
 export function withoutGateway(networking: ContainerNetworking): ContainerNetworking {
   return {
     ...networking,

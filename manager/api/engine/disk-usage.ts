@@ -6,7 +6,7 @@ interface ObjectType {
   readonly list: string;
   readonly summary: string;
   isActive(item: unknown): boolean;
-  /** The bytes that removing this object alone would free. */
+  /** The number of bytes that would be freed if only this object were removed. */
   ownBytes(item: unknown): number;
 }
 
@@ -37,7 +37,10 @@ const types: readonly ObjectType[] = [
   },
 ];
 
-/** Computes the summaries of API 1.52 from an older response. Types that the client did not request stay absent. */
+/**
+ * Computes the API 1.52 disk usage summaries from an older engine's response. Object types that the client did not
+ * request are omitted.
+ */
 export function convertDiskUsage(lists: Document, isVerbose: boolean): Document {
   const summaries = types
     .filter(({ list }) => Array.isArray(lists[list]))

@@ -63,8 +63,8 @@ export function createEngine(connect: () => Duplex): Engine {
     };
   };
   const versions = (): Promise<ApiVersionRange> => {
-    // The cached versions must expire. The engine may have been upgraded, and a failure on a raw connection does not
-    // reset the cache.
+    // The cached API versions must expire, because the engine may have been upgraded. A restart does not always reset
+    // the cache, because failures on raw connections are not detected here.
     if (performance.now() > cachedUntil) cachedVersions = undefined;
     if (cachedVersions === undefined) cachedUntil = performance.now() + versionCacheMs;
     cachedVersions ??= fetchVersions();
@@ -76,7 +76,7 @@ export function createEngine(connect: () => Duplex): Engine {
   const translatePath = async (url: string): Promise<string> => {
     const match = /^\/v1\.(\d+)(?=[/?]|$)/.exec(url);
     const { newest, oldest } = await versions();
-    // An unversioned request means Skein's newest version, even if the engine supports a newer version.
+    // A request without a version prefix uses Skein's newest API version, even if the engine supports a newer version.
     if (match === null) return newest > maxApiMinor ? `/v1.${maxApiMinor}${url}` : url;
     const clientMinor = Number(match[1]);
     const rest = url.slice(match[0].length);

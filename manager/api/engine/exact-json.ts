@@ -2,8 +2,8 @@
 type Reviver = (key: string, value: unknown) => unknown;
 
 /**
- * Parses an engine's JSON. Integers above 2^53 are kept as raw text so that `JSON.stringify` restores them exactly,
- * because Docker clients read them as 64-bit integers.
+ * Parses an engine's JSON without losing precision. Docker clients read integers as 64-bit values, so integers above
+ * 2^53 are kept as raw text, which `JSON.stringify` writes back exactly.
  */
 export function parseJsonLossless(text: string, change: Reviver = (_, value) => value): unknown {
   const revive = (key: string, value: unknown, { source = "" }: { readonly source?: string }): unknown =>

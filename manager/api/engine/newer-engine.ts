@@ -5,8 +5,8 @@ import { splitUrl } from "../http/api-version.ts";
 const anonymousPruneMinor = 42;
 
 /**
- * Translates a client's URL (without version prefix) for an engine whose oldest API version is newer than the client's.
- * Only volume prune needs a change.
+ * Translates a client's URL (without the version prefix) for an engine that no longer supports the client's API
+ * version. Only volume prune requests need a change.
  */
 export function translateForNewerEngine(
   url: string,

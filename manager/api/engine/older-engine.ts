@@ -14,7 +14,10 @@ interface Parameter {
   readonly path: RegExp;
   readonly name: string;
   readonly minor: number;
-  /** Whether these values of the parameter need API version `minor`. By default, any value does. */
+  /**
+   * Whether these parameter values require API version `minor`. If this function is absent, every value requires that
+   * version.
+   */
   isNew?(values: readonly string[]): boolean;
 }
 
@@ -64,7 +67,10 @@ export function supportsMultipleNetworks(engineMinor: number): boolean {
   return engineMinor >= perEndpointSettingsApiMinor;
 }
 
-/** From this version on, a container can be created on several networks, and has a MAC address on each of them. */
+/**
+ * From this API version on, a container can be created on several networks and has a separate MAC address on each
+ * network.
+ */
 const perEndpointSettingsApiMinor = 44;
 
 /** Copies the MAC address to the container-level field, where older engines expect it. */

@@ -66,8 +66,8 @@ async function proxy(proxyRequest: ProxyRequest, response: ServerResponse): Prom
       resolve();
     });
     let hasResponse = false;
-    // Send errors are ignored once the engine has responded, because the response explains them (for example, a
-    // rejected upload).
+    // Ignore send errors once the engine has responded. The response already explains the error, for example that the
+    // engine rejected an upload.
     engineRequest.on("error", (error) => hasResponse || reject(toEngineUnavailableError(error)));
     engineRequest.once("response", (reply) => {
       hasResponse = true;
@@ -153,8 +153,8 @@ async function tunnel(proxyRequest: ProxyRequest, { socket, head, open }: Tunnel
 }
 
 /**
- * Hijacks the connection for old clients that send no Upgrade header. A plain response is followed by raw bytes in both
- * directions.
+ * Hijacks the connection for old clients that send no Upgrade header. The engine sends a normal HTTP response, and then
+ * both sides exchange raw bytes.
  */
 async function hijack(proxyRequest: ProxyRequest, open: Set<Duplex>): Promise<void> {
   const { request } = proxyRequest;
@@ -165,8 +165,8 @@ async function hijack(proxyRequest: ProxyRequest, open: Set<Duplex>): Promise<vo
 }
 
 /**
- * Serializes the request headers with "Connection: close". Otherwise a client could reuse the connection after an error
- * and bypass Skein.
+ * Serializes the request headers with "Connection: close". Otherwise a client could reuse the connection after an
+ * error, and its next request would reach the engine without passing through Skein's checks.
  */
 function serializeHead(request: IncomingMessage, path: string, body: Buffer | undefined): Buffer {
   const droppedHeaders =

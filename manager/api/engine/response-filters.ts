@@ -155,7 +155,7 @@ function getId(container: unknown): string {
   return asString(getField(container, "Id"));
 }
 
-/** A `parseExact` reviver that redacts potentially sensitive values from an engine response. */
+/** A `parseJsonLossless` reviver that redacts potentially sensitive values from an engine response. */
 export function redactValues(key: string, value: unknown): unknown {
   if (key === "Env" && Array.isArray(value)) return value.map(redactEnvValue);
   // Redact the description of each build step, because it is the step's command line.

@@ -28,8 +28,9 @@ import { normalizeUrl } from "./target.ts";
 import type { VisibleObjects } from "./visible-objects.ts";
 
 /**
- * Wraps an engine for a non-admin caller. Hides other stacks' objects, and redacts sensitive values for read-only
- * users. Requests that are not in `routes` are denied, even if Skein makes them on the caller's behalf.
+ * Wraps an engine for a non-admin caller. The wrapper hides other stacks' objects, and redacts sensitive values for
+ * read-only users. It denies any request that is not listed in `routes`, including requests that Skein makes on the
+ * caller's behalf.
  */
 export function restrictEngine(engine: Engine, objects: VisibleObjects): Engine {
   const relay = async (call: EngineRequest, requested = call.url): Promise<ApiResponse> => {
@@ -129,8 +130,9 @@ function notFoundResponse(path: string): ApiResponse {
 }
 
 /**
- * Lists containers and applies `limit` after filtering. Docker Engine would count the containers of other stacks toward
- * the limit. `before` and `since` are not passed on either, because they would reveal those containers.
+ * Lists containers. `limit` is applied after filtering, because Docker Engine would count other stacks' containers
+ * toward the limit. `before` and `since` are not passed to the engine either, because they would reveal those
+ * containers.
  */
 async function listContainers(
   engine: Engine,

@@ -33,7 +33,7 @@ export async function restrictTarget(
   if (container === undefined || !objects.hasContainer(getLabels(container))) throw notFoundError("container", key);
   if (/^\/(?:exec|archive|export)(?:\?|$)/.test(rest)) requireExecPermission(container, objects);
   else if (objects.caller.role === "view") requireSafePsArgs(rest, objects);
-  // Uses the ID, because another container could take the name after the check.
+  // Address the container by its ID, because another container could take over the name after the permission check.
   return { ...restrictedTarget, url: `${version}/containers/${asString(getField(container, "Id"))}${rest}` };
 }
 
@@ -56,7 +56,7 @@ function requireExecPermission(container: unknown, objects: VisibleObjects): voi
   throw new PermissionDeniedError(reason);
 }
 
-/** Restricts `ps` arguments, because some make it print process environments. */
+/** Restricts the arguments of `ps`, because some arguments make `ps` print the environment variables of processes. */
 function requireSafePsArgs(rest: string, { caller }: VisibleObjects): void {
   const [, query] = /^\/top\?(.*)$/.exec(rest) ?? [];
   const psArgs = new URLSearchParams(query).get("ps_args") ?? "";

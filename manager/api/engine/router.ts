@@ -10,8 +10,8 @@ import { type EngineTarget, normalizeUrl, targetUrlPattern } from "./target.ts";
 import { VisibleObjects } from "./visible-objects.ts";
 
 /**
- * The maximum number of exec sessions in the session-to-node cache. Except for interactive shells, a session is
- * normally used three or four times in quick succession.
+ * The maximum number of exec sessions whose node is cached. A session is normally used for only three or four requests
+ * in quick succession. Interactive shells are the exception.
  */
 const maxExecSessions = 1_000;
 
@@ -76,8 +76,8 @@ export class EngineRouter {
     if (found.unreachableError !== undefined) throw found.unreachableError;
     if (found.status !== 200) return local; // The managers cannot find the container either, so let the local engine return 404.
     const named = { engine: local.engine, url: `${version}/containers/${id}${rest}` };
-    // The container may be on this node after all, if the client used a task name that Docker Engine does not
-    // recognize.
+    // The container may still be on this node. That happens if the client used a task name, which Docker Engine does
+    // not recognize.
     return nodeId === this.#context.node.state().nodeId ? named : { ...named, engine: this.#getEngine(nodeId), nodeId };
   }
 

@@ -23,7 +23,8 @@ export class VisibleObjects {
   readonly #rows: () => View | undefined;
 
   /**
-   * `rows` returns the cluster state. It returns undefined on workers, where a caller sees either all stacks or none.
+   * `rows` returns the cluster state, or undefined on a worker. Workers do not need the state, because a caller there
+   * sees either all stacks or no stacks.
    */
   constructor(caller: Caller, rows: () => View | undefined) {
     this.caller = caller;
@@ -50,7 +51,8 @@ export class VisibleObjects {
     if (task !== undefined) return isVisible(this.caller, "task", task);
     const service = this.#rows()?.service(asId(labels[serviceLabel] ?? ""));
     if (service !== undefined) return isVisible(this.caller, "service", service);
-    // The service has been removed, so use the container's labels. This applies to the container's final events.
+    // The service has been removed, so fall back to the container's labels. This case occurs for the last events of a
+    // container.
     return isOfOwnStack(this.caller, labels);
   }
 

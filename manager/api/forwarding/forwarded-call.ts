@@ -13,8 +13,8 @@ export const callerHeader = "skein-caller";
 const nonAdminPrefix = "/skein/v1/as/";
 
 /**
- * The header that carries the client's minor API version. Leaders with an older version reject URLs with an API version
- * above 1.50, so the version in a forwarded URL is capped at that.
+ * The header that carries the client's minor API version. Older leaders reject URLs with an API version above 1.50, so
+ * a forwarded URL uses at most 1.50 and this header carries the real version.
  */
 const minorHeader = "skein-api-minor";
 const maxForwardedApiMinor = 50;
@@ -52,7 +52,7 @@ export function decodeForwardedCall(request: ForwardedRequest, signal: AbortSign
   };
 }
 
-/** Older followers without access control serve only root and send no caller. */
+/** Older followers have no access control. They serve only root, and do not send the caller header. */
 function decodeCaller(encodedCaller: string | undefined): Caller {
   if (encodedCaller === undefined) return { name: "", role: "admin" };
   return JSON.parse(Buffer.from(encodedCaller, "base64url").toString("utf8")) as Caller; // The cast is safe because another manager wrote the value.

@@ -8,8 +8,8 @@ import { withSubmit } from "./presumed-leader.ts";
 /** A client that repeats a write with the same value in this header gets the response to the first attempt. */
 const keyHeader = "idempotency-key";
 /**
- * A header between managers that holds the digest of the client's original request. It is needed because some requests
- * are rewritten before they reach the leader, for example to resolve a name.
+ * An internal header that holds the digest of the client's original request. The leader cannot compute this digest,
+ * because some requests are rewritten before they reach it, for example to resolve a name.
  */
 const digestHeader = "skein-change-digest";
 
@@ -54,7 +54,8 @@ export function withIdempotency(route: ClusterRoute, call: Call): ClusterRoute {
   return {
     ...route,
     handle: async (manager, matched) => {
-      // Checked before the route looks up its target, which the first attempt may have removed.
+      // Check for a stored result before the route looks up its target object, because the first attempt may have
+      // removed that object.
       const stored = getStoredResult(key, manager.view().keyedChange(key.id));
       if (stored !== undefined) return rebuildResponse(route, stored);
       const managerWithKey = withSubmit(manager, (command, signal) => manager.submit({ ...command, key }, signal));
@@ -75,8 +76,8 @@ function parseIdempotencyKey(call: ClientRequest): IdempotencyKey | undefined {
 }
 
 /**
- * Hashes the request. The idempotency key is included, so that stored digests cannot reveal whether two secrets are
- * equal.
+ * Hashes the request together with its idempotency key. Without the key, equal digests would reveal that two secrets
+ * have the same content.
  */
 function hashRequest({ method, url, headers, body }: ClientRequest): string {
   const head = JSON.stringify([headers[keyHeader], method, url]);

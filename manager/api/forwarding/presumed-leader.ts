@@ -3,10 +3,10 @@ import type { ApiResponse, Call, ClusterRoute } from "../call.ts";
 
 /**
  * Runs a write on this node if it considers itself the leader, without first confirming leadership with a quorum. The
- * commit serves as the confirmation: if the write's Raft entry commits in this leader's term, no other leader had
- * committed anything when the state was read (docs/adr/0007). If no entry is submitted, for example after a validation
- * error, leadership is confirmed before responding. Returns undefined if nothing was done, and the call must then take
- * the normal path.
+ * commit itself serves as the confirmation. If the write's Raft entry commits in this leader's term, no other leader
+ * can have committed anything before the state was read (docs/adr/0007). If the write submits no entry, for example
+ * after a validation error, leadership is confirmed before the response is sent. Returns undefined if nothing was done.
+ * The call must then take the normal path.
  */
 export async function writeOnPresumedLeader(
   node: NodeBackend,
@@ -28,7 +28,10 @@ export async function writeOnPresumedLeader(
   return (await isLeadershipConfirmed()) ? response : undefined;
 }
 
-/** Records whether the route submitted a command. If it did, its response or error is based on an up-to-date state. */
+/**
+ * Records whether the route submitted a command. If so, the route's response or error is known to be based on
+ * up-to-date state.
+ */
 class SubmitTracker {
   hasSubmitted = false;
   readonly manager: ManagerBackend;

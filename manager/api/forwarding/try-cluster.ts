@@ -12,13 +12,14 @@ export interface ClusterResult {
 }
 
 /**
- * Long enough for an election, which takes a second or two. After this timeout the node responds with local data only.
+ * How long to wait for the cluster before the node responds with local data only. It is long enough for an election,
+ * which takes one or two seconds.
  */
 const clusterTimeoutMs = 3_000;
 
 /**
- * Runs a cluster route whose result is only one part of a local route's response. Errors are therefore returned rather
- * than thrown.
+ * Runs a cluster route on behalf of a local route, which needs the result for only part of its response. Errors are
+ * returned rather than thrown, so that the local route can still respond.
  */
 export async function tryCluster(context: ClusterClient, call: Call): Promise<ClusterResult> {
   const { status, body, unreachableError } = await tryClusterUnparsed(context, call);

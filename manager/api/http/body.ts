@@ -11,7 +11,7 @@ export function readJson(call: Call): unknown {
     throw badRequest(`unsupported Content-Type header (${type ?? ""}): must be 'application/json'`);
   }
   if (text.trim() === "") return {};
-  // Limits the depth, because the code that processes the value is recursive.
+  // Limit the nesting depth, because the parsed value is later processed recursively and could overflow the stack.
   if (isNestedTooDeeply(text))
     throw badRequest(`invalid JSON: arrays and objects are nested more than ${limits.jsonDepthMax} levels deep`);
   try {

@@ -6,9 +6,9 @@ import type { ApiResponse, BufferedResponse } from "../call.ts";
 type Convert<Row> = (row: Row) => unknown;
 
 /**
- * Builds a JSON list response without blocking the event loop for long, because a leader must keep sending heartbeats
- * even while it serializes gigabytes. A long list is streamed, one batch per event loop iteration, and only as fast as
- * the client reads. Rows are immutable, so the list shows the state at the time of this call.
+ * Builds a JSON list response without blocking the event loop for long. A leader must keep sending heartbeats even
+ * while it serializes gigabytes. A long list is streamed at one batch per event loop iteration, and no faster than the
+ * client reads. Rows are immutable, so the list shows the state at the time of this call.
  */
 export function jsonList<Row>(rows: readonly Row[], convert: Convert<Row>): ApiResponse {
   const batches = serializeInBatches(rows, convert);
@@ -25,7 +25,10 @@ export function prependToList(values: readonly unknown[], list: BufferedResponse
   return { ...list, body: Buffer.concat([start, rest]) };
 }
 
-/** Yields batches of JSON values, separated by commas, and returns the last batch. A batch can be empty. */
+/**
+ * Serializes the rows in batches of comma-separated JSON values. Every batch is yielded except the last, which is the
+ * generator's return value. A batch can be empty.
+ */
 export function* serializeInBatches<Row>(rows: Iterable<Row>, convert: Convert<Row>): Generator<string, string> {
   let batch = "";
   let count = 0;

@@ -119,8 +119,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     servers.set(server, listenerOptions);
     server.on("clientError", (error, socket) => {
       const plain = isPlaintextRequestError(error) ? listenerOptions.unauthenticated?.getTcpSocket(socket) : undefined;
-      // Destroy the socket once the response is sent. Incoming bytes go to the TLS layer, so the server would not
-      // detect that the client has closed the connection.
+      // Destroy the socket once the response is sent. The server cannot wait for the client to close the connection,
+      // because the TLS layer consumes the incoming bytes and the server would never see the close.
       plain?.once("finish", () => plain.destroy());
       if (plain === undefined) innerServer.emit("clientError", error, socket);
       else writeRawError(plain, tlsRequiredResponse);
@@ -214,7 +214,8 @@ function createHttpServer(socket: ApiSocket, shouldUpgradeCallback: (request: In
     // Image uploads can take arbitrarily long.
     requestTimeout: 0,
     keepAliveTimeout: 75_000,
-    // Matches Docker's limit, because clients such as dockerode also put a request's options into the URL.
+    // Uses Docker's header size limit. The limit must be large, because clients such as dockerode also put a request's
+    // options into the URL.
     maxHeaderSize: 1024 * 1024,
     requireHostHeader: false,
     shouldUpgradeCallback,
@@ -240,8 +241,8 @@ function registerRoutes(
   authenticate: (request: IncomingMessage) => Caller,
 ): void {
   app.removeAllContentTypeParsers();
-  // Nearly every body is JSON. That type is listed explicitly for speed, because with only "*" Fastify would parse the
-  // Content-Type again for every request.
+  // Nearly every request body is JSON, so that type is listed explicitly for speed. With only "*", Fastify would parse
+  // the Content-Type header again for every request.
   app.addContentTypeParser(["application/json", "*"], { parseAs: "buffer" }, (_request, body, done) =>
     done(null, body),
   );
@@ -267,7 +268,10 @@ function registerRoutes(
   );
 }
 
-/** Shared by all requests, because disconnects are frequent and each new error would capture a stack trace. */
+/**
+ * One error object is shared by all requests. Clients disconnect often, and creating a new error each time would
+ * capture a stack trace.
+ */
 const clientDisconnectedError = new DOMException("This operation was aborted", "AbortError");
 
 interface IncomingCall {
@@ -324,7 +328,7 @@ function toDockerError(error: unknown, request: FastifyRequest): unknown {
 }
 
 /**
- * Whether the path belongs to swarm mode. Skein handles even invalid paths of this kind, because requests must never
+ * Whether the path belongs to swarm mode. Skein handles all such paths, even invalid paths, because no request may
  * reach the engine's built-in swarm mode.
  */
 function isSwarmPath(path: string): boolean {
@@ -339,7 +343,7 @@ function stripVersionPrefix(url: string): string {
 async function listenOnUnixSocket(server: Server, path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await removeStaleSocket(path);
-  const before = process.umask(0o117); // The umask gives the socket its final mode from the start, so that it is never world-accessible.
+  const before = process.umask(0o117); // Setting the umask creates the socket with its final permissions, so the socket is never world-accessible, even briefly.
   const bound = startListening(server, path);
   process.umask(before);
   await bound;

@@ -37,8 +37,8 @@ export async function* mergeStreams<Item>(main: AsyncIterable<Item>, side: Async
 const newline = 10;
 
 /**
- * Regroups the chunks of a stream so that each chunk contains only whole lines. Two such streams can be merged without
- * mixing up their lines.
+ * Regroups the chunks of a stream so that each chunk contains only whole lines. Two such streams can then be merged
+ * without splitting any line.
  */
 export async function* chunkByLines(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const pending: Uint8Array[] = [];

@@ -9,15 +9,18 @@ export interface ServerCertificate {
   readonly key: string;
 }
 
-/** Returns the certificate for a new connection, or a stream to another server that completes the handshake instead. */
+/**
+ * Returns the certificate for a new connection. It may instead return a stream to another server, which then performs
+ * the TLS handshake.
+ */
 export type CertificateSource = () => Promise<ServerCertificate | Duplex>;
 
 const handshakeTimeoutMs = 30_000;
 
 /**
- * Creates an HTTPS server whose certificate can change at run time. Client certificates are requested but not verified
- * here. To verify them, the server would need a CA list and would advertise that list. Go clients would then withhold
- * certificates from any other CA.
+ * Creates an HTTPS server whose certificate can change at run time. The server requests client certificates but does
+ * not verify them. Verification would need a CA list, which the server would advertise to clients. Go clients would
+ * then not send a certificate from any other CA.
  */
 export function createTlsServer(options: ServerOptions, certificate: CertificateSource): Server {
   const server = createServer({

@@ -9,8 +9,8 @@ import { limits } from "../../../base/limit.ts";
  */
 export class UnauthenticatedConnections {
   /**
-   * Keyed by the client's address and port, because with TLS the request's socket is a different object from the TCP
-   * socket.
+   * The key is the client's address and port. The socket object cannot be the key, because with TLS a request's socket
+   * is a different object from the TCP socket.
    */
   readonly #sockets = new Map<string, Socket>();
 

@@ -4,7 +4,7 @@ const retentionMs = 60_000;
 const maxEntries = 100;
 
 /**
- * Remembers recent failures of `GET /distribution`. After such a failure, clients discard the registry's error and send
+ * Caches recent failures of `GET /distribution`. After such a failure, clients discard the registry's error and send
  * the service update with only the image tag. This cache is then the only record of why the update has no digest.
  */
 export class FailedLookups {

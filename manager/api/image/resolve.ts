@@ -14,8 +14,8 @@ const maxStoredCredentialAttempts = 3;
 
 /**
  * Relays `GET /distribution/{image}/json` to the engine. If the client sent no credentials and the request fails,
- * retries with stored credentials. These come from the caller's services that use the same repository, starting with
- * the service `serviceId`.
+ * retries with stored credentials. The stored credentials come from the caller's services that use the same repository.
+ * The service `serviceId` is tried first.
  */
 export async function inspectDistribution(
   context: LocalContext,

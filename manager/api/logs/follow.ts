@@ -13,8 +13,8 @@ import type { LocalContext, LocalRoute } from "../local-route.ts";
 import { decodeRecords, type RecordStreamInfo, recordsHeader, toRecordRequest } from "./record-stream.ts";
 
 /**
- * The leader sends a heartbeat every second. A network partition closes no connection, so only missing heartbeats
- * reveal it.
+ * The leader sends a heartbeat every second. A network partition does not close the connection, so missing heartbeats
+ * are the only way to detect a partition.
  */
 const heartbeatTimeoutMs = 8_000;
 const reconnectDelayMs = 500;
@@ -68,7 +68,7 @@ async function* readRecords({ response: { body }, close }: Connection): AsyncGen
       timer = setTimeout(close, heartbeatTimeoutMs);
     }
   } catch {
-    // The caller handles every end of the connection alike: it warns and reconnects.
+    // Ignore the error. However the connection ends, the caller logs a warning to the client and reconnects.
   } finally {
     clearTimeout(timer);
     close();
@@ -84,14 +84,17 @@ interface FollowedLogOptions {
   readonly format: LogFormat;
 }
 
-/** One client's stream. Stores the client's position in each task's log, and resumes there with the next leader. */
+/**
+ * One client's log stream. Stores the client's position in each task's log, and resumes from those positions after a
+ * leader change.
+ */
 class FollowedLog {
   readonly #options: FollowedLogOptions;
   readonly #positions = new Map<TaskId, LogPosition>();
   readonly #finished = new Set<TaskId>();
   /**
-   * The node, service and task of the last log line. Warnings are attributed to them because the docker CLI has already
-   * cached their names. Without a leader, the CLI could not look up other names.
+   * The node, service and task of the last log line. Warnings are labelled with these IDs, because the docker CLI has
+   * already cached their names. The CLI could not look up the names for other IDs while there is no leader.
    */
   #origin: LogOrigin | undefined;
 
@@ -147,7 +150,8 @@ class FollowedLog {
 
   #warn(message: string, { isResumed = false } = {}): Generator<Uint8Array> {
     const { clock, format } = this.#options;
-    // Skip the warning, because a client that requested details rejects a line without a valid node, service and task.
+    // Skip the warning if no log line has been sent yet. A client that requested details rejects any line without a
+    // valid node, service and task.
     if (this.#origin === undefined && format.details) return this.#render([]);
     return this.#render([{ kind: "warning", ...(this.#origin ?? noOrigin), at: clock.now(), message, isResumed }]);
   }

@@ -15,7 +15,7 @@ export const recordsHeader = "skein-log-records";
 
 /** The value of `recordsHeader` in the response. */
 export interface RecordStreamInfo {
-  /** The full id of the service or task. A name could refer to another service later. */
+  /** The full ID of the service or task. A name is not used, because it could later refer to a different service. */
   readonly id: string;
   readonly isTerminal: boolean;
   readonly startedAt: number;

@@ -79,7 +79,7 @@ export async function resolveNetwork(context: LocalContext, call: Call): Promise
     const named = getRank(local.value, key) === ranks.start ? await requestSwarmNetwork(context, call, key) : undefined;
     if (named?.status === 200) return toFoundNetwork(named, key);
     const swarm = await requestSwarmNetwork(context, call, getSwarmId(local.value));
-    // The engine's copy may be outdated: the engine removes a network slightly later than the swarm does, so a new
+    // The engine's copy may be outdated. The engine removes a network slightly later than the swarm does, so a new
     // swarm network may already have the same name.
     return toFoundNetwork(swarm.status === 404 ? await requestSwarmNetwork(context, call, key) : swarm, key);
   }
@@ -113,8 +113,8 @@ export async function rejectDuplicateName(
 export const predefinedNetworks: readonly string[] = ["bridge", "host", "none"];
 
 /**
- * Whether the network is definitely not in the swarm: either the leader returned 404, or this node is not a manager and
- * serves only its own engine. An unreachable swarm may still have the network.
+ * Whether the network is definitely not a swarm network. That is the case if the leader returned 404, or if this node
+ * is not a manager and serves only its own engine. If the swarm is merely unreachable, the network may still exist.
  */
 function isKnownAbsent({ status, unreachableError }: ClusterResult): boolean {
   return unreachableError === undefined
@@ -165,7 +165,10 @@ function toFoundNetwork(swarm: ClusterResult, key: string): FoundNetwork {
   throw new SkeinError(swarm.status === 400 ? "BAD_REQUEST" : "UNKNOWN", { reason });
 }
 
-/** For engine errors other than 404, such as an ambiguous ID prefix, lets the engine report the error. */
+/**
+ * Builds the not-found result. If the engine returned an error other than 404, for example for an ambiguous ID prefix,
+ * the engine reports that error instead.
+ */
 function notFound(engineStatus: number, key: string): FoundNetwork {
   if (engineStatus === 404) throw new SkeinError("NOT_FOUND", { kind: "network", name: key });
   return { kind: "engine" };

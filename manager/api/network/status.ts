@@ -39,8 +39,8 @@ export function getNetworkStatus(view: View, network: Network): NetworkStatus {
     ];
   });
   if (network.ipv6 !== undefined) {
-    // Each IPv6 address is derived from an IPv4 address, so the free IPv4 addresses set the limit. Two IPv6 addresses
-    // are reserved: the anycast address and the gateway.
+    // Each IPv6 address is derived from an IPv4 address, so the number of free IPv6 addresses is limited by the free
+    // IPv4 addresses. Two IPv6 addresses are reserved: the anycast address and the gateway.
     const DynamicIPsAvailable = subnets.reduce((sum, [, status]) => sum + status.DynamicIPsAvailable, 0);
     const IPsInUse = new Set(allocatedAddresses.map(({ address }) => address)).size + 2;
     subnets.push([network.ipv6.subnet, { IPsInUse, DynamicIPsAvailable }]);

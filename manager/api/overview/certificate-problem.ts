@@ -64,7 +64,10 @@ function checkGrantExpiry(
 
 let expiryCache = { certificate: "", end: Number.POSITIVE_INFINITY };
 
-/** Caches the parsed expiry. It is checked on every node change, whereas the root CA stays the same for years. */
+/**
+ * Returns the certificate's expiry time. The result is cached, because it is checked on every node change and the root
+ * CA stays the same for years.
+ */
 function getExpiry(certificate: string): Instant {
   if (certificate === expiryCache.certificate) return expiryCache.end;
   try {

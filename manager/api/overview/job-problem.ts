@@ -13,7 +13,7 @@ export function findJobProblems({ id, spec, jobIteration, runs }: Service, tasks
     ({ status, desiredState }) =>
       status.state === "pending" && status.error !== undefined && desiredState === "complete",
   );
-  // Failures of a scheduled job are reported from its finished runs instead.
+  // For a scheduled job, failures are reported from its run history rather than from its tasks.
   const failedTask =
     runs === undefined
       ? unfinishedTasks.findLast(({ status }) => status.state === "failed" || status.state === "rejected")

@@ -7,14 +7,17 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { countTasks } from "../convert/service.ts";
 
-/** How long a task may take to start before it is reported, unless it has an error. */
+/**
+ * How long a task may take to start before it is reported as a problem. A task that has an error is reported
+ * immediately.
+ */
 const startTimeoutMs = 60_000;
 
 type Finding = Omit<Problem, "id" | "about">;
 
 /**
- * Reports the task problems of a service that should be running. The problem ID is the same for every cause, so that
- * webhooks get a single alert.
+ * Reports the task problems of a service that should be running. Every cause uses the same problem ID, so that webhooks
+ * get only one alert per service even if the cause changes.
  */
 export function findTaskProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec } = service;
@@ -136,8 +139,8 @@ function checkPendingSuccessors(name: string, tasks: readonly Task[], now: Insta
 }
 
 /**
- * Reports a crash loop. After two consecutive crashes, a running task counts as stable only once it has run a minute
- * longer than its predecessor.
+ * Reports a crash loop. After two consecutive crashes, the current task is still considered unstable until it has run
+ * one minute longer than the previous task did.
  */
 function checkCrashLoop(name: string, tasks: readonly Task[], now: Instant): Finding | undefined {
   const unstableTask = tasks.find((task) => {

@@ -15,8 +15,8 @@ async function watchEvents(clock: Clock, manager: ManagerBackend, { query, signa
   const until = parseTimestamp(query, "until");
   const deadline = until === undefined ? [] : [AbortSignal.timeout(clampTimerMs(until - clock.now()))];
   const changes = manager.watch(AbortSignal.any([signal, ...deadline]))[Symbol.asyncIterator]();
-  // Subscribes before the response headers are sent, so that the client receives events for changes that it makes right
-  // after the headers arrive.
+  // Subscribe before the response headers are sent. A client may make a change as soon as it receives the headers, and
+  // must get the event for that change.
   const first = changes.next();
   first.catch(() => undefined); // The body stream rethrows this error. This handler prevents an unhandled rejection if the body is never read.
   // Everything committed from here on arrives through `changes`.

@@ -35,9 +35,9 @@ async function getDistribution(context: LocalContext, call: Call, failures: Fail
 }
 
 /**
- * Resolves an image tag to a digest when a client updates a pinned service and sends only the tag, as docker 29 always
- * does. The leader treats an unchanged tag as no change. Without this step, the old image would keep running even
- * though the tag points to a new image.
+ * Resolves an image tag to a digest when a client updates a digest-pinned service and sends only the tag. Docker CLI 29
+ * always sends only the tag. The leader treats an unchanged tag as no change, so without this step the old image would
+ * keep running after the tag has moved to a new image.
  */
 async function updateService(context: LocalContext, call: Call, failures: FailedLookups): Promise<ApiResponse> {
   const container = asObject(asObject(asObject(readJson(call))["TaskTemplate"])["ContainerSpec"]);
@@ -52,7 +52,8 @@ async function updateService(context: LocalContext, call: Call, failures: Failed
   const resolution = await resolveTag(context, toGetCall(call, `/distribution/${tag}/json`), tag, service.ID);
   if ("failure" in resolution)
     return updateWithUnresolvedTag(context, call, { service, tag, reason: resolution.failure });
-  // If the tag has not moved, keeps the stored image reference and platforms so that the update is a no-op.
+  // If the tag still points to the same digest, keep the stored image reference and platforms, so that the update is a
+  // no-op.
   const isUnmoved = isUnpinnedFormOf(image, getImage(service)) && getImage(service).endsWith(`@${resolution.digest}`);
   return context.cluster(
     isUnmoved
@@ -98,8 +99,8 @@ interface UnresolvedTag {
 }
 
 /**
- * Updates a service whose image tag could not be resolved. A stack deploy, or an update with other changes, succeeds
- * with a warning, because it must work during a registry outage.
+ * Updates a service whose image tag could not be resolved. A stack deploy succeeds with a warning, and so does an
+ * update that contains other changes. Both must keep working during a registry outage.
  */
 async function updateWithUnresolvedTag(
   context: LocalContext,
@@ -112,7 +113,8 @@ async function updateWithUnresolvedTag(
     throw new SkeinError("UNAVAILABLE", { reason: keptImageWarning });
   const response = await context.cluster(call);
   if (response.status !== 200) return response;
-  // The leader keeps the digest unless the update replaces the tasks anyway.
+  // The leader keeps the old digest, unless other changes in the update replace the tasks. Read the service again to
+  // find out which happened.
   const updated = await readUpdatedService(context, call, service);
   if (isUnpinnedFormOf(tag, getImage(updated)))
     return withWarning(response, keptImageWarning, { KeptImage: getImage(updated) });
@@ -129,8 +131,8 @@ function isServiceUpdateCommand({ query }: Call): boolean {
 }
 
 /**
- * Whether the update would have no effect. False for a job or a paused update, because submitting the same spec reruns
- * the job or resumes the update.
+ * Whether the update would have no effect. Always false for a job or a paused update, because submitting the same spec
+ * reruns the job or resumes the update.
  */
 function isUnchanged(call: Call, { Spec, UpdateStatus, JobStatus }: answer.Service): boolean {
   if (JobStatus !== undefined || UpdateStatus?.State?.endsWith("paused")) return false;
@@ -142,8 +144,8 @@ function isUnchanged(call: Call, { Spec, UpdateStatus, JobStatus }: answer.Servi
 }
 
 /**
- * Fetches the service, waiting for a leader as long as the update itself would. Returns undefined if the service does
- * not exist, and the update then fails with the leader's error.
+ * Fetches the service. Waits for a leader for as long as the update itself would wait. Returns undefined if the service
+ * does not exist, in which case the update fails with the leader's error.
  */
 async function readService(context: LocalContext, call: Call): Promise<answer.Service | undefined> {
   const path = `/services/${encodeURIComponent(call.params["id"] ?? "")}`;

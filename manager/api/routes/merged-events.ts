@@ -14,8 +14,8 @@ interface EventDependencies {
 }
 
 /**
- * Merges the engine's events and the swarm's events into one stream, which ends when the engine's stream does
- * (`until`). After a leader change, the swarm's events are requested again.
+ * Merges the engine's events and the swarm's events into one stream. The stream ends when the engine's stream ends, for
+ * example at the `until` time. After a leader change, the swarm's events are requested again.
  */
 export async function watchAllEvents(
   context: LocalContext,
@@ -77,8 +77,8 @@ async function* streamSwarmEvents(
 }
 
 /**
- * Returns the `since` value to use when resubscribing after a leader change. It is just after the last event, so that
- * no event is missed or repeated.
+ * Returns the `since` value for resubscribing after a leader change. The value is just after the time of the last
+ * event, so that no event is missed or repeated.
  */
 function getNextSince(lines: Uint8Array): string {
   const text = Buffer.from(lines).toString("utf8");

@@ -98,7 +98,8 @@ function list<Row extends Secret | Config>(kind: ObjectKind<Row>, manager: ReadB
 }
 
 /**
- * As in Docker Swarm, a match on any given ID or name is enough. For other object types, every filter key must match.
+ * As in Docker Swarm, a secret or config is listed if it matches any one of the given IDs or names. Other object types
+ * must match every filter key.
  */
 function matchesIdOrName({ id, spec }: Secret | Config, filters: Filters): boolean {
   const values = (key: string): readonly string[] => filters.get(key) ?? [];

@@ -99,14 +99,15 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
   if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before)))
     manager.recordNoOpUpdate(now);
   if (now?.meta.version !== meta.version) return json(200, convertWarnings(warnings));
-  // Of the docker commands, only `service update` sends this parameter. A no-op deploy needs no warning.
+  // `docker service update` is the only docker command that sends this parameter. A stack deploy that changes nothing
+  // needs no warning.
   const isServiceUpdateCommand = !rollback && call.query.get("registryAuthFrom") === "spec";
   return json(200, convertWarnings(isServiceUpdateCommand ? [...warnings, formatNoOpWarning(now)] : warnings));
 }
 
 /**
- * Returns the warning for a no-op update. If a removal flag matches nothing, the docker CLI reports no error and sends
- * the spec unchanged.
+ * Returns the warning for an update that changed nothing. The user may not expect this: if a removal flag matches
+ * nothing, the docker CLI reports no error and sends the unchanged spec.
  */
 function formatNoOpWarning({ spec }: Service): string {
   return (
@@ -130,8 +131,8 @@ function parseSpec(call: Call): ServiceSpec {
 }
 
 /**
- * Parses `overwrite`, a Skein extension. `skein stack deploy` sends "false" if it had to wait, so that it does not
- * overwrite a newer deploy that finished in the meantime.
+ * Parses the `overwrite` parameter, a Skein extension. `skein stack deploy` sends "false" if it had to wait. A newer
+ * deploy may have finished during the wait, and must not be overwritten.
  */
 function parseOverwrite({ query }: Call): { readonly overwrite?: false } {
   return query.get("overwrite") === "false" ? { overwrite: false } : {};

@@ -45,7 +45,8 @@ export function parseInitRequest(json: unknown): InitRequest {
     subnetSize: body.SubnetSize,
     forceNewCluster: body.ForceNewCluster,
     availability: parseAvailability(body.Availability),
-    // The docker CLI sets AutoLockManagers in both places, but other clients may set only one.
+    // The docker CLI sets AutoLockManagers both at the top level and in the spec, but other clients may set only one of
+    // the two fields.
     spec: body.AutoLockManagers ? { ...spec, EncryptionConfig: { AutoLockManagers: true } } : spec,
     ...(body.ForceNewCluster && { explicit: getExplicitSettings(body) }),
   };
@@ -61,7 +62,8 @@ function getExplicitSettings(body: InitBody): NonNullable<InitRequest["explicit"
     ...((body.AutoLockManagers || body.ExplicitFields.includes("AutoLockManagers")) && {
       autolock: body.AutoLockManagers,
     }),
-    // The docker CLI sends 24 when the user gives no mask length.
+    // The docker CLI sends 24 when the user gives no mask length, so 24 is treated as unset unless it is listed in
+    // ExplicitFields.
     ...((body.SubnetSize !== 24 || body.ExplicitFields.includes("SubnetSize")) && { subnetSize: body.SubnetSize }),
   };
 }

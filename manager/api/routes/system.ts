@@ -80,8 +80,8 @@ function withSkeinApiVersions(component: unknown): unknown {
 
 async function getInfo(context: LocalContext, call: Call, clock: Clock): Promise<ApiResponse> {
   const [engine, swarm] = await Promise.all([getEngineInfo(context, call, clock), getSwarmInfo(context, call)]);
-  // This warning comes from the local node, so unlike the warnings in the `Swarm` field, it is available without a
-  // quorum.
+  // This warning comes from the local node, so it is available without a quorum. The warnings in the `Swarm` field are
+  // not.
   const { fullDisks } = context.node.state();
   const localWarnings = [...(fullDisks ? [fullDisks] : []), ...getControllerWarnings(engine)].map(
     (text) => `WARNING: ${text}`,

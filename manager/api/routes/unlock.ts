@@ -32,8 +32,8 @@ async function unlock({ node }: LocalContext, call: Call): Promise<ApiResponse> 
 }
 
 /**
- * Waits until the managers' disks are encrypted with the key before returning it, because any manager could fail right
- * afterwards.
+ * Returns the unlock key only after the managers have encrypted their disks with it. A manager could fail immediately
+ * afterwards, and the key must be able to unlock that manager.
  */
 async function revealUnlockKey(context: LocalContext, call: Call): Promise<ApiResponse> {
   const response = await bufferResponse(context.cluster(call));

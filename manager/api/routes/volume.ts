@@ -5,7 +5,7 @@ import { readJson } from "../http/body.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 
-/** Volume routes that the engine alone would not handle as clients expect. */
+/** Volume routes that Skein intercepts, because the engine's own behavior would differ from what clients expect. */
 export function volumeRoutes(): readonly LocalRoute[] {
   return [
     { method: "POST", path: "/volumes/prune", handle: pruneVolumes },
@@ -49,7 +49,7 @@ async function removeAnonymous(context: LocalContext, call: Call, filters: Filte
     const path = `/volumes/${name}`;
     const response = await context.engine.relay({ ...call, method: "DELETE", body: new Uint8Array() }, path);
     await readBody(response);
-    // Any other status means that a container started using the volume after it was listed.
+    // A status other than 204 means that a container started using the volume after the volume was listed.
     if (response.status === 204) removed.push({ name, size: Number(getField(getField(volume, "UsageData"), "Size")) });
   }
   return removed;

@@ -20,7 +20,7 @@ export interface Container {
 interface Connection extends Endpoint {
   /** The swarm network's ID, or "" for other networks. */
   readonly swarmId: string;
-  /** Whether Skein created this connection, either to a swarm network or to the container's gateway network. */
+  /** Whether Skein created this connection. Skein connects a container to swarm networks and to its gateway network. */
   readonly isSkeins: boolean;
   readonly isInternal: boolean;
 }

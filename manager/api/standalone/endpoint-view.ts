@@ -4,9 +4,9 @@ import { asArray, asObject, getField } from "../json.ts";
 import { parseLabel } from "./port-bindings.ts";
 
 /**
- * Shows the aliases and static addresses that the user requested for a standalone container. Tools such as Watchtower
- * recreate containers from these fields. The engine does not have the aliases, because its resolver would resolve them
- * to local containers only.
+ * Adds the aliases and static addresses that the user requested to a standalone container's inspect response. Tools
+ * such as Watchtower recreate containers from these fields. Skein never passes the aliases to the engine, because the
+ * engine's DNS resolver would resolve them to local containers only.
  */
 export function withRequestedEndpoints(container: Document): Document {
   const settings = asObject(container["NetworkSettings"]);

@@ -5,8 +5,9 @@ import { asArray, getField } from "../json.ts";
 const portFields = { publish: "PublicPort", expose: "PrivatePort" } as const;
 
 /**
- * Returns a predicate for the filters `publish` and `expose`. As in Docker, a container matches if any of its ports matches any value.
- * Undefined without these filters, or if a value is invalid, so that the engine reports the error.
+ * Returns a predicate for the `publish` and `expose` filters. As in Docker, a container matches if any of its ports
+ * matches any filter value. Returns undefined if neither filter is set. Also returns undefined for an invalid value, so
+ * that the engine reports the error.
  */
 export function parsePortFilter(filters: Filters): ((container: unknown) => boolean) | undefined {
   const ranges = Object.entries(portFields).flatMap(([key, field]) =>

@@ -51,8 +51,8 @@ export function listTaskPrivileges(permissions: Permissions, { spec, networks }:
 }
 
 /**
- * Lists the networks that connect a task directly to a host's network, where it could take over the address of another
- * host. Bridge networks count, because the host's own interface may be part of the bridge.
+ * Lists the networks that connect a task directly to a host's network, where the task could take over the IP address of
+ * another host. Bridge networks are included, because the host's own interface may be part of the bridge.
  */
 export function listNetworkPrivileges(networks: readonly (Network | undefined)[]): readonly string[] {
   return networks.flatMap((network) =>
@@ -78,8 +78,8 @@ function listMountPrivileges(
 }
 
 /**
- * The local volume driver can mount anything, so only remote and in-memory file systems are safe. Flags such as `bind`
- * override the type, and a template could expand to such a flag.
+ * The local volume driver can mount anything, so only remote and in-memory file systems are safe. The mount options are
+ * checked too: an option such as `bind` overrides the file system type, and a template could expand to such an option.
  */
 function isRemoteOrTmpfs({ type = "", o = "" }: Readonly<Record<string, string>>): boolean {
   return /^(?:nfs4?|cifs|tmpfs)$/.test(type) && !/\b(?:r?bind|remount|move)\b|\{\{/.test(o);

@@ -20,14 +20,17 @@ export function hasStackPrefix(name: string, stack: string): boolean {
   return name === stack || (name.startsWith(stack) && "-_.".includes(name.charAt(stack.length)));
 }
 
-/** The caller's stack that an object of this name would belong to. The longest matching name wins. */
+/**
+ * Returns the caller's stack whose name is a prefix of the object name. If several stacks match, returns the longest
+ * stack name.
+ */
 export function findStackByPrefix({ stacks = [] }: Permissions, name: string): string | undefined {
   return stacks.filter((stack) => hasStackPrefix(name, stack)).sort((left, right) => right.length - left.length)[0];
 }
 
 /**
- * Adds the `skein.stack` label when a caller who is limited to certain stacks sends a secret or config without a stack
- * label.
+ * Adds the `skein.stack` label to a secret or config that has no stack label. Applies only if the caller is limited to
+ * certain stacks.
  */
 export function withOwnerLabel(permissions: Permissions, command: Command): Command {
   switch (command.kind) {
@@ -57,7 +60,7 @@ export function listStacks(all: View): ReadonlySet<string> {
   return stacks;
 }
 
-/** Whether the name has this stack's prefix and does not match another stack's longer prefix. */
+/** Whether the name starts with this stack's prefix, and no other stack has a longer prefix that also matches. */
 export function isNamedAfter(stack: string, name: string, stacks: ReadonlySet<string>): boolean {
   if (stack === "" || !hasStackPrefix(name, stack)) return false;
   for (const other of stacks) {

@@ -10,7 +10,10 @@ import { generateKey, getPublicKey } from "./key.ts";
 import { createRequest, toPem } from "./request.ts";
 import type { SignerOptions } from "./signer.ts";
 
-/** The minimum remaining validity of a new root CA, in days. It is long because every rotation involves all nodes. */
+/**
+ * The minimum remaining validity of a new root CA, in days. The minimum is long to keep rotations rare, because every
+ * rotation involves all nodes.
+ */
 const minRootValidityDays = 365;
 
 /**

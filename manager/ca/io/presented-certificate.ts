@@ -5,7 +5,10 @@ import type { CertificateRecord } from "../../../model/node/node.ts";
 import { type Identity, parseIdentity } from "../identity.ts";
 import { getSigningTime, type Validity } from "../renewal.ts";
 
-/** Long enough for a certificate signed by a known root CA, or by a root CA whose rotation was abandoned partway. */
+/**
+ * The maximum chain length. It allows a certificate signed by a known root CA, or by a root CA whose rotation was
+ * abandoned partway.
+ */
 const maxChainLength = 3;
 
 /** A certificate that TLS rejects because it has expired or was signed by a previous root CA. */
@@ -14,7 +17,7 @@ export interface PresentedCertificate {
   /** The digest of the certificate's public key (see `hashPublicKey`). */
   readonly key: string;
   readonly validity: Validity;
-  /** Whether it was signed by a root CA that nodes no longer trust. */
+  /** Whether the certificate was signed by a root CA that nodes no longer trust. */
   readonly isFormer: boolean;
   /** Throws UNAUTHENTICATED unless this is one of the two certificates most recently issued to the node. */
   requireLatest(record: CertificateRecord | undefined): void;
@@ -49,8 +52,8 @@ export function verifyPresentedCertificate(
     isFormer: !isIssuedByAny(current),
     requireLatest(record) {
       if (record === undefined || record.keys.includes(key)) return;
-      // A leader that runs an older version issues certificates without recording them, so accept a certificate that is
-      // newer than the record.
+      // Also accept a certificate that is newer than the stored record. A leader that runs an older version issues
+      // certificates without recording them.
       const isNewer = getSigningTime(leaf.validFromDate.getTime()) > record.issuedAt;
       if (!isNewer || !isIssuedByAny(current))
         throw createRejectedError("a newer certificate has been issued to this node");

@@ -30,7 +30,7 @@ export async function signServerCertificate(
   const requested = getNodeValidity(options.clock.now(), cluster.spec.CAConfig.NodeCertExpiry);
   const signer = createSigner(cluster, options);
   const leaf = await signer.signServer({ ...subject, request: createRequest(key), validity: requested });
-  const validity = getValidity(leaf); // An external CA may have chosen another validity.
+  const validity = getValidity(leaf); // Use the validity of the issued certificate, because an external CA may ignore the requested validity.
   const due = getRenewalTime(validity, options.random.fraction());
   return { cert: `${leaf.trim()}\n${getApiChain(cluster)}`, key, renewAt: due, notAfter: validity.notAfter };
 }

@@ -38,7 +38,8 @@ export interface CertificateBody {
 /** Signs a certificate (PEM). */
 export function issueX509Certificate(body: CertificateBody, signer: KeyObject, random: Random): string {
   const { hash, algorithm } = getSignatureAlgorithm(signer);
-  // 127 random bits make the serial number positive and unique without a counter.
+  // The serial number has 127 random bits, which makes it unique without a counter. The top bit is cleared to keep it
+  // positive.
   const serial = Buffer.from(random.bytes(16));
   serial[0] = (serial[0] ?? 0) & 0x7f;
   const content = sequence(
@@ -87,8 +88,8 @@ export function getExtension(certificate: string, identifier: string): Asn1 | un
 }
 
 /**
- * Builds the authority key identifier from the issuer's subject key identifier, or returns undefined if the issuer has
- * none. A mismatch would make clients reject the certificate.
+ * Builds the authority key identifier from the issuer's subject key identifier. Returns undefined if the issuer has no
+ * such identifier. Clients reject a certificate if the two identifiers differ.
  */
 export function getAuthorityKey(issuer: string): Asn1 | undefined {
   const keyIdExtension = getExtension(issuer, oids.subjectKeyIdentifier);

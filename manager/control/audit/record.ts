@@ -82,8 +82,8 @@ function countRejection(draft: Draft, rejection: DeniedRequest & Pick<AuditedCha
 }
 
 /**
- * If a new grant replaces a grant with the same name, returns the ID of the old grant, because its removal is reported
- * as a separate event.
+ * If a new grant replaces a grant with the same name, returns the ID of the old grant. The audit record needs this ID,
+ * because the old grant's removal is reported as a separate event.
  */
 function getReplacedGrantIds(draft: Draft, { kind }: Command): readonly string[] {
   if (kind !== "putGrant") return [];
@@ -122,8 +122,8 @@ function truncate(text: string): string {
 }
 
 /**
- * Trims the audit log to its size limits by deleting the oldest entries. Denied requests are evicted first from the
- * user who has the most of them.
+ * Trims the audit log to its size limits by deleting the oldest entries. Among denied requests, the entries of the user
+ * with the most denials are deleted first.
  */
 export function trimAuditLog(draft: Draft, now: Instant): void {
   const rows = [...draft.auditBatches()];
@@ -131,7 +131,7 @@ export function trimAuditLog(draft: Draft, now: Instant): void {
   // Rows are ordered by creation, so iterating in reverse keeps the newest.
   let kept = 0;
   for (const { id, meta, changes } of successfulRows.toReversed()) {
-    // Keeps this cycle's rows, because the authors of events are read from these rows.
+    // Never delete rows written in this planning cycle. They are still needed to determine the author of each event.
     if (kept >= limits.auditedChangesMax && meta.createdAt < now) draft.drop("audit", id);
     kept += changes.length;
   }

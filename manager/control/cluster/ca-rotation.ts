@@ -12,7 +12,9 @@ import { done, getCluster, precondition } from "../check.ts";
  * work.
  */
 const rotationMsPerNode = 10;
-/** The number of previous root CAs to keep. It is limited because each adds half a kilobyte to every TLS handshake. */
+/**
+ * The maximum number of previous root CAs to keep. Each previous root CA adds half a kilobyte to every TLS handshake.
+ */
 const maxPreviousRoots = 20;
 
 /** Returns the cluster row after a user changes the root CA. Throws PRECONDITION or OUT_OF_SEQUENCE. */
@@ -22,8 +24,8 @@ export function applyRootChange(draft: Draft, cluster: Cluster, change: RootChan
   if (change.kind === "stay") {
     return { ...rest, rootCa: change.root, ...(nextRoot !== undefined && { rootMoveMs }) };
   }
-  // The cross-signature is from an outdated root CA, because an earlier rotation finished after the new root was
-  // cross-signed.
+  // Reject the change if an outdated root CA cross-signed the new root. This happens if an earlier rotation finished
+  // after the cross-signing.
   if (change.from !== cluster.rootCa.certificate) throw new SkeinError("OUT_OF_SEQUENCE", {});
   if (nextRoot?.certificate !== change.root.certificate) requireRotationSupport(draft);
   return { ...rest, nextRoot: change.root, rootMoveMs };
@@ -50,8 +52,8 @@ export function finishRotation(
 }
 
 /**
- * Records unreachable nodes as having switched to the new root CA, so that clients waiting for the CA rotation do not
- * wait for those nodes.
+ * Records unreachable nodes as having switched to the new root CA. Otherwise clients that wait for the CA rotation to
+ * finish would wait for those nodes.
  */
 export function markNodesRotated(draft: Draft, { nodes, tls }: Command & { kind: "expectOnRoot" }): CommandResult {
   for (const id of nodes) {
@@ -67,8 +69,8 @@ export function withTlsInfo(node: Node, tls: TlsDescription): Node {
 }
 
 /**
- * Throws if any node runs a version without CA rotation, ignoring nodes that are down. Such a node would keep its old
- * certificate and lose contact with the swarm when the old root CA is dropped.
+ * Throws if any node runs a version that does not support CA rotation. Such a node would keep its old certificate, and
+ * would lose contact with the swarm when the old root CA is dropped. Down nodes are ignored.
  */
 function requireRotationSupport(draft: Draft): void {
   const outdatedNodes = [...draft.nodes()].filter(

@@ -139,8 +139,8 @@ function rejectMeshOverlap(draft: Draft, networks: readonly string[]): void {
 }
 
 /**
- * All VXLAN endpoints must use the same address family. The family is taken from a manager's address, because a worker
- * could report any address.
+ * All VXLAN endpoints must use the same address family. The required family is taken from a manager's address. Workers'
+ * addresses are not trusted for this, because a worker could report any address.
  */
 function rejectOtherIpFamily(draft: Draft, address: string): void {
   if (address === "") return;
@@ -160,7 +160,7 @@ function rejectOtherIpFamily(draft: Draft, address: string): void {
 function allocateFreeNodeIndex(draft: Draft): number {
   let conflictingBlocks: ReadonlySet<number> | undefined;
   const isConflictingBlock = (block: number): boolean => {
-    // If nodes already use this address block, it needs no overlap check: the block was free when they joined, and
+    // An address block that nodes already use needs no overlap check. The block was free when those nodes joined, and
     // networks created since then avoid it.
     if (block === 0 || draft.has("node", "block", `${block}`)) return false;
     conflictingBlocks ??= findConflictingBlocks(getCluster(draft).meshPool, [
@@ -188,7 +188,7 @@ function validateDemotion(draft: Draft, node: Node, { voters }: Context): void {
   if (managers <= 1) throw precondition("attempting to demote the last manager of the swarm");
   // A node that has already left Raft has no vote.
   if (node.manager === undefined) return;
-  // Count recently demoted nodes as leaving too, because they may still vote now but soon will not.
+  // Also count recently demoted nodes as leaving. They may still be Raft voters, but will soon lose their vote.
   const leaving = nodes.filter(({ id, spec }) => id === node.id || spec.Role === "worker");
   if (!keepsQuorum(voters, new Set(leaving.flatMap(({ manager }) => manager?.raftId ?? [])))) {
     throw precondition("can't remove member from the raft: this would result in a loss of quorum");

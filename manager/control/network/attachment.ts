@@ -74,13 +74,13 @@ export function attach(draft: Draft, command: Command & { kind: "attach" }, cont
 }
 
 /**
- * Limits the number of standalone containers per node that are attached to swarm networks, so that one node cannot fill
- * the cluster state.
+ * Limits how many standalone containers on one node can be attached to swarm networks. Without the limit, a single node
+ * could fill the cluster state.
  */
 function requireAttachmentCapacity(draft: Draft, nodeId: NodeId): void {
   const { attachmentsPerNodeMax: max } = limits;
-  // Release the oldest stopped containers, because each holds one of the node's 253 mesh addresses, which tasks need
-  // too.
+  // Release the oldest stopped containers. Each stopped container holds one of the node's 253 mesh addresses, and tasks
+  // need those addresses too.
   const stoppedTasks = findReleasableTasks(draft, draft.tasksOfNode(nodeId));
   for (const task of stoppedTasks.slice(0, 1 - limits.stoppedContainersPerNodeMax)) releaseContainer(draft, task);
   const attachments = [...draft.tasksOfNode(nodeId)].filter(({ spec }) => spec.Runtime === "attachment");
@@ -116,8 +116,8 @@ function validateAttachment(
   const { subnet, gateway } = findPool(network, address);
   requireHostAddress(subnet, address, "--ip");
   const [holder] = draft.find("task", "address", addressKey(network.id, address));
-  // docker compose creates the new container before it stops the old container, so the address is not assigned until
-  // the new container starts.
+  // docker compose creates the new container before it stops the old container, which still holds the address. The new
+  // container therefore gets the address only when it starts.
   if (holder?.spec.Runtime === "attachment" && phase === "stopped") return withAnyAddress;
   if (holder !== undefined && isReleasable(draft, holder)) releaseContainer(draft, holder);
   if (![gateway, ...getReservedAddresses(network)].includes(address) && !isAddressTaken(draft, network.id, address))

@@ -73,8 +73,8 @@ export function removeNetwork(draft: Draft, id: NetworkId, context: Context): Co
   // As in Docker, stopped containers do not keep a network in use.
   for (const task of draft.find("task", "network", id)) {
     const owner = draft.service(task.serviceId);
-    // If an older version created the container, this row is the only record of the container's ports. The row can then
-    // be deleted only if the container has no ports.
+    // If an older version created the container, this row is the only record of the container's ports. In that case,
+    // delete the row only if the container has no ports.
     const losesNothing = isReleasable(draft, task) || owner?.standalone?.bindings.length === 0;
     if (isStoppedContainer(owner, task) && losesNothing) releaseContainer(draft, task);
   }
@@ -136,8 +136,9 @@ function usesNetwork(task: Task): boolean {
 }
 
 /**
- * Creates a node-local network, which each node implements with a Docker Engine driver such as macvlan. If it has a
- * subnet, the managers allocate the addresses, so that nodes on the same physical network never use the same address.
+ * Creates a node-local network, which each node implements with a Docker Engine driver such as macvlan. If the network
+ * has a subnet, the managers allocate its addresses. This prevents nodes on the same physical network from using the
+ * same address.
  */
 function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): CommandResult {
   const olderManager = [...draft.nodes()].find(
@@ -180,8 +181,8 @@ function createLocalNetwork(draft: Draft, spec: NetworkSpec, context: Context): 
 }
 
 /**
- * Throws PRECONDITION if the node is too old to be a manager, because as the leader it would treat a local network as
- * an overlay.
+ * Throws PRECONDITION if the node's version is too old for a manager. If such a node became the leader, it would treat
+ * a node-local network as an overlay network.
  */
 export function requireLocalNetworkSupport(draft: Draft, node: Pick<Node, "description">): void {
   if (!lacksLocalNetworks(node)) return;

@@ -77,8 +77,8 @@ function allocateIpv4Pool(draft: Draft, config: NetworkSpec["IPAM"]["Config"][nu
 }
 
 /**
- * Returns the networks whose subnets must be avoided. An automatically chosen subnet also avoids removed networks, so
- * that new tasks need not wait for the old tasks to stop.
+ * Returns the networks whose subnets a new network must avoid. If the subnet is chosen automatically, removed networks
+ * are included. Otherwise the new network's tasks would have to wait for the removed network's tasks to stop.
  */
 function listCompetingNetworks(draft: Draft, requestedSubnet = ""): readonly Network[] {
   return requestedSubnet === "" ? [...draft.networks()] : listActiveNetworks(draft);

@@ -4,8 +4,8 @@ import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 
 /**
- * If the caller changed ForceUpdate, raises it above the value in every existing task. After a rollback, some tasks may
- * have a higher counter than the spec, and would otherwise not be restarted.
+ * If the caller changed the ForceUpdate counter, raises the counter above its value in every existing task. After a
+ * rollback, some tasks may have a higher counter than the spec, and those tasks would otherwise not be restarted.
  */
 export function withForcedRestart(
   draft: Pick<Draft, "tasksOfService">,

@@ -20,8 +20,8 @@ export function getNewJobFields(spec: ServiceSpec, now: Instant): JobFields {
 }
 
 /**
- * Returns the job fields after an update, which reruns the job. A scheduled job runs immediately only if the update is
- * forced.
+ * Returns the job fields after an update. An update reruns an unscheduled job. It reruns a scheduled job only if the
+ * update is forced.
  */
 export function getUpdatedJobFields(before: Service, spec: ServiceSpec, now: Instant): JobFields {
   if (!isJob(spec)) return {};
@@ -84,7 +84,9 @@ function getNextDueTime(schedule: Schedule, now: Instant): Pick<JobRuns, "due"> 
   return due === undefined ? {} : { due };
 }
 
-/** Creates a history entry for the last run of a previously unscheduled job. That run may still be in progress. */
+/**
+ * Creates a history entry for the last run of a job that had no schedule until now. That run may still be in progress.
+ */
 function createInitialHistory({ jobIteration, jobLastExecution }: Service): JobRuns["history"] {
   if (jobIteration === undefined || jobLastExecution === undefined) return [];
   return [{ due: jobLastExecution, iteration: jobIteration, startedAt: jobLastExecution, outcome: "running" }];

@@ -148,8 +148,8 @@ function decideRequest(
 }
 
 /**
- * Builds the stored record of a new certificate. The record includes the caller's current key, because the node keeps
- * using that key if the response is lost.
+ * Builds the stored record of a new certificate. The record also includes the caller's current key. If the response is
+ * lost, the node never receives the new certificate and keeps using its current key.
  */
 async function buildCertificateRecord({
   call,
@@ -173,7 +173,10 @@ interface IssuedCertificateInfo {
   readonly now: Instant;
 }
 
-/** Derives the node ID from the public key, so that a node does not join twice if it retries after a lost response. */
+/**
+ * Derives the node ID from the public key. A node that retries after a lost response then gets the same ID instead of
+ * joining twice.
+ */
 function deriveNodeId(publicKey: Buffer): NodeId {
   return idFromBytes<"node">(createHash("sha256").update(publicKey).digest());
 }

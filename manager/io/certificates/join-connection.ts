@@ -12,8 +12,8 @@ import { describeClockSkew } from "./clock-skew.ts";
 
 /**
  * A joining node's first connection to a manager, made before the node has the root CA certificate. The node verifies
- * the connection after fetching that certificate. Unlike a gRPC channel, it never reconnects automatically, so all
- * later requests go to the verified manager.
+ * the connection after fetching that certificate. Unlike a gRPC channel, this connection never reconnects
+ * automatically, so all later requests go to the verified manager.
  */
 export class JoinConnection {
   readonly #socket: tls.TLSSocket;

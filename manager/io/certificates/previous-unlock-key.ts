@@ -19,8 +19,8 @@ type Response = skein.v1.FormerKeyResponse.$Properties;
 const proofBytes = 32;
 
 /**
- * Serves a locked manager whose disk is still encrypted with a previous unlock key. If the caller proves that it has
- * the current key, it receives that previous key. Any manager can respond, because there may be no leader until the
+ * Serves a locked manager whose disk is still encrypted with a previous unlock key. The caller receives that previous
+ * key if it proves that it has the current key. Followers respond too, because the swarm may have no leader until the
  * caller is unlocked.
  */
 export class PreviousKeyHandler {

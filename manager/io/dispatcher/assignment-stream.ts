@@ -30,8 +30,8 @@ interface Put {
 interface Delta {
   readonly groups: readonly SharedGroup[];
   /**
-   * The keys that are sent individually to this worker: its node-specific items, and the shared items that it no longer
-   * needs.
+   * The keys of the items that are sent individually to this worker. These are the worker's node-specific items, and
+   * removals of shared items that the worker no longer needs.
    */
   readonly keys: ReadonlySet<string>;
   /**
@@ -74,7 +74,10 @@ export class AssignmentStream {
     return this.#payloadsFollow;
   }
 
-  /** Returns the messages that bring the worker up to date with `all`, or an empty list if nothing differs. */
+  /**
+   * Returns the messages that bring the worker up to date with the desired assignments (`all`). Returns an empty list
+   * if the worker is already up to date.
+   */
   next(all: DesiredAssignments): readonly AssignmentPart[] {
     const desired = { ...all, own: this.#isIncremental ? this.#applyPayloadLimit(all.own) : all.own };
     const { own, shared } = desired;
@@ -131,7 +134,10 @@ export class AssignmentStream {
     return now;
   }
 
-  /** Whether the worker has this task, secret or config: from an earlier session, or from an earlier set of this session. */
+  /**
+   * Whether the worker already has this task, secret or config, either from an earlier session or from an earlier
+   * assignment set in this session.
+   */
   #isOnWorker(key: string, item: AssignmentItem): boolean {
     if (!hasDedicatedBucket(item)) return false;
     if (this.#sentNodeAssignments !== undefined)

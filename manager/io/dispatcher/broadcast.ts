@@ -4,9 +4,9 @@ import type { NodeId } from "../../../base/id.ts";
 export type Urgency = "soon" | "later";
 
 /**
- * Sends updates to all nodes in rounds. Each round handles one batch of nodes per event loop iteration, because a
- * leader with thousands of nodes must also serve its followers and clients. A delay after each round leaves time for
- * other work.
+ * Sends updates to all nodes in rounds. A round updates one batch of nodes per event loop iteration, so that a leader
+ * with thousands of nodes can still serve its followers and clients. A delay after each round leaves time for other
+ * work.
  */
 export class Broadcast {
   readonly #listNodes: () => readonly NodeId[];
@@ -75,8 +75,9 @@ export class Broadcast {
 /** Nodes per event loop iteration, which amounts to a few milliseconds of work. */
 const batchSize = 100;
 /**
- * The delay between rounds, as a multiple of the last round's duration. The factors are large because most of the work
- * (encrypting and sending the messages) happens after the round has ended.
+ * The delay before the next round is the last round's duration multiplied by one of these factors. The factors are
+ * large because the measured duration excludes most of the work: messages are encrypted and sent after the round has
+ * ended.
  */
 const delayFactor = { soon: 12, later: 100 } as const;
 const maxDelayMs = 2_000;

@@ -40,8 +40,8 @@ export class Sessions {
   }
 
   /**
-   * A new session replaces the node's previous session. A worker opens only one session at a time, so the previous
-   * connection must have failed silently.
+   * A new session replaces the node's previous session. A worker opens only one session at a time, so a second session
+   * means that the previous connection failed without the leader noticing.
    */
   open(node: NodeId, call: SessionCall, { isLocked = false } = {}): void {
     const session = new (isLocked ? LockedManagerSession : Session)(node, call, this.#port, (ended) => {
@@ -68,9 +68,9 @@ export class Sessions {
   }
 
   /**
-   * Sends updates to the affected workers, once for all entries committed in the same event loop iteration. Changes
-   * that can wait, such as new load balancer backends, are batched. Changes that affect all workers, such as a new node
-   * or ingress port, are rate limited, because they would otherwise saturate the leader of a large cluster.
+   * Sends updates to the affected workers. All entries committed in the same event loop iteration share one update.
+   * Changes that can wait, such as new load balancer backends, are batched. Changes that affect all workers, such as a
+   * new node or ingress port, are rate limited so that they cannot saturate the leader of a large cluster.
    */
   onCommit(changes: readonly CommittedChange[]): void {
     if (this.#closed) return;
@@ -116,5 +116,5 @@ export class Sessions {
   }
 }
 
-/** How long to defer announcing additional backends of a service that already has backends. */
+/** How long to defer sending a new backend to workers if its service already has other backends. */
 const deferralMs = { firstMs: 20, maxMs: 1_000 } as const;

@@ -18,7 +18,7 @@ export interface SharedDelta {
 
 interface DeltaCache {
   readonly version: number;
-  /** Deltas to this version, keyed by their base version. */
+  /** The deltas that lead to this version, keyed by the version that each delta starts from. */
   readonly deltas: Map<number, SharedDelta | undefined>;
 }
 
@@ -31,8 +31,8 @@ export const maxGroupBytes = 256 * 1024;
 const caches = new WeakMap<SharedPart, DeltaCache>();
 
 /**
- * Returns the delta from version `since` to the current version, computed once for all workers on that version. Returns
- * undefined if that version is too old.
+ * Returns the delta from version `since` to the current version. The delta is computed once and reused for all workers
+ * on that version. Returns undefined if `since` is too old.
  */
 export function getSharedDelta(part: SharedPart, since: number): SharedDelta | undefined {
   const cached = caches.get(part);

@@ -31,8 +31,8 @@ export class FollowerReads {
   /** The next read index request. It has not been sent yet, so new reads can still share it. */
   #nextRequest: Promise<ReadBackend | undefined> | undefined;
   /**
-   * Set when the local state lags too far behind. Until this index is applied, forwarding reads to the leader is
-   * faster.
+   * The Raft index that this follower must apply before it serves reads again. Set when the follower lags so far behind
+   * that forwarding reads to the leader is faster.
    */
   #catchUpIndex = 0;
 
@@ -114,8 +114,8 @@ class FollowerReadView implements ReadBackend {
   }
 
   /**
-   * The local state may be newer than the leader's list of no-op updates. For a listed service, throw so that the
-   * leader serves the read instead.
+   * The local state may be newer than the leader's list of no-op updates, so an entry in the list may be outdated. If
+   * the service is listed, throw so that the leader serves the read instead.
    */
   wasLastUpdateNoOp({ id }: Service): boolean {
     if (this.#repeatedUpdates.has(id)) throw new SkeinError("NO_LEADER", {});

@@ -32,7 +32,10 @@ interface RequestForwarderOptions {
  * NO_LEADER.
  */
 export const leaderTimeoutMs = 15_000;
-/** How long to wait for a deposed leader to learn from the new leader which entries were committed. */
+/**
+ * How long a write waits for a response from a deposed leader. The deposed leader needs this time to learn from the new
+ * leader which entries were committed.
+ */
 const deposedGraceMs = 2_000;
 
 /** Sends a manager's requests to the current leader: forwarded client requests, read index requests and tunnels. */
@@ -41,7 +44,7 @@ export class RequestForwarder {
   #client:
     | { readonly address: string; readonly channel: grpc.ChannelCredentials; readonly client: grpc.Client }
     | undefined;
-  /** The term of a leader that is too old to support the ReadPoint RPC. */
+  /** The Raft term of a leader whose version does not support the ReadPoint RPC. */
   #termWithoutReadIndex: number | undefined;
 
   constructor(options: RequestForwarderOptions) {
@@ -60,7 +63,8 @@ export class RequestForwarder {
       });
     } catch (error) {
       if (isServiceError(error) && error.code === grpc.status.UNIMPLEMENTED) this.#termWithoutReadIndex = term;
-      // The reads are then forwarded to the leader. If the error persists, the client receives it that way.
+      // Ignore the error. The reads are then forwarded to the leader, and if the error persists, the client receives it
+      // from the forwarded request.
       return undefined;
     }
   }

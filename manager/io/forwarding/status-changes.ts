@@ -1,4 +1,7 @@
-/** Notifies waiters of Raft status changes, after the manager has started or stopped its leader components. */
+/**
+ * Notifies waiters of Raft status changes. Waiters are notified only after the manager has started or stopped its
+ * leader components.
+ */
 export class StatusChanges {
   readonly #listeners = new Set<() => void>();
 

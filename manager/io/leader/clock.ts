@@ -6,9 +6,9 @@ const maxBehindMs = 24 * 3_600_000;
 const behindWarningMs = 1_000;
 
 /**
- * The clock for the leader's decisions. It never runs backwards: if the wall clock is set back, or a new leader's clock
- * is behind, it runs at half speed until the wall clock catches up. Otherwise, setting the clock back by an hour would
- * delay a pending restart by an hour.
+ * The clock for the leader's decisions. It never runs backwards. If the wall clock is set back, or a new leader's clock
+ * is behind, this clock runs at half speed until the wall clock catches up. With the plain wall clock, setting the time
+ * back by an hour would delay a pending restart by an hour.
  */
 export class LeaderClock {
   readonly #clock: Clock;

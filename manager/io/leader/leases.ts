@@ -9,9 +9,12 @@ interface Lease {
   readonly delays: DelayTracker;
 }
 
-/** A heartbeat may be late by this multiple of the node's longest recent delay before the node times out. */
+/**
+ * A node times out when its heartbeat is late by more than this factor multiplied by the longest of its recent
+ * heartbeat delays.
+ */
 const delayMultiplier = 4;
-/** The adaptive timeout never exceeds this multiple of the normal timeout. */
+/** The adaptive timeout never exceeds the normal timeout multiplied by this factor. */
 const maxExtensionFactor = 5;
 
 /** Tracks each node's liveness deadline on the monotonic clock. */

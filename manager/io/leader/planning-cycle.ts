@@ -50,8 +50,8 @@ export interface CycleOptions {
 /**
  * Runs one planning cycle: applies the inputs, runs the planner on the result, and returns one Raft entry. Each input
  * is applied in its own transaction (a draft), so that it can fail independently. If the entry is too large, the cycle
- * keeps halving the inputs and retrying. A single input may use Raft's maximum entry size. The next cycle processes the
- * remaining inputs and continues an unfinished plan.
+ * retries with half as many inputs until the entry fits. A single input may use Raft's maximum entry size. The next
+ * cycle processes the remaining inputs and continues an unfinished plan.
  */
 export function runPlanningCycle(state: State, inputs: readonly Input[], options: CycleOptions): PlanningCycle {
   for (let inputCount = countFittingInputs(inputs); ; inputCount = Math.ceil(inputCount / 2)) {
@@ -85,8 +85,8 @@ function attemptPlannableCycle(
     }
     if (inputs.length > 1) return undefined;
     const isCommand = inputs[0]?.kind === "command";
-    // Reject the input, but still commit the plan that was made without it, because the planner's cache now reflects
-    // that plan.
+    // Reject the input, but still commit the plan that was made without the input. The planner's cache already reflects
+    // that plan, so the cluster state must match it.
     if (cycle.cause instanceof EntryTooLargeError && (isCommand || cycle.faultyRows.length === 0)) {
       return { ...before, outcomes: [{ kind: "refused", error: invalid(cycle.cause.message) }] };
     }
@@ -116,8 +116,8 @@ function tryAttemptCycle(
 }
 
 /**
- * Returns how many inputs to try first, based on the number of task reports. Trying too many is expensive, because a
- * discarded cycle costs as much as a committed cycle.
+ * Estimates from the number of task reports how many inputs fit into one Raft entry. An overestimate is expensive,
+ * because a discarded cycle costs as much as a committed cycle.
  */
 function countFittingInputs(inputs: readonly Input[]): number {
   let reports = 0;
@@ -231,8 +231,8 @@ function tryInput(draft: Draft, input: Input, { context, onInternalError, size }
     return { kind: "done", result };
   } catch (error) {
     if (error instanceof SkeinError) return { kind: "refused", error };
-    // Discard the changes made by this input. Crashing would not help: the client would retry and crash one manager
-    // after another.
+    // Discard the changes made by this input instead of crashing. After a crash, the client would retry the same input
+    // and crash one manager after another.
     const internalError = error instanceof Error ? error : new Error(String(error));
     onInternalError(internalError);
     return toRejection(internalError);

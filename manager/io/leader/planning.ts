@@ -19,7 +19,7 @@ export class IncrementalPlanner {
   readonly #quarantine = new Quarantine();
   #cache = new PlanCache();
   #dirty: DirtySet = "everything";
-  /** True while the last plan is neither committed nor known to be lost. */
+  /** True while the outcome of the last plan is unknown: it has been neither committed nor reported as lost. */
   #isPlanPending = false;
   /** Set while planning is suspended: the end time and the reason. */
   #suspension: { readonly until: Instant; readonly reason: string } | undefined;
@@ -37,7 +37,8 @@ export class IncrementalPlanner {
     if (this.#quarantine.retry(draft.changes(), now)) this.#resetCache();
     const maskedDraft = this.#quarantine.mask(draft);
     try {
-      // If a plan is still pending, its entry was too large and was never proposed, so undo its cache updates.
+      // A plan that is still pending here was never proposed, because its Raft entry was too large. Undo that plan's
+      // cache updates.
       if (this.#isPlanPending) this.#cache.undo();
       this.#isPlanPending = true;
       const { wakeAt } = plan(maskedDraft, { ...options, dirty: this.#dirty, cache: this.#cache });

@@ -4,11 +4,11 @@ export interface ReconnectGraceTimes {
   readonly now: number;
   /** The minimum time before a missing node is marked down. */
   readonly timeoutMs: number;
-  /** No node is marked down until this long after the latest reconnect. */
+  /** A missing node is not marked down until this much time has passed since any node last reconnected. */
   readonly quietMs: number;
   /**
-   * Replaces `quietMs` while many nodes are missing, because they are then probably slow to reconnect rather than down.
-   * Heartbeat timeouts of connected nodes are also suspended for this long after each reconnect.
+   * Used instead of `quietMs` while many nodes are missing, because that many nodes are probably slow to reconnect
+   * rather than down. After each reconnect, the heartbeat timeouts of connected nodes are also suspended for this long.
    */
   readonly graceMs: number;
   /** After this time, all missing nodes are marked down unconditionally. */
@@ -17,8 +17,8 @@ export interface ReconnectGraceTimes {
 
 /**
  * Tracks the nodes that have not reconnected after a leader change. A leader needs time to accept thousands of
- * sessions, and a node that is waiting to be accepted is not down. Missing nodes are therefore marked down only once no
- * more nodes are reconnecting.
+ * sessions, and a node that is waiting to be accepted is not down. The leader therefore waits until reconnects have
+ * stopped before it marks the missing nodes as down.
  */
 export class ReconnectGrace {
   readonly #missingNodes: Set<NodeId>;
@@ -46,7 +46,10 @@ export class ReconnectGrace {
     this.#extendGrace(now);
   }
 
-  /** Missing heartbeats are ignored until this time, because heartbeats queue behind reconnecting nodes. */
+  /**
+   * Missed heartbeats are ignored until this time. While the leader is busy with reconnecting nodes, it processes
+   * heartbeats late.
+   */
   get suppressExpiryUntil(): number {
     return this.#suppressExpiryUntil;
   }

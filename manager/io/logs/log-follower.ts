@@ -7,7 +7,8 @@ import { type FollowContext, TaskFollower } from "./task-follower.ts";
 /** The period of retries and heartbeats. */
 export const followTickMs = 1_000;
 /**
- * Ticks to wait before warning about a node that is not marked down. Workers need a moment to connect to a new leader.
+ * The number of ticks to wait before warning about a node that has no session but is not marked down. Workers need a
+ * moment to connect to a new leader.
  */
 const reconnectGraceTicks = 3;
 

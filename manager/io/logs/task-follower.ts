@@ -39,8 +39,8 @@ export class TaskFollower {
   #position: LogPosition | undefined;
   #source: LogSource | undefined;
   /**
-   * True if time has passed between the client's request and the next request to the worker. `tail` could then skip
-   * lines that were written in between.
+   * True if the request to the worker is sent noticeably later than the client's request. `tail` could then skip lines
+   * that were written between the two requests.
    */
   #isLate: boolean;
   #ignoresTail = false;
@@ -126,8 +126,9 @@ export class TaskFollower {
   }
 
   /**
-   * A stream also ends without an error when the engine or the worker restarts. To confirm that a log is complete, it
-   * is requested again after the task has terminated, and that request must return no new lines.
+   * A stream that ends without an error does not prove that the log is complete, because streams also end when the
+   * engine or the worker restarts. The log is therefore requested again after the task has terminated. It is complete
+   * if that request returns no new lines.
    */
   #handleStreamEnd(end: SourceEnd, isDrained: boolean): void {
     this.#source = undefined;

@@ -27,7 +27,10 @@ export function describeFullManagers({ members }: Members, view: View): string |
   return `no space left for the Raft log in ${disks.join(" and in ")}. Free disk space there; recovery is automatic`;
 }
 
-/** Whether full disks prevent a quorum. Only the leader can take unreachable members into account. */
+/**
+ * Whether full disks prevent a quorum. Unreachable members are taken into account only on the leader, because followers
+ * do not track reachability.
+ */
 export function lacksQuorumForSpace({ members }: Members): boolean {
   const voters = members.filter(({ learner }) => !learner);
   const votersWithSpace = voters.filter(({ fullDirectory }) => fullDirectory === undefined);

@@ -50,8 +50,8 @@ export async function addManager(
   // A new leader's member list may be stale until it has applied all earlier entries.
   if (request.returns) await raft.readIndex({ signal });
   const member = raft.status().members.find(({ id }) => id === raftId);
-  // Do not re-add a member that was removed. The member could apply its earlier removal at any moment and stop, even
-  // though the quorum would by then depend on its vote.
+  // Do not re-add a member that was removed. The member could apply the log entry of its own removal at any moment and
+  // stop. By then the quorum might depend on its vote.
   if (request.returns && member === undefined) return { removed: true };
   const isRegistered = row.manager?.raftId === raftId && row.manager.address === address;
   // Every manager sends this request at startup, including the leader.
@@ -76,8 +76,9 @@ export async function addManager(
 }
 
 /**
- * Adds a voting member. Throws InProgressError if the member is reachable but has not caught up yet, which can take
- * minutes for a large state on a slow link. The member then stays a learner, and the transfer continues between calls.
+ * Adds a voting member. Throws InProgressError if the member is reachable but has not caught up yet. Catching up can
+ * take minutes for a large state on a slow link. In the meantime the member stays a learner, and the state transfer
+ * continues between calls.
  */
 async function addVoter(
   raft: RaftNode,

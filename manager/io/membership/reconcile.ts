@@ -7,8 +7,8 @@ import { isHealthy } from "./full-disks.ts";
 /** A step towards making the Raft membership match the managers in the cluster state. */
 export type MembershipAction =
   /**
-   * This manager has recovered from a loss of quorum as the only member. The cluster state still contains its previous
-   * Raft ID, and managers that are no longer members.
+   * This manager has recovered from a loss of quorum and is now the only Raft member. The cluster state still contains
+   * this manager's previous Raft ID, and still lists managers that are no longer members.
    */
   | { readonly kind: "takeOver"; readonly manager: Member; readonly lost: readonly NodeId[] }
   /** Demotes a manager: removes it from Raft, then updates its row. */

@@ -29,7 +29,7 @@ const maxRetryDelayMs = 600_000;
  */
 export class AlertNotifier {
   readonly #port: AlertsPort;
-  /** When each problem appeared or, for a problem that was already reported, disappeared. */
+  /** The time of each problem's last change: when it appeared or, if it was already reported, when it disappeared. */
   #changedAt = new Map<string, number>();
   readonly #backoffs = new Map<AlertId, { readonly until: number; readonly ms: number }>();
 
@@ -85,7 +85,8 @@ export class AlertNotifier {
     } catch (error) {
       if (signal.aborted) return;
       failure = getErrorMessage(error);
-      // If the webhook accepted some messages before failing, it is only rate limiting, so the backoff is reset.
+      // If the webhook accepted some messages before it failed, assume that it is only rate limiting, and reset the
+      // backoff.
       const ms = nextBackoffDelay(
         { first: periodMs, max: maxRetryDelayMs },
         told === alert.told ? backoff?.ms : undefined,

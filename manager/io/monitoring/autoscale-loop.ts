@@ -80,7 +80,7 @@ export class AutoscaleLoop {
     }
     const failure = usageResults.find((result) => result.status === "rejected");
     if (failure !== undefined && usageResults.every((result) => result.status === "rejected")) throw failure.reason;
-    // The service's row may have changed during the measurement.
+    // Read the service again, because it may have changed during the measurement.
     const service = this.#port.view().service(id);
     if (service === undefined || !isAutoscaled(service)) return;
     const scaler = this.#scalers.get(id) ?? new Autoscaler();

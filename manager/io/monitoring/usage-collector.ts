@@ -32,7 +32,10 @@ interface HistoryCopy {
   readonly machine: MachineUsage;
 }
 
-/** Nodes sample at the end of each minute, and are queried after this delay. */
+/**
+ * Nodes take a sample at the end of each minute. The leader waits this long after the minute ends before it queries
+ * them.
+ */
 const lagMs = 3_000;
 const replyTimeoutMs = 5_000;
 const historyMs = 10 * minuteMs;
@@ -106,8 +109,8 @@ export class UsageCollector implements UsageBackend {
         for (const [at, sum] of steps.entries()) {
           const sample = series[span].get(first + at + Math.round(aheadMs / stepMs));
           if (sample === undefined) continue;
-          // Weight each task by the fraction of the step in which it ran. Otherwise a service update would double the
-          // sum.
+          // Multiply each task's usage by the fraction of the step during which the task ran. Otherwise an old task and
+          // its replacement would both count in full, and a service update would double the sum.
           const share = isSum ? Math.min(1, (sample.minutes * minuteMs) / stepMs) : 1;
           steps[at] = buildUsage((measure) => (sum?.[measure] ?? 0) + sample.usage[measure] * share);
         }

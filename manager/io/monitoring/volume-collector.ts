@@ -18,7 +18,10 @@ interface CollectorOptions {
   readonly signal: AbortSignal;
 }
 
-/** The delay after a change, which limits how often one node's volumes cause a Raft entry. */
+/**
+ * The delay before polling a node again after its volumes changed. It limits how often one node's volumes can cause a
+ * Raft entry.
+ */
 const pollDelayMs = 100;
 const retryMs = 2_000;
 

@@ -94,8 +94,8 @@ export class ApiRelayHandler {
       return cached.server;
     const server = createResponder(spec, this.#options);
     this.#responders.set(key, { purpose, createdAt: now, server });
-    // If signing fails, store an empty `purpose`. It matches no request, so signing is retried after
-    // `signingIntervalMs`.
+    // If signing fails, store an empty `purpose`. An empty `purpose` matches no request, so the first request after
+    // `signingIntervalMs` retries the signing.
     server.catch(() => this.#responders.set(key, { purpose: "", createdAt: now, server }));
     return server;
   }
@@ -117,7 +117,8 @@ async function createResponder({ cluster, subject, message }: ResponderSpec, opt
     connection: "close",
   };
   return createServer({ cert, key, minVersion: "TLSv1.2" }, (request, response) => {
-    // The body is read first: a client that is still sending would get a connection reset instead of the response.
+    // Read the whole request body before responding. Otherwise a client that is still sending would get a connection
+    // reset instead of the response.
     request.resume().once("end", () => response.writeHead(503, headers).end(body));
   });
 }

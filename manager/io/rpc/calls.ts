@@ -143,8 +143,8 @@ export async function callLeader<Request, Response>(
       }
       const redirect = getRedirect(error);
       lastError = redirect === undefined ? fromServiceError(error) : new SkeinError("NO_LEADER", {});
-      // The only known address presented an untrusted certificate, so it belongs to another swarm and a retry would not
-      // help.
+      // The only known address presented an untrusted certificate. That manager belongs to another swarm, so a retry
+      // would not help.
       if (isCertificateError(error) && addresses.length === 1) throw lastError;
       if (redirect === undefined && !(lastError instanceof SkeinError && lastError.code === "UNAVAILABLE"))
         throw lastError;

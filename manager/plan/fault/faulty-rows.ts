@@ -4,8 +4,8 @@ import type { Draft } from "../../store/draft.ts";
 import { type FaultyRow, UnplannableError } from "./unplannable.ts";
 
 /**
- * Finds the rows that made planning fail. Node rows that violate their schema are checked first, because one bad node
- * row makes many healthy services fail.
+ * Finds the rows that made planning fail. Node rows are checked for schema violations first, because one corrupt node
+ * row makes many healthy services fail and would get those services blamed.
  */
 export function findFaultyRows(error: unknown, draft: Draft): UnplannableError {
   const nodes = [...draft.nodes()].filter((node) => getNodeQuarantineReason(node) === undefined);

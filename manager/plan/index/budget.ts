@@ -10,8 +10,8 @@ import { EntrySize, jsonBytes, type SizedTask } from "../../store/entry-size.ts"
  */
 export interface Budget {
   /**
-   * Returns whether the budget allows writing another task row. If so, deducts the size of the task, and of the network
-   * rows that are rewritten when its addresses are allocated.
+   * Returns whether the budget allows writing another task row. If so, deducts the size of the task row. Also deducts
+   * the size of the network rows, which are rewritten when the task's addresses are allocated.
    */
   spend(task: SizedTask, networks?: readonly Network[]): boolean;
   /**

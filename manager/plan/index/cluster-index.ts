@@ -46,8 +46,8 @@ export class ClusterIndex {
   /** The view used to look up predecessors and removed networks. */
   rows: Pick<View, "task" | "networks">;
   /**
-   * A service with at most this many tasks is always reconciled in full, because that is faster than tracking which of
-   * its replica slots changed.
+   * A service with at most this many tasks is always reconciled in full. For such a small service, that is faster than
+   * tracking which replica slots changed.
    */
   readonly wholeMax: number;
   /** Service loads and mesh addresses are computed lazily, because most services and nodes rarely get new tasks. */
@@ -107,8 +107,8 @@ export class ClusterIndex {
   }
 
   changeNode(id: NodeId, after: Node | undefined): void {
-    // Pending tasks may be waiting for old tasks to release the subnet of a removed network. They can stop waiting once
-    // the old tasks' node is down or removed.
+    // Pending tasks may be waiting for old tasks to release the subnet of a removed network. The wait ends when the
+    // node of the old tasks goes down or is removed.
     if (after === undefined || after.status.state === "down")
       this.mayAddress ||= [...this.rows.networks()].some(({ removedAt }) => removedAt !== undefined);
     if (this.fleet.setNode(id, after)) this.#hasMembershipChanged = true;
@@ -248,7 +248,8 @@ function requireValidTask({ id, status, desiredState, gatewayAddress }: Task): v
 function freesAddresses(before: Task, after: Task | undefined): boolean {
   if (before.attachments.length === 0 || isTerminal(before)) return false;
   if (after === undefined || isTerminal(after) || after.attachments.length < before.attachments.length) return true;
-  // When a network is full, the address of a stopped standalone container can be reclaimed, so it counts as freed.
+  // A stopped standalone container's address counts as freed, because the address can be reclaimed when the network is
+  // full.
   return after.status.isStopped === true && before.status.isStopped !== true;
 }
 

@@ -2,8 +2,8 @@ import { type Instant, never } from "../../../base/clock.ts";
 import { Heap } from "../../../base/heap.ts";
 
 /**
- * Timers for services, nodes and pending tasks that must be reconciled even if nothing changes. The leader caches them
- * between cycles, and a full plan rebuilds them from the rows.
+ * Timers for services, nodes and pending tasks that must be reconciled at a certain time even if nothing changes. The
+ * leader keeps the timers between cycles, and a full plan rebuilds them from the rows.
  */
 export class DueTimes {
   readonly #times = {
@@ -72,8 +72,8 @@ export class DueTimes {
 }
 
 /**
- * The kind of work that a timer triggers. "place" schedules pending tasks. That timer is due if the last cycle freed an
- * address, or ran out of budget before it had scheduled all pending tasks.
+ * The kind of work that a timer triggers. A "place" timer schedules pending tasks. It is due if the last cycle freed an
+ * address, or if the last cycle ran out of budget while tasks were still pending.
  */
 export type TimerKind = "service" | "node" | "place";
 

@@ -4,8 +4,8 @@ import { findFreeMeshHost, getNodeGateway } from "../../../overlay-net/ipam/node
 /** Tracks the mesh addresses of one node's tasks by their last byte. */
 export class MeshAddresses {
   /**
-   * Two adjacent counters for each value of the last address byte. The first counts live tasks with that address, and
-   * the second also includes terminated tasks.
+   * Holds two adjacent counters for each possible value of the last address byte. The first counter counts the live
+   * tasks with that address. The second counts all tasks with that address, including terminated tasks.
    */
   readonly #counts = new Uint16Array(2 * 256);
 
@@ -33,8 +33,8 @@ export class MeshAddresses {
   }
 
   /**
-   * Returns a free address for the task. Addresses of terminated tasks are used only as a last resort, to delay their
-   * reuse.
+   * Returns a free address for the task. To delay address reuse, the address of a terminated task is chosen only if no
+   * other address is free.
    */
   free(meshPool: string, nodeIndex: number, taskId: string): string | undefined {
     // Start the search at a hash of the task ID. Starting at the lowest byte would reuse an address as soon as its last
@@ -65,7 +65,7 @@ function getLastByte(address: string): number {
   let byte = 0;
   for (let position = 0; position < address.length; position += 1) {
     const digit = address.charCodeAt(position) - 48;
-    // The character code of "." is below that of "0", so a negative value starts a new byte.
+    // "." has a lower character code than "0", so a negative digit means a dot, which starts a new byte.
     byte = digit < 0 ? 0 : byte * 10 + digit;
   }
   return byte;

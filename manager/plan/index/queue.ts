@@ -7,8 +7,8 @@ import { byAge, getGroupKey, getWaitingTask, isSameGroup, WaitingGroup, type Wai
 
 /**
  * The queue of pending tasks. Tasks with the same service and spec form a group, so that the scheduler's filters run
- * once per group. The group with the oldest task comes first. An unschedulable group is skipped until its tasks change
- * or the filters give a different result for some node.
+ * once per group. The group with the oldest task comes first. An unschedulable group is skipped until either its tasks
+ * change or a node change alters the result of the filters.
  */
 export class PendingQueue {
   /** The groups of pending tasks for each service. There is usually one group per spec version. */
@@ -107,7 +107,7 @@ export class PendingQueue {
         this.#dequeuedGroups.push(group);
         return group;
       }
-      // The heap entry was ordered by a task that is no longer the oldest in the group, so requeue the group at its new
+      // The group's heap position was based on a task that is no longer its oldest task. Requeue the group at its new
       // position.
       this.#push(group);
     }
@@ -183,8 +183,8 @@ export class PendingQueue {
   }
 
   /**
-   * Requeues a group of pending tasks. Does nothing while the group is being placed, because the change then comes from
-   * that placement itself.
+   * Requeues a group of pending tasks. Does nothing while the group is being placed, because any change to the group at
+   * that time was caused by its own placement.
    */
   reopen(group: WaitingGroup): void {
     if (group.isBeingPlaced) return;

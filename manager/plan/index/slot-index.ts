@@ -5,8 +5,8 @@ import { isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 export type SlotKey = number | NodeId;
 
 /**
- * Tracks which slots of a large service need reconciling. After a full reconciliation, these are only the slots that
- * changed or that have a waiting task.
+ * Tracks which replica slots of a large service need reconciling. After one full reconciliation, a slot needs
+ * reconciling only if it has changed or has a waiting task.
  */
 export class SlotIndex {
   /** The service's fingerprint at the last full reconciliation. Undefined if a full reconciliation is needed. */
@@ -90,7 +90,7 @@ function isWaiting(task: Task): boolean {
   const { desiredState, nodeId, status, away, evacuates, startAfter } = task;
   // The task terminated before it was started. Its slot is retried at `startAfter`.
   if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined;
-  // This is a replacement task on a down node, so the task that it replaces must keep waiting too.
+  // This replacement task is on a down node. The task that it replaces must therefore keep waiting too.
   if (away !== undefined && evacuates === true) return true;
   return desiredState === "ready" || (nodeId !== undefined && status.state === "pending");
 }
@@ -101,7 +101,10 @@ interface SlotTasks {
   /** Tasks that are not marked for removal. */
   staying: number;
   ready: number;
-  /** Live tasks on down nodes. If the slot has no other live task, it may need a replacement later. */
+  /**
+   * The number of live tasks on down nodes. If the slot has no other live task, the slot may need a replacement task
+   * later.
+   */
   away: number;
   /** Live tasks on nodes that are not down. */
   here: number;

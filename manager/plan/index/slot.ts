@@ -33,8 +33,8 @@ export function slotsByNumber(tasks: readonly Task[]): readonly Slot[] {
 }
 
 /**
- * Returns the `count` lowest unused slot numbers, starting at `first`. The result is limited to the number of tasks
- * that one planning cycle can place, and the next cycle creates the rest.
+ * Returns the `count` lowest unused slot numbers, starting at `first`. Returns no more numbers than one planning cycle
+ * can place tasks. The next cycle creates the remaining tasks.
  */
 export function findLowestUnusedSlots(
   first: number,

@@ -17,17 +17,19 @@ export class WaitingGroup {
    */
   readonly isPreassigned: boolean;
   /**
-   * If the tasks already have nodes, this is the subset that still needs evaluating: new tasks, and rejected tasks
-   * whose node has changed since.
+   * Used only if the tasks already have nodes. Lists the tasks that still need evaluating: new tasks, and rejected
+   * tasks whose node has changed since the rejection.
    */
   readonly open = new Set<TaskId>();
-  /** Why no node can run the group's tasks. The scheduler skips the group until this may have changed. */
+  /**
+   * Why no node can run the group's tasks. The scheduler skips the group until a change may have removed this cause.
+   */
   failure: PlacementFailure | undefined;
   /** True if the group's placement read volume rows, so it must be retried when volumes, nodes or services change. */
   dependsOnVolumes = false;
   /**
-   * True if all tasks in the group are waiting for their volumes. The scheduler skips the group until that may have
-   * changed.
+   * True if all tasks in the group are waiting for their volumes. The scheduler skips the group until a change may have
+   * ended the wait.
    */
   isAwaitingVolumes = false;
   isBeingPlaced = false;
@@ -120,8 +122,8 @@ export function getGroupKey(task: Task): GroupKey {
 }
 
 /**
- * Whether a task must be scheduled individually, rather than in a group. This applies to a successor created by an
- * update, because no other task may use the resources of its running predecessor.
+ * Whether a task must be scheduled individually rather than in a group. This applies to a successor created by an
+ * update. The successor may use the resources of its running predecessor, but other tasks in a group must not.
  */
 export function isPlacedAlone(task: Task): boolean {
   return task.byUpdate === true && task.nodeId === undefined && isSuccessor(task);

@@ -73,8 +73,8 @@ function allocateAttachments(
 }
 
 /**
- * Allocates a new task's addresses, which makes the task ready for placement. `full` caches the networks without free
- * addresses: they are not searched, and newly found full networks are added.
+ * Allocates a new task's addresses, which makes the task ready for placement. `full` caches the networks that have no
+ * free address. This function skips those networks, and adds any other network that turns out to be full.
  */
 export function withAttachments(draft: Draft, service: Service, task: Task, full: Set<NetworkId>): Task {
   const wait = findNetworkReuseWait(draft, service);
@@ -160,10 +160,10 @@ function findFreeAddress(
 }
 
 /**
- * For a full node-local network (such as macvlan), returns the address of an earlier task in the same replica slot, if
+ * For a full node-local network (such as macvlan), returns the address of an earlier task in the same replica slot if
  * that task's node is down. Users give a service a fixed address by configuring a range with a single address. Without
- * reuse, that address would be unavailable until the node returns. Reuse is limited to the same slot, because one of
- * the slot's two tasks is stopped when the node returns.
+ * reuse, that address would be unavailable until the node returns. Only the same slot may reuse the address. When the
+ * node returns, one of the slot's two tasks is stopped, which resolves the address conflict.
  */
 function findDownNodeAddress(draft: Draft, { serviceId, slot }: Task, network: Network): FreeAddress | undefined {
   if (network.kind !== "local" || network.subnet === "" || slot === 0) return undefined;
@@ -179,7 +179,10 @@ function withPrefix(network: Network, address: string): Pick<FreeAddress, "addre
   return { address: `${address}/${parseSubnet(findPool(network, address).subnet).prefix}`, nextHost: network.nextHost };
 }
 
-/** Advances the search position past this address. The task or service row records that the address is taken. */
+/**
+ * Moves the network's address search position past this address. The address itself is recorded as taken in the task or
+ * service row.
+ */
 function advanceNextHost(draft: Draft, { network, nextHost }: FreeAddress): void {
   draft.put("network", { ...network, nextHost });
 }

@@ -18,8 +18,9 @@ import { withBlocked } from "./blocked.ts";
 
 /*
  * The "home" of a replica slot is the node on which its task last ran. The home is derived from the slot's tasks, and
- * is saved in the service row before the last task is deleted. It decides which copy to use when a volume exists on
- * several nodes. It is also used instead of volume records for nodes that do not report their volumes.
+ * is saved in the service row before the slot's last task is deleted. When a volume exists on several nodes, the copy
+ * on the home node is used. For nodes that do not report their volumes, the home also takes the place of volume
+ * records.
  */
 
 /** Lazily locates the volume data of a service's slots. */
@@ -35,7 +36,10 @@ export class SlotVolumeLocator {
     this.#tasksBySlot = places;
   }
 
-  /** Returns the node on which the slot's new task must run. If there is none, the scheduler calls `locate` later. */
+  /**
+   * Returns the node on which the slot's new task must run. If no such node is known yet, the scheduler calls `locate`
+   * later.
+   */
   of(slot: number): NodeId | undefined {
     const { spec, specVersion } = this.#service;
     if (!getServiceSettings(spec).keepsVolumes) return undefined;
@@ -94,8 +98,9 @@ export function relocateWaitingTasks(
 }
 
 /**
- * Returns the new value of `service.homes` (the node on which each slot last ran) if deleting the tasks in `gone` would
- * lose that information. Returns undefined if there is nothing to save. `tasks` must contain all tasks of each slot.
+ * Returns the new value of `service.homes`, which stores the node on which each slot last ran. The value must be saved
+ * when deleting tasks would lose that information. Returns undefined if there is nothing to save. `tasks` must contain
+ * all tasks of each slot.
  */
 export function getHomesToSave(
   deletedTasks: readonly Task[],
@@ -135,8 +140,8 @@ export function explainVolumeWait(task: Task, { node }: Host, reason: string): s
 }
 
 /**
- * Returns the reasons why the volumes of the service's pending tasks cannot be located. The result is empty unless
- * every task without a node has this problem.
+ * Returns the reasons why the volumes of the service's pending tasks cannot be located. The result is empty if any task
+ * without a node is pending for a different reason.
  */
 export function volumeWaitReasons(service: Service, view: View): readonly string[] {
   if (!followsVolumes(service)) return [];

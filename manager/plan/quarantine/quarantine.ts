@@ -26,8 +26,8 @@ interface Entry {
   /** False while the planner is retrying the row. */
   isQuarantined: boolean;
   /**
-   * True if the row was quarantined in the current cycle. A modification in this cycle then triggers no retry, because
-   * the modified row is what failed.
+   * True if the row was quarantined in the current cycle. A change to the row in the same cycle does not trigger a
+   * retry, because planning already failed with that change.
    */
   isNew: boolean;
 }
@@ -172,8 +172,8 @@ export class Quarantine implements RowMask {
 }
 
 /**
- * Returns the message if it is a quarantine reason. Older versions store this wording, and match it to clear the
- * message after a downgrade, so "is set aside: " must not change.
+ * Returns the message if it is a quarantine reason. The text "is set aside: " must not change. Older versions store
+ * that text, and after a downgrade they match on it to clear the message.
  */
 export function getQuarantineReason(text: string | undefined): string | undefined {
   return typeof text === "string" && /^(node|service) .* is set aside: /.test(text) ? text : undefined;

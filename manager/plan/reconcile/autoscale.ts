@@ -47,8 +47,8 @@ export class Autoscaler {
     const cores = getCores(spec);
     const mean = load.cores.reduce((sum, usage) => sum + usage, 0) / load.cores.length;
     const latestReplicas = clamp(computeNeededReplicas(replicas, load, cores * settings.cpu), settings);
-    // Drop earlier recommendations that are no higher than the latest recommendation. They can never be the maximum
-    // again, and dropping them keeps the list short.
+    // Drop earlier recommendations that are less than or equal to the latest recommendation. They can never be the
+    // maximum again, and dropping them keeps the list short.
     this.#recentRecommendations = this.#recentRecommendations.filter(
       (need) => need.at > now - settings.settleMs && need.replicas > latestReplicas,
     );
@@ -82,7 +82,10 @@ function roundUp(replicas: number): number {
   return Math.ceil(replicas - 1e-6);
 }
 
-/** Returns the cores that the target percentage refers to: the task's reservation, else its limit, else one core. */
+/**
+ * Returns the number of cores that counts as 100% usage. This is the task's CPU reservation if set, otherwise its CPU
+ * limit, and otherwise one core.
+ */
 function getCores({ TaskTemplate: { Resources } }: ServiceSpec): number {
   return (Resources?.Reservations?.NanoCPUs || Resources?.Limits?.NanoCPUs || 1e9) / 1e9;
 }

@@ -13,10 +13,11 @@ export interface NextRestart {
 }
 
 /**
- * Returns the restart delay after a task exits. Consecutive failures double the delay of the restart policy, up to a
- * limit. The failure count resets after a task that ran stably, exited successfully or had a different spec. The count
- * is stored in the task rows, so it survives history pruning and leader changes. A policy that limits attempts within a
- * window gets no backoff, because with longer delays the attempts would never reach that limit.
+ * Returns the restart delay after a task exits. The delay starts at the restart policy's delay and doubles with each
+ * consecutive failure, up to a limit. The failure count resets after a task that ran stably, exited successfully or had
+ * a different spec. The count is stored in the task rows, so it survives history pruning and leader changes. A policy
+ * that limits the number of attempts within a time window gets no backoff. Longer delays would spread the attempts so
+ * far apart that they would never reach that limit.
  */
 export function nextRestart(ended: Task, service: Service | undefined): NextRestart {
   const delayMs = restartDelayMs(ended);
@@ -39,8 +40,8 @@ function applyBackoff(delayMs: number, attempt: number, { maxDelayMs }: BackOff)
 }
 
 /**
- * Enough doublings to raise even a one-nanosecond delay above any maximum. The cap is needed because 2 ** 1024 is
- * Infinity, which would turn a zero delay into NaN.
+ * This many doublings raise even a one-nanosecond delay above any maximum delay. The exponent must be capped, because 2
+ * ** 1024 is Infinity, and a zero delay multiplied by Infinity is NaN.
  */
 const maxDoublings = 64;
 

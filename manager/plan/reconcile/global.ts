@@ -12,7 +12,7 @@ import type { ReconcileContext } from "./loss.ts";
 import { promote, repairSlot, shouldRestart } from "./restart.ts";
 import { updateSlots } from "./update.ts";
 
-/** Reconciles a global service towards one live task on each eligible node in `nodes`. */
+/** Reconciles a global service. The goal is one live task on each eligible node in `nodes`. */
 export function reconcileGlobal(
   input: ReconcileContext & { readonly tasks: readonly Task[]; readonly nodes: Iterable<Node> },
 ): ReconcileResult {

@@ -11,8 +11,8 @@ import { isUnkillable } from "./stopping.ts";
  */
 
 /**
- * Whether the old task may be stopped now, because its successor is ready or cannot get any further while the old task
- * runs.
+ * Whether the old task may be stopped now. That is the case if its successor is ready, or if the successor cannot make
+ * progress while the old task runs.
  */
 export function mayTakeOver(successor: Task, old: Task, view: View): boolean {
   if (old.status.state !== "running") return true; // The old task is not serving traffic.

@@ -20,8 +20,8 @@ export interface JobResult extends ReconcileResult {
 }
 
 /**
- * Reconciles a replicated job towards `completions` completed slots, numbered from 0, with at most `concurrent` tasks
- * running.
+ * Reconciles a replicated job. The goal is `completions` completed slots, numbered from 0. At most `concurrent` tasks
+ * run at a time.
  */
 export function reconcileReplicatedJob(
   input: JobInput & { readonly concurrent: number; readonly completions: number },
@@ -42,7 +42,7 @@ export function reconcileReplicatedJob(
   return requiredSlots.length < input.completions ? result : { ...result, ...getRunOutcome(requiredSlots) };
 }
 
-/** Reconciles a global job towards one completed task of this iteration on each eligible node. */
+/** Reconciles a global job. The goal is one completed task of the current iteration on each eligible node. */
 export function reconcileGlobalJob(input: JobInput): JobResult {
   const { service, view } = input;
   const { current, outdated } = splitByIteration(input);

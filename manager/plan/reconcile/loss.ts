@@ -72,8 +72,8 @@ function getLossReason(
   const constraints = getConstraints(task.spec);
   if (constraints.length === 0 || node.spec.Availability === "pause") return undefined;
   if (satisfiesConstraints(constraints, node)) return undefined;
-  // An update may have removed a constraint without replacing the task, so the task's own spec still contains that
-  // constraint. In that case the task may stay on its node.
+  // An update can remove a constraint without replacing the task. The task's own spec then still contains the old
+  // constraint, but the task may stay on its node.
   return task.specVersion === service.specVersion || isOutdated(task, service, view) ? "unfit" : undefined;
 }
 
@@ -88,7 +88,7 @@ export function isDisplaced(loss: Loss | undefined): loss is Displacement {
   return loss === "drained" || loss === "unfit" || loss === "crowded";
 }
 
-/** Whether the service loses the task regardless of the planner's decision. */
+/** Whether the task is lost no matter what the planner decides, as opposed to being stopped voluntarily. */
 export function isLostAnyway({ node, loss }: TaskEvaluation): boolean {
   return node?.status.state === "down" || (loss !== undefined && !isDisplaced(loss));
 }

@@ -15,7 +15,7 @@ export interface MoveResult extends ReconcileResult {
 
 /**
  * Performs one step of moving a running task off its node without reducing availability. With start-first, the
- * successor starts before the task stops. With stop-first, the task stops once enough other replicas are running.
+ * successor starts before the task stops. With stop-first, the task stops when enough other replicas are running.
  * Returns undefined if no task in the slot has to move, or if the task may stop now.
  */
 export function move(
@@ -69,8 +69,8 @@ function ensureSuccessor(
   }
   if (evaluations.some((evaluation) => getRetryTime(evaluation) > context.now)) return movingResult([], wakeAt);
   const live = otherTasks.filter(isLive);
-  // Discard outdated successors, and successors that wait for the old task to stop. With start-first, the old task
-  // waits for its successor, so the two would deadlock.
+  // Discard outdated successors. Also discard successors that wait for the old task to stop: with start-first, the old
+  // task waits for its successor, so the two tasks would deadlock.
   const staleTasks = live.filter((task) => isOutdated(task, service, view) || task.startAfterTask === leaving.id);
   if (staleTasks.length > 0) return movingResult(setDesiredStates(staleTasks, "shutdown"));
   if (live.length > 0) return movingResult([], wakeAt);

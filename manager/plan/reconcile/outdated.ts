@@ -8,8 +8,8 @@ import { matchesPlatform } from "../../../scheduler/filter.ts";
 import { getNetworks } from "../../store/index.ts";
 
 /**
- * Whether a task must be replaced because the service spec changed. Two changes do not count: new placement rules that
- * the task's node satisfies, and the rollback of a forced restart.
+ * Whether a task must be replaced because the service spec changed. Two kinds of change need no replacement: new
+ * placement rules that the task's node already satisfies, and the rollback of a forced restart.
  */
 export function isOutdated(task: Task, service: Service, view: View): boolean {
   if (task.specVersion === service.specVersion) return false;

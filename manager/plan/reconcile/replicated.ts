@@ -11,8 +11,8 @@ import { promote, repairSlot, shouldRestart } from "./restart.ts";
 import { updateSlots } from "./update.ts";
 
 /**
- * Reconciles a replicated service towards `replicas` slots with one live task each. `cleanSlots` are slots that need no
- * action.
+ * Reconciles a replicated service. The goal is `replicas` slots with one live task each. `cleanSlots` are slots that
+ * need no action.
  */
 export function reconcileReplicated(
   input: ReconcileContext & {
@@ -98,8 +98,9 @@ function hasExitedPermanently(slot: Slot, service: Service): boolean {
 }
 
 /**
- * Sorts slots for scaling down, with the slots to keep at the front. The first task on each node ranks before the
- * second task on any node, so the fullest nodes lose tasks first. Ties prefer running tasks, then lower slot numbers.
+ * Sorts slots for scaling down, starting with the slots to keep. Each node's first task comes before any node's second
+ * task, and so on. The nodes with the most tasks therefore lose tasks first. On a tie, running tasks come first, and
+ * then lower slot numbers.
  */
 function sortByKeepPriority(slots: readonly Slot[]): readonly Slot[] {
   const copies = new Map<NodeId, number>();

@@ -29,8 +29,8 @@ export function repairSlot(
 ): ReconcileResult {
   const { service, disruptionBudget } = context;
   const lost = evaluations.filter(({ loss }) => loss !== undefined);
-  // A task on a down node (`away`) keeps its desired state. If it is still running when the node returns, it is kept
-  // instead of its replacement.
+  // A task on a down node (`away`) keeps its desired state. If the task is still running when its node returns, the
+  // task is kept and its replacement is stopped.
   const [ended, staying] = [evaluations.filter(mustStop), evaluations.filter((candidate) => !mustStop(candidate))];
   const awayActions = markAwayTasks(staying);
   // Do not stop other tasks in the pass that marks a task as `away`.
@@ -165,8 +165,9 @@ function getStartTime(task: Task, stopping: readonly Task[], context: ReconcileC
 }
 
 /**
- * Whether the new task must wait for an old task that is still live. It never waits if the old task's node has left the
- * swarm. Otherwise it waits if that node is up, is expected to return, or is also the new task's node.
+ * Whether the new task must wait for an old task that is still live. The new task never waits if the old task's node
+ * has left the swarm. Otherwise it waits in three cases: that node is up, that node is expected to return, or both
+ * tasks are on the same node.
  */
 function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: ReconcileContext): boolean {
   const node = old.nodeId === undefined ? undefined : view.node(old.nodeId);
@@ -175,8 +176,8 @@ function isAwaited({ nodeId }: Task, old: Task, { service, view, now }: Reconcil
 
 /**
  * Builds the replacement for a task that terminated or must leave its node. The restart delay applies only if the task
- * itself terminated: a moved task is healthy, and after a node failure the grace period has already passed. The failure
- * count carries over to the replacement.
+ * itself terminated. A moved task needs no delay because it is healthy. A node failure needs no delay because the grace
+ * period has already passed. The failure count carries over to the replacement.
  */
 export function buildReplacement(
   slot: Slot,

@@ -8,9 +8,9 @@ import { isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.
 import { getReplacementTime, mayRun } from "./down-node.ts";
 
 /*
- * Unless a service updates start-first, two tasks in a slot never run concurrently: a new task waits for the old task
- * to stop, however long its grace period is. This file defines when that wait ends if the old task's termination is
- * never reported.
+ * Unless a service updates start-first, two tasks in a slot never run concurrently. A new task waits for the old task
+ * to stop, however long the stop grace period is. This file defines when that wait ends if the old task's termination
+ * is never reported.
  */
 
 interface ServiceContext {

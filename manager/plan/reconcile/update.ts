@@ -45,8 +45,9 @@ export interface UpdateInput {
 }
 
 /**
- * Performs one step of a rolling update. Progress is derived from the rows every time (which slots still have outdated
- * tasks, and the state of the tasks that the update created), so an update survives a leader change.
+ * Performs one step of a rolling update. The update's progress is not kept in memory, so it survives a leader change.
+ * Each call derives the progress from the rows: which slots still have outdated tasks, and the state of the tasks that
+ * the update created.
  */
 export function updateSlots(input: UpdateInput): ReconcileResult {
   const { service, steady, leaving = [] } = input;
@@ -110,9 +111,9 @@ function selectSteps(
 }
 
 /**
- * Stops a slot's old tasks once its new task is prepared or, with start-first, running. Rolling back a forced restart
- * or a placement change can leave several tasks that match the current spec. In that case the running task is kept, or
- * the oldest task if several are running.
+ * Stops a slot's old tasks when its new task is prepared. With start-first, the new task must be running instead.
+ * Rolling back a forced restart or a placement change can leave several tasks that match the current spec. In that case
+ * the oldest running task is kept.
  */
 function stopReplacedTasks(slot: Slot, { service, view, disruptionBudget }: UpdateInput): readonly Action[] {
   const live = slot.wanted.filter(isLive);
@@ -153,9 +154,9 @@ function findSupersededSuccessors(old: readonly Task[]): readonly Task[] {
 }
 
 /**
- * Returns the tasks to stop when a slot has several up-to-date tasks. A task that is being moved stops once its
- * successor is running. Without a move, all tasks except `survivor` stop. While any task is on a down node (`away`), it
- * is not yet known which task will be kept, so only a moved task may stop.
+ * Returns the tasks to stop when a slot has several up-to-date tasks. A task that is being moved stops when its
+ * successor is running. If no task is being moved, all tasks except `survivor` stop. While any task is on a down node
+ * (`away`), it is not yet known which task will be kept, so only a task that is being moved may stop.
  */
 function findSurplusTasks(upToDateTasks: readonly Task[], survivor: Task): readonly Task[] {
   const reachable = upToDateTasks.filter((task) => task.away === undefined);
@@ -187,7 +188,8 @@ function buildUpdateStep(slot: Slot, config: UpdateConfig, { service, now }: Upd
   }
   const { retryAt, restart } = getRetry(slot, keep, service);
   if (retryAt > now) return { actions: [], wakeAt: retryAt };
-  // An unassigned task serves no traffic, and must not take the node that its successor could use.
+  // Stop an old task that has no node. It serves no traffic, and it could otherwise take the node that its successor
+  // needs.
   const obsoleteTasks = live.filter((task) => task !== keep || !isAssigned(task));
   const count = restart === undefined ? {} : { restart };
   // Stop-first: the successor is prepared while the old task runs, and only then is the old task stopped.
@@ -244,7 +246,8 @@ function getActiveTasks(slot: Slot): readonly Task[] {
 }
 
 /**
- * An updated slot counts towards `Parallelism` until its task is running or has terminated, and for `Delay` after that.
+ * Returns the time until which an updated slot counts towards `Parallelism`. That is `Delay` after its task has started
+ * running or has terminated.
  */
 function getBusyUntil(task: Task, config: UpdateConfig): Instant {
   if (compareStates(task.status.state, "running") < 0) return isLive(task) ? never : 0;
@@ -267,8 +270,8 @@ function findFailure(
   if (config.FailureAction === "continue") return undefined;
   const tried = slots.map((slot) => ({ slot, made: getTasksCreatedByUpdate(slot, service, since) }));
   // Tools such as swarm-cronjob rerun a one-shot service by updating it. In such a rerun, a task that completes must
-  // not count as a failure. A failure would pause the update before the other slots have run, even though there are no
-  // running tasks to protect.
+  // not count as a failure. A failure would pause the update before the other slots have run, and the pause would be
+  // pointless because no running tasks need protecting.
   const isRerun = dirty.length > 0 && !dirty.some(({ wanted }) => wanted.some(isLive));
   const failures = tried.flatMap(({ made: created }) => {
     // A slot counts as failed until a later task in that slot has reached the running state.
@@ -335,9 +338,9 @@ function completeUpdate(
 }
 
 /**
- * Returns the reason for the rollback, which the "rollback completed" message repeats. A rollback can be instantaneous,
- * for example if a new task could not be prepared, so clients may never see the earlier message. Older versions store
- * and match the prefix `rolledBack`, so it must not change.
+ * Returns the reason for the rollback, which is repeated in the "rollback completed" message. Clients may never see the
+ * original message, because a rollback can finish instantly, for example if a new task could not be prepared. The
+ * prefix `rolledBack` must not change, because older versions store it and match on it.
  */
 function getRollbackReason({ message }: UpdateStatus): string {
   return message.startsWith(rolledBack) ? `: ${message}` : "";

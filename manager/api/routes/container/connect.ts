@@ -105,8 +105,8 @@ async function connect(change: NetworkChange, target: string): Promise<ApiRespon
     });
   }
   const before = getSwarmNetworks(change);
-  // First drop any networks left over from an interrupted request, which would otherwise keep their address and
-  // aliases.
+  // First detach any networks left over from an interrupted request. Otherwise the container would keep its address and
+  // aliases on those networks.
   if (before.length < (change.attachedTask?.task.attachments.length ?? 0)) await attach(change, before);
   const endpoint = asObject(body["EndpointConfig"]);
   const added = { Target: target, ...toAttachmentRequest({ network: target, endpoint }, container.name) };
@@ -163,7 +163,8 @@ function isTask({ labels }: Container): boolean {
 
 function findConnection({ connections }: Container, target: string): Container["connections"][number] | undefined {
   const swarmConnections = connections.filter(({ swarmId }) => swarmId !== "");
-  // Requires a minimum prefix length, because another network's short name could match an ID prefix by chance.
+  // An ID prefix must have at least five characters. A shorter target could be another network's name that matches an
+  // ID prefix by chance.
   return (
     swarmConnections.find(({ network }) => network === target) ??
     swarmConnections.find(({ swarmId }) => target.length >= 5 && swarmId.startsWith(target))
@@ -171,8 +172,8 @@ function findConnection({ connections }: Container, target: string): Container["
 }
 
 /**
- * Returns the attachment requests for the container's current swarm networks. If the managers have no record of one of
- * these networks, the container's current address on that network is requested.
+ * Returns the attachment requests for the container's current swarm networks. If the managers have no record of a
+ * network, the request asks for the address that the container currently has on that network.
  */
 function getSwarmNetworks({ container, attachedTask }: NetworkChange): readonly NetworkAttachmentConfig[] {
   const swarmConnections = container.connections.filter(({ swarmId }) => swarmId !== "");
@@ -239,7 +240,10 @@ export async function reconcileConnections(
   return empty(200);
 }
 
-/** Adds the user's engine-only endpoint settings, taken from the request or from the connection being recreated. */
+/**
+ * Adds the user's endpoint settings that only the engine uses. They come from the request, or from the existing
+ * connection if it is being recreated.
+ */
 function buildEndpointSettings({ container, body }: NetworkChange, { network, endpoint }: Endpoint): Document {
   if (network.startsWith("skein_gateway_")) return endpoint;
   const existing = container.connections.find((connection) => connection.network === network);

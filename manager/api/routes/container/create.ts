@@ -72,15 +72,15 @@ async function createContainer(context: LocalContext, call: Call): Promise<ApiRe
   return await createAndConnect(context, call, { body, endpoints: requestedEndpoints });
 }
 
-/** Maps each requested non-engine network to the ID or name to look up in the swarm. */
+/** Maps each requested network that is not an engine network to the ID or name to look up in the swarm. */
 type SwarmTargets = ReadonlyMap<string, string>;
 
 /** The predefined engine networks. Clients send "default" if the user specified no network. */
 const predefinedNetworkNames: ReadonlySet<string> = new Set(["default", "bridge", "host", "none"]);
 
 /**
- * The minimum length at which a key is trusted as an ID prefix. A name of this length matches an ID prefix by chance at
- * most once in a million times.
+ * The minimum length at which a network reference is treated as an ID prefix. The chance that a name of this length
+ * accidentally matches an ID prefix is at most one in a million.
  */
 const shortIdLength = 5;
 
@@ -97,7 +97,8 @@ export async function findSwarmTargets(
       const local = await context.engine.get(`/networks/${encodeURIComponent(network)}`, call.signal);
       if (local.status !== 200) return [[network, network]];
       const isName = getField(local.value, "Name") === network;
-      // The engine may have matched a short name, such as "db", as an ID prefix by chance, so look it up in the swarm.
+      // A short name such as "db" may have matched an engine network's ID prefix by chance, so look up the name in the
+      // swarm.
       if (!isName && network.length < shortIdLength) return [[network, network]];
       if (!isSwarmNetwork(local.value)) return [];
       // If the user gave a name, look up that name in the swarm. The engine removes a network slightly later than the
@@ -166,8 +167,8 @@ async function createOnSwarm(
       ...asObject(body["Labels"]),
       [managedLabel]: "",
       [attachmentLabel]: attachment.taskId,
-      // Always set the label, to override the image's label. An image created by `docker commit` inherits the ports
-      // label of the original container.
+      // Always set this label, even to an empty value, to override the image's label. An image created by `docker
+      // commit` inherits the ports label of the original container.
       [portsLabel]: ports ?? "",
     },
     HostConfig: {
@@ -191,8 +192,8 @@ async function createOnSwarm(
 }
 
 /**
- * Returns warnings for MAC addresses that have no effect. They are not errors, because tools that recreate a container
- * send the MAC addresses of the previous container.
+ * Returns warnings for requested MAC addresses that have no effect. Such requests are not rejected, because tools that
+ * recreate a container send the MAC addresses of the previous container.
  */
 function getMacWarnings(requestedEndpoints: readonly Endpoint[], endpoints: readonly Endpoint[]): readonly string[] {
   const getMacAddress = ({ endpoint }: Endpoint): string => asString(endpoint["MacAddress"]);

@@ -57,7 +57,7 @@ async function getContainer({ engines, node }: LocalContext, call: Call): Promis
   );
 }
 
-/** Replaces network IDs in the response text, so that integers above 2^53 and all other content stay unchanged. */
+/** Replaces network IDs directly in the response text. Parsing the JSON instead would corrupt integers above 2^53. */
 function withSwarmIds(response: BufferedResponse, networks: readonly unknown[]): ApiResponse {
   const ids = new Map(networks.map((network) => [asString(getField(network, "Id")), getSwarmId(network)]));
   const text = response.body.toString("utf8");

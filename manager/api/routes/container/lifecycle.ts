@@ -16,15 +16,15 @@ import { parseBindings, parsePortsLabel } from "../../standalone/port-bindings.t
 import { inspectContainer, reconcileConnections } from "./connect.ts";
 
 /**
- * How long `docker start` waits for the leader if the container still has its addresses. Such a container can also
- * start without a leader.
+ * How long `docker start` waits for the leader if the container still has its addresses. After this timeout, the
+ * container starts without the leader.
  */
 const optionalReservationTimeoutMs = 5_000;
 
 /**
  * Routes that change a container's state. For a standalone container on a swarm network, the response is delayed until
- * the managers have the new state. This way, the container's ports and network are already free for the next command,
- * such as `docker network rm`.
+ * the managers have stored the new state. The container's ports and network are then already free when the user runs
+ * the next command, such as `docker network rm`.
  */
 export function lifecycleRoutes(): readonly LocalRoute[] {
   const startRoutes = ["start", "restart"].map((verb) => route("POST", `/containers/:id/${verb}`, reserve));
@@ -93,12 +93,12 @@ async function reserve(context: LocalContext, call: Call, container: Container):
   return await reattach({ context, call, container }, { attachedTask, bindings: Bindings ?? [], requestAttachment });
 }
 
-/** Error codes that come from the leader itself, as opposed to codes that mean that no leader responded. */
+/** Error codes that the leader itself returns. Any other code means that no leader responded. */
 const leaderErrorCodes: ReadonlySet<string> = new Set(["NOT_FOUND", "UNKNOWN", "BAD_REQUEST", "INVALID", "CONFLICT"]);
 
 /**
- * Whether the container is still waiting for its requested static address. This happens if another container held the
- * address when this container was created.
+ * Whether the container is still waiting for its requested static address. This happens if the address was in use by
+ * another container when this container was created.
  */
 function lacksStaticAddress({ task }: AttachedTask): boolean {
   return (task.spec.Networks ?? []).some(({ Address, DriverOpts }) => {
@@ -118,8 +118,8 @@ async function reattach(
   { attachedTask, bindings, requestAttachment }: Reattachment,
 ): Promise<ApiResponse | undefined> {
   const { context, container } = request;
-  // Request the networks by name, because the engine's copy of a swarm network is removed when no container is attached
-  // to it.
+  // Request the networks by name rather than by the engine's network ID. The engine's copy of a swarm network is
+  // removed when no container is attached to it.
   const Networks = container.connections
     .filter(({ isSkeins, network }) => isSkeins && !network.startsWith("skein_gateway_"))
     .map(

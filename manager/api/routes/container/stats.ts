@@ -10,8 +10,8 @@ import { asArray } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 
 /**
- * The longest time that `docker stats` may take between subscribing to events and listing containers. In practice it
- * does so immediately.
+ * The maximum time allowed between the event subscription of `docker stats` and its container list request. In practice
+ * the list request follows immediately.
  */
 const listWindowMs = 2_000;
 /**

@@ -12,7 +12,7 @@ import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call
 import { parseStrictBoolean } from "../../http/query.ts";
 import { findNode } from "../../rows.ts";
 
-/** Routes for the named volumes of all nodes. Docker's `/volumes` covers only one engine. */
+/** Routes for the named volumes of all nodes. In contrast, Docker's `/volumes` lists only the volumes of one engine. */
 export function clusterVolumeRoutes(): readonly ClusterRoute[] {
   return [
     { method: "GET", path: "/skein/v1/volumes", handle: listVolumes },
@@ -62,7 +62,8 @@ async function forgetVolume(manager: ManagerBackend, { params, query, signal }: 
   const name = params["id"] ?? "";
   const node = requireNode(query);
   const found = filterCopiesOnNode(manager.view(), requireCopies(manager, name), node);
-  // Prefer the copy that is unavailable, because a new host may have the same hostname as a removed host.
+  // Prefer the unavailable copy. A new host may have the same hostname as a removed host, so the hostname can match two
+  // copies.
   const lostCopies = found.filter((copy) => holdsData(copy) && getAvailability(manager.view(), copy) !== "available");
   const [copy, other] = lostCopies.length > 0 ? lostCopies : found;
   if (copy === undefined) throw new SkeinError("NOT_FOUND", { kind: "volume", name: `${name} on node ${node}` });
@@ -97,7 +98,10 @@ function filterCopiesOnCurrentNode(view: View, copies: readonly Volume[], node: 
     : copies.filter(({ nodeId }) => members.has(nodeId));
 }
 
-/** The node may have been removed, so the copies themselves are searched first. */
+/**
+ * Returns the copies on the given node. Matches the node ID and hostname stored in each copy first, because the node
+ * may have been removed.
+ */
 function filterCopiesOnNode(view: View, copies: readonly Volume[], node: string): readonly Volume[] {
   const found = copies.filter(({ nodeId, hostname }) => nodeId === node || hostname === node);
   if (found.length > 0) return found;

@@ -108,8 +108,8 @@ async function* streamRowLines(
 }
 
 /**
- * Tracks the rows changed since the last send. Only IDs are stored, so a slow client misses nothing and uses little
- * memory.
+ * Tracks the rows that changed since the last message to the client. Only row IDs are stored, so a slow client misses
+ * no change and needs little memory.
  */
 class PendingChanges {
   areTooMany = false;
@@ -183,8 +183,9 @@ async function fetchManagerStatus(context: LocalContext, call: Call): Promise<ob
 }
 
 /**
- * Returns why this manager's data is stale, which happens when a full disk prevents it from applying changes. A missing
- * leader does not make the data stale, because nothing can change then. Clients get a separate warning for that case.
+ * Returns why this manager's data is stale, or undefined if it is current. The data is stale when a full disk prevents
+ * the manager from applying changes. A missing leader does not make the data stale, because nothing can change without
+ * a leader. Clients get a separate warning for that case.
  */
 function getStaleReason(context: LocalContext): string | undefined {
   const { isDiskFull, fullDisks, hasLeader } = context.node.state();
