@@ -116,8 +116,8 @@ test("detects a container that cannot reach DNS or virtual IPs, and a network wh
   const inside = "nsenter -n -t $(docker inspect -f {{.State.Pid}} $(docker ps -q))";
   await sh("w1", `${inside} sh -c 'nft flush ruleset; iptables -t nat -F'`);
   await expectFindings([
-    /^names w1: in web\.1.* cannot be resolved/,
-    /^virtual-ip w1: from web\.1.* is unreachable/,
+    /^names w1: the name web \(queried from task web\.1.* cannot be resolved/,
+    /^virtual-ip w1: the virtual IP .* \(probed from task web\.1.* is unreachable/,
     mtu,
   ]);
   await sh("m1", "docker service rm web");
