@@ -12,8 +12,8 @@ const alias = {
 };
 
 /**
- * Fails the build on any other Node.js import. Vite would substitute an empty module, and the page would fail at deploy
- * time.
+ * Fails the build if any other Node.js module is imported. Otherwise Vite would substitute an empty module, and the
+ * page would fail when a user deploys a stack.
  */
 function rejectNodeImport(name: string, importer = ""): undefined {
   if (name.startsWith("node:"))
@@ -29,7 +29,8 @@ export default defineConfig({
     outDir: fileURLToPath(new URL("../../dist/skein/web", import.meta.url)),
     emptyOutDir: true,
     target: "es2022",
-    // For older targets, light-dark() would be rewritten to follow only the system theme and ignore the user's choice.
+    // Target browsers that support light-dark(). For older targets, the build would rewrite light-dark() to follow only
+    // the system theme and ignore the user's choice.
     cssTarget: ["chrome123", "firefox120", "safari17.5"],
     // Disable inlining, because the Content Security Policy blocks data URLs.
     assetsInlineLimit: 0,

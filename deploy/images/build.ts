@@ -45,7 +45,7 @@ async function build(directory: string, busybox: Buffer): Promise<void> {
       rmSync(`${cacheDirectory}/${name}`, { recursive: true });
     }
   }
-  renameSync(partialDirectory, directory); // Rename only when complete, because the next run uses the directory without validating it.
+  renameSync(partialDirectory, directory); // Rename the directory only after it is complete, because the next run uses it without validation.
 }
 
 /** Returns a digest of the image inputs: the sources in this directory and the host's busybox binary. */

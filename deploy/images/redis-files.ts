@@ -6,8 +6,8 @@ import { run } from "../tools/command.ts";
 const programs = ["redis-server", "redis-cli"];
 
 /**
- * Returns a directory with Redis and its libraries in image layout. It is created once, from the host's Redis if
- * installed, and otherwise by downloading and unpacking Debian's packages.
+ * Returns a directory that contains Redis and its libraries, laid out as in the image. The directory is created only
+ * once. The files come from the host's Redis if it is installed, and otherwise from downloaded Debian packages.
  */
 export async function prepareRedisFiles(cache: string): Promise<string> {
   const directory = `${cache}/redis-${process.arch}`;
@@ -25,7 +25,7 @@ export async function prepareRedisFiles(cache: string): Promise<string> {
       copyWithParents(library, `${partialDirectory}${name}`);
   }
   rmSync(unpackedDirectory, { recursive: true, force: true });
-  renameSync(partialDirectory, directory); // Rename only when complete, because the next run uses the directory without validating it.
+  renameSync(partialDirectory, directory); // Rename the directory only after it is complete, because the next run uses it without validation.
   return directory;
 }
 

@@ -73,7 +73,10 @@ function waitForManager(managers: readonly HostPlan[]): Promise<HostPlan> {
   });
 }
 
-/** Whether the host is in a cluster. Waits until skeind responds, because the host could otherwise join twice. */
+/**
+ * Returns true if the host is in a cluster. Waits until skeind responds. Otherwise a slow host would look like a
+ * non-member and be joined a second time.
+ */
 async function isMember(host: HostPlan): Promise<boolean> {
   const options = { what: `skeind on ${host.name} to report its state`, timeoutMs: electionTimeoutMs };
   const info = await until(options, () => tryGetJson(host.skeinSocket, "/info"));

@@ -44,9 +44,9 @@ function buildEngineCommand(host: HostPlan): readonly string[] {
 }
 
 /**
- * Returns a command prefix that raises the scheduling priority. When two labs share the CPUs, starting containers in
- * one lab would otherwise delay heartbeats and restarts in the other lab. The session's nice value is also set, because
- * only that value applies with scheduler autogroups.
+ * Returns a command prefix that raises the scheduling priority. Without it, when two labs share the CPUs, container
+ * starts in one lab would delay heartbeats and restarts in the other lab. The prefix also sets the session's nice
+ * value, because the kernel uses only that value when scheduler autogroups are enabled.
  */
 export function getPriorityPrefix(): readonly string[] {
   if (process.env["SKEIN_LAB_PRIORITY"] !== "1") return [];
@@ -58,7 +58,7 @@ function buildAgentCommand(host: HostPlan): readonly string[] {
   const wildcardAddress = hasIpv4(host) ? "0.0.0.0" : "[::]";
   return [
     ...getPriorityPrefix(),
-    // Uses environment variables, because older versions reject unknown flags.
+    // Pass these settings as environment variables, because older skeind versions reject unknown flags.
     ...["env", `SKEIND_HOST=tcp://${wildcardAddress}:2376`, "SKEIND_TLSVERIFY=1", ...(host.agentEnvironment ?? [])],
     process.env["SKEIN_LAB_SKEIND"] ?? `${repositoryRoot}/bin/skeind`,
     ...["--state-dir", `${host.stateDirectory}/skein`],

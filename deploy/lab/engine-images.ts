@@ -5,7 +5,10 @@ import type { HostPlan } from "./plan.ts";
 export interface ImageFile {
   readonly name: string;
   readonly path: string;
-  /** The value of the image's label `contentLabel`, so that the same content is not loaded twice. */
+  /**
+   * The value of the image's `contentLabel` label. It is compared with the engine's copy of the image to avoid loading
+   * the same content twice.
+   */
   readonly content: string;
 }
 

@@ -39,8 +39,8 @@ for directory in etc opt; do
   mkdir -p "$upper" "$STATE_DIRECTORY/root/work/$directory"
   options="lowerdir=/$directory,upperdir=$upper,workdir=$STATE_DIRECTORY/root/work/$directory"
   if ! mount -t overlay -o "$options" overlay "/$directory" 2>/dev/null; then
-    # The lab host's disk is already an overlay file system, which cannot be the upper layer of another overlay. tmpfs
-    # can, but its content is lost when the host is powered off.
+    # The lab host's disk is already an overlay file system, so it cannot be the upper layer of another overlay. Use
+    # tmpfs instead, although its content is lost when the host is powered off.
     memory="$RUN_DIRECTORY/run/root/$directory"
     mkdir -p "$memory/upper" "$memory/work"
     mount -t overlay -o "lowerdir=/$directory,upperdir=$memory/upper,workdir=$memory/work" overlay "/$directory"

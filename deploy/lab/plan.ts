@@ -111,7 +111,7 @@ function planHost(lab: string, name: string, role: HostRole, last: number): Host
     role,
     address: `10.99.0.${last}`,
     address6: `fd99::${last}`,
-    // The MAC address is fixed, because other hosts still have it cached after a reboot.
+    // Use a fixed MAC address, because after this host reboots, other hosts still have its old MAC address cached.
     hardwareAddress: `02:99:00:00:00:${last.toString(16).padStart(2, "0")}`,
     netns: `${paths.netnsPrefix}${name}`,
     runDirectory,

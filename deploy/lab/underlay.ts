@@ -94,7 +94,7 @@ export async function removeNetns(netns: string): Promise<void> {
   if (existsSync(`/run/netns/${netns}`)) await run(["ip", "netns", "delete", netns]);
 }
 
-/** Returns the given lines, or no lines if this kernel has no IPv6, so that the lab then uses IPv4 only. */
+/** Returns the given lines, or no lines if this kernel has no IPv6 support. In that case the lab uses only IPv4. */
 function ifIpv6Supported(...lines: readonly string[]): readonly string[] {
   return existsSync("/proc/sys/net/ipv6/conf/all") ? lines : [];
 }

@@ -26,7 +26,7 @@ export async function buildDeb(staged: StagedPackage, directory: string): Promis
   }
   await tree.normalizeModes();
   const path = `${directory}/skein_${version}_${architecture.deb}.deb`;
-  // gzip is ten times faster than the default, xz, and its output is a third larger.
+  // Use gzip instead of the default, xz. gzip is ten times faster, although its output is a third larger.
   await run(["dpkg-deb", "--root-owner-group", "-Zgzip", "--build", tree.root, path]);
   return path;
 }

@@ -34,7 +34,7 @@ export async function downloadNewerEngine(cache = cacheDirectory, suite: DebianS
     }
     for (const directory of [`${workDirectory}/unpacked/usr/bin`, `${workDirectory}/unpacked/usr/sbin`])
       copyBinaries(directory, programs);
-    renameSync(programs, directory); // Rename only when complete, because the next run uses the directory without validating it.
+    renameSync(programs, directory); // Rename the directory only after it is complete, because the next run uses it without validation.
   } finally {
     rmSync(workDirectory, { recursive: true, force: true });
   }

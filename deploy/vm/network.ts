@@ -1,6 +1,9 @@
 import { attempt, type CommandOptions, type Output, run } from "../tools/command.ts";
 
-/** The source address of the host's connections to the servers. It is outside their subnet, like that of a real client. */
+/**
+ * The source address that the host uses to connect to the servers. Like a real client's address, it is outside the
+ * servers' subnet.
+ */
 export const clientAddress = "198.51.100.7";
 
 /** A network namespace with a bridge for the servers. It has no link to the host's own network. */

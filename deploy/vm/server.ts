@@ -103,7 +103,7 @@ export class Server {
       const { code, stdout } = await this.attempt("cat /proc/sys/kernel/random/boot_id", 20_000);
       return code === 0 && stdout !== this.#bootId && stdout;
     });
-    await this.attempt("systemctl is-system-running --wait"); // The tests decide whether a failed unit matters.
+    await this.attempt("systemctl is-system-running --wait"); // Ignore failed systemd units here. Each test decides whether a failed unit matters.
   }
 
   #qemuCommand({ architecture, kernel, initramfs, disk }: DiskImage): string[] {
@@ -118,8 +118,8 @@ export class Server {
     return [
       machine.qemu,
       ["-nodefaults", "-no-user-config", "-display", "none", "-serial", "stdio", "-m", "1536"],
-      // With -icount, the guest's clock advances with the number of executed instructions, so that guest timeouts do
-      // not fire early on a slow or busy host.
+      // With -icount, the guest's clock advances with the number of executed instructions instead of real time. Guest
+      // timeouts therefore do not fire early on a slow or busy host.
       ["-accel", "tcg,thread=single,tb-size=1536", "-icount", "shift=0"],
       ["-kernel", kernel, "-initrd", initramfs, "-append", commandLine.join(" ")],
       ["-drive", `file=${disk.replaceAll(",", ",,")},format=raw,if=none,id=disk,snapshot=on`],

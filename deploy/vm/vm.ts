@@ -114,8 +114,8 @@ function buildQemuArguments(options: VmOptions, { kernel, shares, initramfs }: B
   const readOnly = "security_model=none,readonly=on,multidevs=remap";
   return [
     ["-nodefaults", "-no-user-config", "-no-reboot", "-display", "none", "-serial", "stdio"],
-    // With -icount, the guest's clock advances with the number of executed instructions, so that guest timeouts do not
-    // fire early on a slow or busy host.
+    // With -icount, the guest's clock advances with the number of executed instructions instead of real time. Guest
+    // timeouts therefore do not fire early on a slow or busy host.
     ["-accel", "tcg,thread=single,tb-size=512", "-icount", "shift=1", "-cpu", "max", "-m", String(memoryMebibytes)],
     ["-kernel", `${kernel.root}/boot/vmlinuz-${kernel.version}`, "-initrd", initramfs],
     ["-append", "console=ttyS0 panic=-1 quiet mitigations=off nokaslr no_timer_check cryptomgr.notests"],

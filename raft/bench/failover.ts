@@ -8,8 +8,8 @@ import { type Cell, formatTable } from "./table.ts";
 interface LeaderFailure {
   readonly label: string;
   /**
-   * Whether members connect through link proxies. Failures that kill a member do not use proxies, because the proxy
-   * would keep accepting connections for the dead member.
+   * Whether members connect through link proxies. Scenarios that kill a member do not use proxies, because a proxy
+   * would keep accepting connections on behalf of the dead member.
    */
   readonly usesProxies: boolean;
   readonly inject: (leader: Member, proxies: LinkProxies) => void;

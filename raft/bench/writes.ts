@@ -35,8 +35,8 @@ export async function measureWrites(bench: BenchContext): Promise<BenchResults> 
   for (const shape of listWorkloads(quick)) {
     if (shape.clients !== warmFor) await warmUp(bench, systems, shape.clients);
     warmFor = shape.clients;
-    // etcd does not encrypt its log, so unencrypted raft-ts is measured too. Encryption affects single writes most, so
-    // only one multi-client workload is measured without it.
+    // Also measure raft-ts without encryption, because etcd does not encrypt its log. Encryption has the most effect on
+    // single-client workloads, so only one multi-client workload gets an unencrypted run.
     const isPlainShown = shape.clients === 1 || (shape.clients === 32 && shape.valueBytes === 256);
     const compared = systems.filter((system) => system !== plain || isPlainShown);
     const found = new Map<string, Measurement[]>(compared.map(({ name }) => [name, []]));
@@ -90,7 +90,8 @@ export async function measureInProcess(bench: BenchContext): Promise<BenchResult
 
 /**
  * Warms up each system. Node optimizes a function only after tens of thousands of calls, whereas etcd is compiled ahead
- * of time. A single client uses different code paths than many clients, and needs longer to make that many calls.
+ * of time. The single-client workload uses different code paths than the multi-client workloads, and takes longer to
+ * reach that number of calls.
  */
 async function warmUp(bench: BenchContext, systems: readonly System[], clients: number): Promise<void> {
   const seconds = clients === 1 ? 45 : 10;

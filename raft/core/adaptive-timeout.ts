@@ -1,6 +1,6 @@
 import { DelayTracker } from "./delay-tracker.ts";
 
-/** An extended timeout tolerates a delay that is this many times the recently observed delay. */
+/** The safety margin. An extended timeout tolerates the recently observed delay multiplied by this number. */
 const margin = 5;
 
 export interface AdaptiveTimeoutOptions {

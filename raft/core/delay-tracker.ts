@@ -1,6 +1,6 @@
 /**
- * A recorded delay decays to zero after this many times its own duration. For example, a delay of 1 tick is forgotten
- * after 300 ticks.
+ * A recorded delay decays to zero over time. The decay takes the delay multiplied by this factor, so a delay of 1 tick
+ * is forgotten after 300 ticks.
  */
 const decayFactor = 300;
 
@@ -9,7 +9,7 @@ const decayFactor = 300;
  * may have been a network outage. Works with any time unit.
  */
 export class DelayTracker {
-  /** The two longest delays at the time `#asOf`. They decay from then on. */
+  /** The two longest delays, as of the time `#asOf`. Decay since that time has not been subtracted yet. */
   #longest = 0;
   #second = 0;
   #asOf = 0;

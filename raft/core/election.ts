@@ -54,10 +54,10 @@ export function rejectVote(state: RaftState, request: VoteRequest): void {
 }
 
 /**
- * Adopts the commit index from a vote rejection. A commit index is valid regardless of the sender's term. Without it, a
- * candidate may not learn that a member's removal is committed, and may keep waiting for that member's vote. Example: a
- * removed leader crashes before it announces that its removal is committed. After a restart, the old leader rejects all
- * candidates because its log is longer, but it cannot be elected itself.
+ * Adopts the commit index from a vote rejection. A commit index is valid regardless of the sender's term. Without this
+ * step, a candidate might never learn that a member's removal is committed, and would keep waiting for that member's
+ * vote. For example, a leader removes itself and crashes before announcing that the removal is committed. After a
+ * restart, the old leader rejects all candidates because its log is longer, but it cannot be elected itself.
  */
 export function adoptCommitIndex(state: RaftState, { commit, commitTerm }: VoteReply): void {
   if (state.role !== "leader" && commitTerm > 0 && state.log.term(commit) === commitTerm) state.log.commitTo(commit);

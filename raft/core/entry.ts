@@ -4,8 +4,8 @@ import type { Entry, Proposal } from "./types.ts";
 const entryOverheadBytes = 24;
 
 /**
- * Returns the size that counts against limits. Configuration changes and no-op entries count as 0, so that they always
- * fit.
+ * Returns the payload size that counts toward size limits. Configuration changes and no-op entries count as 0 bytes, so
+ * they never exceed a limit.
  */
 export function payloadBytes(entry: Proposal): number {
   return entry.kind === "normal" ? entry.data.byteLength : 0;

@@ -70,9 +70,9 @@ export function requestLeaseRead(state: RaftState, id: number): void {
 }
 
 /**
- * Returns a read index for `member`, without a heartbeat round, if `member` and this leader together form a quorum.
- * This is safe because `member` was still in this term when it sent the request. A later leader needs a vote from one
- * of these two members, so none had been elected, and this leader has every committed entry.
+ * Returns a read index for `member` without a heartbeat round, if `member` and this leader together form a quorum. This
+ * is safe because a newer leader would need a vote from one of these two members. Both were still in this term when
+ * `member` sent the request. So no newer leader existed at that time, and this leader has every committed entry.
  */
 export function readIndexFor(state: RaftState, member: number, term: number): number | undefined {
   if (term !== state.term || !hasCommittedInTerm(state)) return undefined;
@@ -88,8 +88,8 @@ export function transferLeadership(state: RaftState, to: number): void {
   const progress = state.tracker.progress.get(to);
   if (progress === undefined || progress.learner || to === state.transferee) return;
   if (to === state.id) {
-    // A transfer to the leader itself cancels a pending transfer. The earlier target may already have received
-    // TimeoutNow, however.
+    // A transfer to the leader itself cancels a pending transfer. However, the previous target may already have
+    // received TimeoutNow.
     state.transferee = nobody;
     return;
   }
@@ -111,8 +111,8 @@ export function reportUnreachable(state: RaftState, id: number): void {
 export function reportSnapshot(state: RaftState, id: number, delivered: boolean): void {
   const progress = state.tracker.progress.get(id);
   if (progress?.state !== "snapshot") return;
-  // If the snapshot was not delivered, the member still lacks the snapshot's entries, so probing must not resume from
-  // the snapshot's index.
+  // If delivery failed, do not resume probing from the snapshot's index, because the member still lacks the entries up
+  // to that index.
   if (!delivered) progress.pendingSnapshot = 0;
   progress.becomeProbe();
   // Appends resume when the member responds to the snapshot or to the next heartbeat.
@@ -120,9 +120,9 @@ export function reportSnapshot(state: RaftState, id: number, delivered: boolean)
 }
 
 /**
- * Completes the removal or demotion of the leader. The leader steps down only when a successor has all entries and has
- * learned that the removal is committed. If the leader stepped down earlier, the remaining members might still need
- * votes from removed members.
+ * Completes the removal or demotion of the leader. The leader first waits for a successor that has all entries and has
+ * learned that the removal is committed. Only then does the leader step down. If it stepped down earlier, the remaining
+ * members might still need votes from removed members.
  */
 export function completeRemoval(state: RaftState): void {
   const { incoming } = state.tracker.config;
@@ -164,8 +164,8 @@ function getQuorumContactTime({ id: self, now, tracker }: RaftState): number {
 }
 
 function checkQuorum(state: RaftState): void {
-  // A removed leader skips the quorum check and remains leader until a successor takes over, because it may be the only
-  // member with the latest entries.
+  // A removed leader skips the quorum check and remains leader until a successor takes over. The removed leader may be
+  // the only member that has the latest entries.
   const hasLostQuorum = !state.isLeaving && !state.tracker.quorumActive();
   if (hasLostQuorum) becomeFollower(state, { term: state.term, leader: nobody });
   for (const [id, progress] of state.tracker.progress) {

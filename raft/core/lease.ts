@@ -3,9 +3,10 @@ const always = Number.MAX_SAFE_INTEGER;
 const never = Number.MIN_SAFE_INTEGER;
 
 /**
- * The leader lease. A member that responds to a heartbeat promises not to vote for another candidate for one election
- * timeout after receiving the heartbeat. The lease starts earlier, when the leader sent the heartbeat, and is shorter
- * than an election timeout. So no other leader can exist during the lease. Times are in ticks of the leader's clock.
+ * The leader lease. When a member responds to a heartbeat, it promises not to vote for another candidate for one
+ * election timeout. That promise starts when the member receives the heartbeat. The lease starts earlier, when the
+ * leader sends the heartbeat, and is shorter than an election timeout. The lease therefore expires before the promises
+ * do, so no other leader can exist during the lease. Times are in ticks of the leader's clock.
  */
 export class Lease {
   /** When each heartbeat round was sent, oldest first. */
@@ -33,8 +34,8 @@ export class Lease {
   }
 
   /**
-   * Revokes the lease. Call this when sending TimeoutNow, because members vote for the transfer target despite their
-   * lease promises, no matter how late the target campaigns.
+   * Revokes the lease. Call this when sending TimeoutNow. Members ignore their lease promises when the transfer target
+   * requests their vote, and the target may campaign at any later time.
    */
   revoke(): void {
     this.#isRevoked = true;

@@ -24,7 +24,10 @@ export class Log {
   #restoreIssued = false;
   #applyingBytes = 0;
   #maxApplyBytes = Number.POSITIVE_INFINITY;
-  /** While true, no more entries are returned for applying until some of the outstanding entries have been applied. */
+  /**
+   * While true, `takeApplicable` returns no entries. It resumes after the caller has applied some of the entries that
+   * it already received.
+   */
   #applyPaused = false;
   committed: number;
   applying: number;
@@ -265,8 +268,8 @@ export class Log {
     this.#entries.length = index - this.#base.index - 1;
     this.#savedTo = Math.min(this.#savedTo, index - 1);
     this.#savingTo = Math.min(this.#savingTo, index - 1);
-    // A save in progress still writes the truncated entries. That is harmless, because the new entries follow them on
-    // disk and supersede them.
+    // A save that is already in progress still writes the truncated entries to disk. That is harmless, because the
+    // replacement entries are written afterwards and supersede the truncated entries.
     for (const pendingSave of this.#pendingSaves) pendingSave.last = Math.min(pendingSave.last, index - 1);
   }
 }

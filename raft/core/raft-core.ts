@@ -127,9 +127,9 @@ export class RaftCore {
   }
 
   /**
-   * Returns a read index for `member`, which requested it in `term`, if that request alone confirms this member's
-   * leadership. Returns undefined if this member is not the leader or needs confirmation from more members. Use `read`
-   * in that case.
+   * Returns a read index for a request that `member` sent in `term`. This works only if the request alone confirms this
+   * member's leadership. Returns undefined if this member is not the leader or needs confirmation from more members.
+   * Use `read` in that case.
    */
   readIndexFor(member: number, term: number): number | undefined {
     return this.#state.role === "leader" ? readIndexFor(this.#state, member, term) : undefined;
@@ -153,7 +153,8 @@ export class RaftCore {
 
   /**
    * Call this when the leader's process is known to have exited. This member then starts or restarts a campaign within
-   * `ticks` + 1 ticks. Ignored when leases are enabled, because the leader may be alive and relying on its lease.
+   * `ticks` + 1 ticks. The call is ignored when leases are enabled, because the leader may still be alive and relying
+   * on its lease.
    */
   suspectLeader(ticks: number): void {
     const state = this.#state;
@@ -258,9 +259,9 @@ export class RaftCore {
   }
 
   /**
-   * The number of ticks that the caller may batch into one wakeup. A leader can batch the ticks until its next
-   * heartbeat, because those ticks only increment counters. A follower needs every tick on time. Otherwise several
-   * followers would campaign simultaneously.
+   * The number of ticks that the caller may batch into one wakeup. A leader can batch all ticks up to its next
+   * heartbeat, because those ticks only increment counters. A follower needs every tick on time, because batching would
+   * make several followers time out and campaign simultaneously.
    */
   get ticksTogether(): number {
     const { role, options, heartbeatElapsed } = this.#state;

@@ -5,8 +5,9 @@ interface PendingRead {
 }
 
 /**
- * Pending ReadIndex requests. Each request records the commit index at the time it was made. That index is safe to read
- * once a quorum has responded to a later heartbeat, which confirms that this member was still the leader.
+ * Pending ReadIndex requests. Each request records the current commit index. That index is safe to read once a quorum
+ * has responded to a heartbeat sent after the request. Those responses confirm that this member was still the leader
+ * when it received the request.
  */
 export class ReadIndexTracker {
   #sequence = 0;

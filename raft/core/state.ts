@@ -32,8 +32,8 @@ export interface RaftState {
   electionElapsed: number;
   heartbeatElapsed: number;
   /**
-   * Ticks since the last contact with the leader. Startup counts as a contact, because leases are not persisted and the
-   * member may have granted a lease just before the restart.
+   * Ticks since the last contact with the leader. Startup counts as a contact. Leases are not persisted, so the member
+   * must assume that it granted a lease just before the restart.
    */
   promiseElapsed: number;
   /** The randomized election timeout in ticks. Undefined until the next tick supplies a fresh value. */
@@ -44,8 +44,8 @@ export interface RaftState {
   /** True on a leader that is no longer a voter. Such a leader steps down as soon as a successor has caught up. */
   isLeaving: boolean;
   /**
-   * Used by a removed leader: the heartbeat round that a successor must acknowledge to prove that it has the latest
-   * commit index. 0 until a successor has all entries.
+   * Used only by a removed leader. A successor must acknowledge this heartbeat round to prove that it has the latest
+   * commit index. The value is 0 until a successor has all entries.
    */
   leaveMark: number;
   /** Set if this member received TimeoutNow but must first apply a committed configuration change. */
@@ -103,10 +103,11 @@ export function newState(options: CoreOptions, saved: SavedState): RaftState {
 }
 
 /**
- * Queues a message. Votes and append acknowledgements are not sent until the state that they report is durable, because
- * a vote lost in a crash could be cast twice in one term and elect two leaders. Vote requests also wait, because they
- * depend on the candidate's own vote and on its log. A candidate that lost its vote and its newest entries in a crash
- * could campaign again in the same term with a shorter log, and win with the votes from its first attempt.
+ * Queues a message. Votes and append acknowledgements are held until the state that they report is durable. Otherwise a
+ * member could lose its vote in a crash, vote again in the same term, and elect a second leader. Vote requests are also
+ * held, because they depend on the candidate's own vote and log. Otherwise a candidate could lose its vote and newest
+ * entries in a crash, and campaign again in the same term. It could then win with a shorter log, using the votes from
+ * its first attempt.
  */
 export function send(state: RaftState, message: Message): void {
   switch (message.kind) {

@@ -85,7 +85,7 @@ function handleStaleMessage(state: RaftState, message: Message): void {
   const mustNotifyLeader = checkQuorum || preVote || !isPromotable(state);
   if (mustNotifyLeader && (message.kind === "append" || message.kind === "heartbeat")) {
     // Send the higher term to the stale leader, which may be the only reachable member. This member ignores messages
-    // from older terms, so it could otherwise never follow that leader again.
+    // from older terms. Unless the stale leader moves to the higher term, this member could never follow it again.
     notifyStaleLeader(state, message.from);
   } else if (message.kind === "pre-vote") {
     // Send the newer term to a stale candidate, or the cluster could wait for that candidate forever.

@@ -177,8 +177,8 @@ export interface Ready {
   readonly committed: readonly Entry[];
   readonly reads: readonly ReadPoint[];
   /**
-   * `messagesAfterSave` plus the votes and acknowledgements that this member sends to itself, in order. Do not send
-   * anything from this list, because `saved` processes the messages to this member.
+   * `messagesAfterSave` plus the votes and acknowledgements that this member sends to itself, in order. The caller must
+   * not send messages from this list. `saved` delivers the messages that are addressed to this member.
    */
   readonly promises: readonly Message[];
 }
@@ -221,9 +221,10 @@ export interface CoreOptions {
    */
   readonly checkQuorum: boolean;
   /**
-   * The leader lease: for how many ticks a leader serves reads locally after a quorum has confirmed its leadership. 0
-   * disables leases. Must be shorter than `electionTicks` by more than the possible clock drift. With leases, a member
-   * does not vote for another candidate for `electionTicks` after its last leader contact, or after its own startup.
+   * The lease duration in ticks. After a quorum confirms its leadership, the leader serves reads locally for this long.
+   * 0 disables leases. This value plus the possible clock drift must be less than `electionTicks`. With leases, a
+   * member does not vote for another candidate for `electionTicks` after its last leader contact, or after its own
+   * startup.
    */
   readonly leaseTicks: number;
   /**

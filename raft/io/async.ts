@@ -31,8 +31,8 @@ export function withDeadline<Value>(promise: Promise<Value>, { ms, signal }: Wai
 }
 
 /**
- * Returns a promise that rejects in the next event loop iteration, so that a caller that retries immediately cannot
- * starve the event loop.
+ * Returns a promise that rejects in the next event loop iteration. The delay prevents a caller that retries immediately
+ * from starving the event loop.
  */
 export function rejectLater(error: unknown): Promise<never> {
   return new Promise((_, reject) => {

@@ -86,9 +86,9 @@ export function keyName(id: Buffer): string {
 }
 
 /**
- * Derives a per-file key from the encryption key and the file's salt, which makes it safe to use the frame number as
- * the nonce. Returns a KeyObject, because a cipher that is given raw bytes creates a KeyObject each time, which takes
- * three times as long as encrypting a small record.
+ * Derives a per-file key from the encryption key and the file's salt. Because each file has its own key, the frame
+ * number is safe to use as the nonce. Returns a KeyObject for speed: given raw bytes, each cipher would create its own
+ * KeyObject, which takes three times as long as encrypting a small record.
  */
 export function deriveFileKey(key: Key, salt: Buffer): KeyObject | undefined {
   if (key === undefined) return undefined;

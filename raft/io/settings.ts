@@ -127,16 +127,16 @@ export function coreOptions(settings: Settings): CoreOptions {
 }
 
 /**
- * Returns the lease duration: the election timeout minus 10% for clock drift, and minus two ticks because a follower's
- * ticks may fire early or in pairs.
+ * Returns the lease duration in ticks: 90% of the election timeout, minus two ticks. The 10% margin allows for clock
+ * drift. The two ticks allow for a follower whose ticks fire early or in pairs.
  */
 function leaseTicks(electionTicks: number): number {
   return Math.max(0, Math.floor(electionTicks * 0.9) - 2);
 }
 
 /**
- * Returns a randomized election timeout in ticks, so that one member campaigns before the others. It exceeds
- * `electionTicks` by at least one tick, because the other members deny votes until `electionTicks` have passed.
+ * Returns a randomized election timeout in ticks, so that one member campaigns before the other members. The result is
+ * at least `electionTicks` + 1, because members deny votes until `electionTicks` have passed.
  */
 export function pickElectionTimeout({ electionTicks }: Settings): number {
   return electionTicks + 1 + Math.floor(Math.random() * (electionTicks / 2));

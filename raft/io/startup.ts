@@ -36,7 +36,8 @@ export async function load(options: LoadOptions): Promise<LoadedStorage> {
     const saved = combineLogAndSnapshot(recovered, snapshot, options);
     const empty = saved.hard.term === 0 && saved.entries.length === 0 && snapshot === undefined;
     const shouldBootstrap = empty && options.bootstrap !== undefined;
-    // Fail here, or startup would wait for disk space without an error that the caller could report.
+    // Fail here if the disk is full. Otherwise startup would wait for disk space, and the caller would have no error to
+    // report.
     if (shouldBootstrap && log.full)
       throw new DiskFullError(options.directory, new NotLeaderError({ id: 0, address: undefined }));
     const mark = findMissingMark(recovered, saved);
@@ -52,8 +53,8 @@ export async function load(options: LoadOptions): Promise<LoadedStorage> {
 }
 
 /**
- * Combines the log with the newest snapshot. After a crash, the log may be behind the snapshot, or the snapshot behind
- * the log.
+ * Combines the log with the newest snapshot. After a crash, either the log or the snapshot may be the more recent of
+ * the two.
  */
 export function combineLogAndSnapshot(
   recovered: Pick<ReplayedLog, "hard" | "entries" | "mark">,
@@ -83,9 +84,9 @@ export function combineLogAndSnapshot(
 }
 
 /**
- * Returns the snapshot marker to add to the log, if the member crashed after publishing a snapshot but before logging
- * its marker. Without the marker, entries after the snapshot would appear to follow older entries, and the next startup
- * would reject or drop them.
+ * Returns the snapshot marker that is missing from the log, if any. The marker is missing if the member crashed after
+ * publishing a snapshot but before logging the marker. Without the marker, entries after the snapshot would appear to
+ * follow older entries, and the next startup would reject or drop them.
  */
 export function findMissingMark(
   recovered: Pick<ReplayedLog, "entries" | "mark">,

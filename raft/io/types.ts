@@ -84,8 +84,8 @@ export interface RaftOptions {
   /**
    * Forces a new cluster after a permanent loss of quorum. Start the surviving member with a new `id`, and list the IDs
    * of all previous members here, including the survivor's previous ID. The survivor becomes the only member and
-   * commits its whole log, including unacknowledged entries. Keep this option while old members may still return, so
-   * that they are notified of their removal. No new cluster is forced once `id` is a member.
+   * commits its whole log, including unacknowledged entries. Keep this option set while old members may still return,
+   * so that they are notified of their removal. Once `id` is a member, later restarts do not force another new cluster.
    */
   readonly formerIds?: readonly number[];
   /** An empty state machine. The member restores it from disk. */
@@ -114,8 +114,8 @@ export interface RaftOptions {
    */
   readonly leaseReads?: boolean;
   /**
-   * A snapshot is taken after this many entries. It is also taken once the new entries total 64 MiB or the size of the
-   * last snapshot, whichever is larger.
+   * A snapshot is taken after this many entries. A snapshot is also taken when the total size of the new entries
+   * reaches a threshold. That threshold is 64 MiB or the size of the last snapshot, whichever is larger.
    */
   readonly snapshotEntries?: number;
   /** The number of entries before a snapshot that stay in the log, unless they exceed 32 MiB. */
@@ -157,8 +157,8 @@ export interface LogLimits {
 }
 
 /**
- * A member's current view of the cluster, which may be stale. It is only authoritative on a leader that `readIndex` has
- * just confirmed.
+ * A member's current view of the cluster, which may be stale. The status is authoritative only on the leader,
+ * immediately after a successful `readIndex` call.
  */
 export interface RaftStatus {
   /** This member's ID. */
@@ -250,8 +250,9 @@ export interface RaftNode {
    */
   removeMember(id: number, options?: CallOptions): Promise<void>;
   /**
-   * Updates a member's address in the configuration. The member may listen on the old and the new address for a while.
-   * It may also move before this call, because it advertises its address to each peer that it connects to.
+   * Updates a member's address in the configuration. The member may listen on both the old and the new address for a
+   * while. The member may also switch to the new address before this call, because it advertises its address to each
+   * peer that it connects to.
    */
   updateMember(member: { readonly id: number; readonly address: string }, options?: CallOptions): Promise<void>;
   /**

@@ -2,8 +2,8 @@ import { fileURLToPath } from "node:url";
 import { startBrowser } from "./browser.ts";
 
 /*
- * Regenerates docs/dashboard.png: node dashboard/ui/test/readme-screenshot.ts LINK, where LINK comes from `skein dashboard
- * --no-open` for the `npm start` lab, which runs the example stack.
+ * Regenerates docs/dashboard.png. Usage: node dashboard/ui/test/readme-screenshot.ts LINK. To get LINK, run `skein
+ * dashboard --no-open` against the `npm start` lab, which runs the example stack.
  */
 
 const browser = await startBrowser();

@@ -74,8 +74,8 @@ export class Progress {
   }
 
   /**
-   * Returns true if sending `commit` would let the member commit additional entries, compared with the last commit
-   * index sent to the member.
+   * Returns true if sending `commit` would advance the member's commit index beyond the last commit index that was sent
+   * to it.
    */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;

@@ -231,9 +231,9 @@ export class Driver implements RaftNode {
   }
 
   /**
-   * Updates whether this member is electable, after a change in free disk space or after its removal. A leader with a
-   * full disk would block all commits. A removed member is not electable either, even though members that have not seen
-   * the removal would accept it as leader.
+   * Updates whether this member is electable. Called when free disk space changes or this member is removed. A member
+   * with a full disk is not electable, because as leader it would block all commits. A removed member is not electable
+   * either, although members that have not seen the removal would still accept it as leader.
    */
   updateElectability(): void {
     const { full } = this.#disk;
@@ -270,9 +270,9 @@ export class Driver implements RaftNode {
   }
 
   /**
-   * Returns true if the member `id`, which is requesting votes, was removed from the cluster while it was offline. Only
-   * a leader that a quorum has just confirmed can decide this, because a stale leader might not have seen a member that
-   * joined later.
+   * Returns true if the member `id`, which is requesting votes, was removed from the cluster while it was offline. This
+   * check requires a leader whose leadership was just confirmed by a quorum. A stale leader could mistake a newly added
+   * member for a removed member.
    */
   async isRemovedMember(id: number): Promise<boolean> {
     const isUnknownToLeader = (): boolean => this.#core.soft.role === "leader" && !this.#core.progress.has(id);
@@ -477,8 +477,8 @@ export class Driver implements RaftNode {
     this.#proposals.rejectQueued(error);
     this.#reads.rejectAll(error);
     this.#waiters.close();
-    // Aborting closes the incoming peer streams with the "not running" status, so that the peers can start an election
-    // right away if this member was the leader.
+    // Aborting closes the incoming peer streams with the "not running" status. If this member was the leader, that
+    // status lets the peers start an election immediately.
     this.#stopping.abort(new StoppedError());
   }
 }

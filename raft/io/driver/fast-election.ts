@@ -12,8 +12,8 @@ export class FastElection {
   #suspectedLeader = 0;
 
   /**
-   * Called each time that member `id` is found to have exited. Picks a new random delay each time, so that simultaneous
-   * campaigns do not repeat forever.
+   * Called each time a probe finds that member `id` has exited. Each call picks a new random delay, so that members do
+   * not keep campaigning at the same moment.
    */
   onPeerExit(id: number, core: Pick<RaftCore, "soft" | "suspectLeader">, log: Log): void {
     const { leader, role } = core.soft;

@@ -24,8 +24,8 @@ export class IterationScheduler {
   }
 
   /**
-   * Requests a run as soon as possible, because a caller is waiting. At most one run per event loop iteration uses a
-   * microtask, because a caller that immediately sends its next request could otherwise starve the event loop.
+   * Requests a run as soon as possible, because a caller is waiting. Only one run per event loop iteration uses a
+   * microtask. Without that limit, a caller that immediately sends its next request could starve the event loop.
    */
   scheduleSoon(): void {
     if (this.#stopped || this.#isMicrotaskQueued || this.#immediate !== undefined) return;

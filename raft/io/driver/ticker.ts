@@ -9,8 +9,8 @@ export interface TickerOptions {
 }
 
 /**
- * Calls `tick` at a steady rate. After the event loop was blocked, most missed ticks are dropped. Running them would
- * trigger an election while messages from a healthy leader are still waiting to be read.
+ * Calls `tick` at a steady rate. If the event loop was blocked, most missed ticks are dropped. Running all missed ticks
+ * would trigger an election, although messages from a healthy leader may be waiting to be read.
  */
 export class Ticker {
   readonly #options: TickerOptions;
@@ -35,7 +35,7 @@ export class Ticker {
     this.#timer = setTimeout(
       () => {
         const now = performance.now();
-        // Run a single missed tick late. If more ticks were missed, drop them.
+        // If exactly one tick was missed, run it late. If more ticks were missed, drop them.
         const missedTicks = Math.floor((now - dueAt) / tickMs);
         for (let count = missedTicks === 1 ? -1 : 0; count < ticks; count += 1) tick();
         if (this.#stopped) return;

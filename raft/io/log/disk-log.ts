@@ -43,7 +43,10 @@ export type SaveStart = "now" | "after-sending" | "with-next";
 
 /** Maximum size of the saves in one write, which bounds memory usage. */
 const writeBytesMax = 8 * 1024 * 1024;
-/** After this much idle time, `LogWriter.addProof` writes a proof that the last save was durable. */
+/**
+ * After the log has been idle for this long, `LogWriter.addProof` writes a frame that proves that the last save was
+ * durable.
+ */
 const idleMs = 50;
 const firstRetryMs = 100;
 const lastRetryMs = 2_000;

@@ -22,8 +22,8 @@ export interface Frame {
   readonly index: number;
   readonly term: number;
   /**
-   * The file was durable up to this offset when the frame was written, so bad data before it is corruption and not a
-   * torn write.
+   * The offset up to which the file was durable when this frame was written. Invalid data before this offset is
+   * corruption, not a torn write.
    */
   readonly synced: number;
   readonly payload: Buffer;
@@ -288,8 +288,8 @@ function checkFrame(bytes: Buffer, at: number, salt: Buffer): FrameCheck {
 }
 
 /**
- * Computes a frame's checksum. It is seeded with the file's salt, so that a frame from another file, or a payload that
- * resembles a frame, is never accepted as a valid frame.
+ * Computes a frame's checksum, seeded with the file's salt. The salt ensures that a frame from another file fails the
+ * check. So does a payload that happens to look like a frame.
  */
 function frameChecksum(frame: Buffer, length: number, salt: Buffer): number {
   const head = crc32(frame.subarray(0, 12), crc32(salt));
@@ -351,9 +351,9 @@ function getAuthenticatedData(frame: Buffer): Buffer {
 }
 
 /**
- * The nonce is the frame's number within its file. It is never reused for different plaintexts under one key: every
- * file has its own key, the log starts a new file after a restart, and a partial snapshot is only resumed with the same
- * bytes from the same source file.
+ * The nonce is the frame's number within its file. A nonce is never reused with the same key for different plaintexts,
+ * for three reasons. Every file has its own key. The log starts a new file after a restart. A partial snapshot is
+ * resumed only with the same bytes from the same source file.
  */
 function createNonce(count: number): Buffer {
   const nonce = Buffer.alloc(12);

@@ -4,7 +4,9 @@ import type { Entry } from "../../core/types.ts";
 export interface RetentionInput {
   /** The last index that the newest snapshot covers. */
   readonly snapshotIndex: number;
-  /** The number of entries up to the snapshot index that are kept, unless they exceed 32 MiB. */
+  /**
+   * The number of entries to keep at and before the snapshot index. Fewer entries are kept if they would exceed 32 MiB.
+   */
   readonly keepEntries: number;
   /** At most this many bytes of entries are kept for slow members. */
   readonly keepBytes: number;
@@ -34,7 +36,8 @@ export function getCompactionIndex(input: RetentionInput): number {
 const keptBytesMax = 32 * 1024 * 1024;
 
 /**
- * Returns the lowest index, at least `lowest`, such that the entries from there to the snapshot index fit in `bytes`.
+ * Returns the lowest index for which the entries from that index to the snapshot index fit in `bytes`. The result is
+ * never below `lowest`.
  */
 function findLowestIndexWithin(
   { snapshotIndex, entries }: RetentionInput,

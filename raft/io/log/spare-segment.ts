@@ -13,8 +13,8 @@ const retryMs = 2_000;
 const zeros = Buffer.alloc(1024 * 1024);
 
 /**
- * Preallocates the next log segment. Appends then do not change the file size, so fdatasync does not need to update it.
- * Preallocation also detects a full disk while the current segment still has space.
+ * Preallocates the next log segment. Appends to a preallocated file do not change its size, so fdatasync does not have
+ * to write the new size to disk. Preallocation also detects a full disk while the current segment still has space.
  */
 export class SpareSegment {
   readonly path: string;

@@ -80,8 +80,9 @@ export class LogWriter {
   }
 
   /**
-   * Adds a durability proof: a frame that repeats the hard state and is not synced. If the frame survives a crash, it
-   * proves that the file was durable up to `synced`, so bad data before that offset is not a torn write.
+   * Adds a durability proof, which is a frame that repeats the hard state and is not synced. If this frame survives a
+   * crash, it proves that the file was durable up to `synced`. Invalid data before that offset is then corruption, not
+   * a torn write.
    */
   addProof(synced: number): void {
     this.#synced = synced;

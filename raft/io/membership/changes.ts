@@ -30,8 +30,9 @@ export interface MembershipPort {
 }
 
 /**
- * A learner is promoted once it is at most this many entries behind. It must also have every entry that existed when it
- * started catching up, because even a few large entries take minutes on a slow link.
+ * A learner is promoted once it is at most this many entries behind. The learner must also have every entry that
+ * existed when it started catching up. The entry count alone is not enough, because even a few large entries take
+ * minutes on a slow link.
  */
 const maxPromotionLag = 64;
 const defaultCatchUpMs = 60_000;

@@ -13,7 +13,8 @@ type Addition = Extract<MembershipChange, { kind: "add" }>;
 
 /**
  * Applies several membership changes atomically. New members first catch up as learners. A single joint change then
- * promotes them and removes the departing members, so that no quorum ever operates with only some of the changes.
+ * promotes them and removes the departing members. The cluster therefore never runs with only some of the changes
+ * applied.
  */
 export async function changeMembers(
   port: MembershipPort,

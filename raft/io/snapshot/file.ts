@@ -16,8 +16,8 @@ export interface SnapshotFile {
 
 /**
  * Writes and syncs a snapshot under a temporary name. The snapshot is not used until `publishSnapshot` is called. On
- * failure, removes the file and rejects with the error from `chunks`, with the system error if the disk is full, or
- * with DiskError.
+ * failure, removes the file and rejects. An error from `chunks` and a disk-full error are passed through, and any other
+ * disk error becomes a DiskError.
  */
 export async function writeSnapshot(
   store: SnapshotStore,
@@ -42,8 +42,8 @@ export async function writeSnapshot(
 }
 
 /**
- * Renames a snapshot to its final name. Removes all but `keep` older snapshots, and any partially received snapshots
- * that are not newer than this snapshot.
+ * Renames a snapshot to its final name. Keeps `keep` older snapshots and removes the rest. Also removes partially
+ * received snapshots, unless they are newer than this snapshot.
  */
 export async function publishSnapshot(store: SnapshotStore, written: SnapshotFile, keep = 0): Promise<SnapshotFile> {
   const { files, directory } = store;

@@ -54,8 +54,8 @@ export async function openSnapshotFile(store: SnapshotStore, path: string, flags
 }
 
 /**
- * Returns a buffer that can be reused for every frame, because decryption copies the payload. Returns undefined for an
- * unencrypted file, whose payloads reference the read buffer.
+ * Returns a read buffer that can be reused for every frame of an encrypted file. Reuse is safe because decryption
+ * copies the payload. Returns undefined for an unencrypted file, because its payloads point into the read buffer.
  */
 export function allocateFrameBuffer({ sealing }: OpenSnapshot): Buffer | undefined {
   return sealing.key === undefined ? undefined : Buffer.allocUnsafe(frameBytes(sealing, snapshotChunkBytes));

@@ -63,7 +63,10 @@ interface OutgoingTransfer {
 export class SnapshotManager {
   readonly #port: SnapshotPort;
   readonly #sender: SnapshotSender;
-  /** Readys that are held back until the current snapshot is installed. Undefined if no installation is in progress. */
+  /**
+   * Ready objects that are held back until the current snapshot is installed. Undefined if no installation is in
+   * progress.
+   */
   #deferredReadys: Ready[] | undefined;
   #work: Promise<void> = Promise.resolve();
   readonly #outgoingTransfers = new Map<number, OutgoingTransfer>();
@@ -176,8 +179,8 @@ export class SnapshotManager {
   #isSnapshotDue(index: number): boolean {
     const { snapshots, applier } = this.#port;
     const last = snapshots.current?.header.index ?? 0;
-    // The threshold grows with the snapshot size. With a fixed threshold, the amortized snapshot cost per write would
-    // grow with the size of the state.
+    // The threshold grows with the snapshot size. With a fixed threshold, snapshots would be equally frequent but ever
+    // larger, so the average snapshot cost per write would grow with the state.
     const exceedsSizeThreshold = applier.bytesSinceSnapshot >= Math.max(snapshotBytes, snapshots.current?.bytes ?? 0);
     return index - last >= this.#limits.snapshotEntries || ((exceedsSizeThreshold || this.#isCorrupt) && index > last);
   }

@@ -114,8 +114,9 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Aborts the active transfer in favor of a new transfer, unless the active transfer is from a leader of a later term.
-   * A new transfer implies that the previous transfer has failed, even if this member has not detected the failure yet.
+   * Aborts the active transfer so that a new transfer can start. The exception is an active transfer from a leader of a
+   * later term, which keeps running. A new transfer implies that the previous transfer has failed, even if this member
+   * has not detected the failure yet.
    */
   async #preemptActiveTransfer(term: number): Promise<void> {
     for (let active = this.#activeTransfer; active !== undefined; active = this.#activeTransfer) {

@@ -87,7 +87,8 @@ export class Snapshots {
     source: SnapshotSource,
   ): Promise<SnapshotFile | undefined> {
     const snapshotFile = await writeSnapshot(this.store, { header, chunks, name: "taken" });
-    // Verify first, because publishing removes the previous snapshot and the log is compacted afterwards.
+    // Verify the snapshot before publishing it. Publishing removes the previous snapshot and leads to log compaction,
+    // so a corrupt snapshot would lose data.
     await verifySnapshot(this.store, snapshotFile, { source, signal: this.#stopping });
     const index = this.current?.header.index ?? 0;
     // A snapshot may replace another snapshot with the same index only if it uses a different encryption key.

@@ -38,8 +38,8 @@ function channelOptions({ peerName, slowness }: Peer): grpc.ChannelOptions {
     "grpc.use_local_subchannel_pool": 1,
     "grpc.enable_http_proxy": 0,
     "grpc.enable_retries": 0,
-    // Even without retries, grpc-js by default reports up to a megabyte as written before sending it. That would hide
-    // the backpressure from a slow link.
+    // Limit the retry buffer. By default, grpc-js reports up to a megabyte as written before actually sending it, even
+    // if retries are disabled. That would hide the backpressure from a slow link.
     "grpc.per_rpc_retry_buffer_size": 16 * 1024,
     // channelz collects statistics for every message, which raft-ts does not use.
     "grpc.enable_channelz": 0,

@@ -26,10 +26,10 @@ const maxStreamBytes = 512 * 1024;
 const connectionErrorCodes = new Set([grpc.status.UNAVAILABLE, grpc.status.CANCELLED, grpc.status.DEADLINE_EXCEEDED]);
 
 /**
- * Sends messages to one peer, and drops them instead of queueing without bound. Appends use a separate connection,
- * because a megabyte of entries takes about twenty round trips (seconds on busy hosts) and must not delay heartbeats,
- * votes or responses. Raft tolerates reordering between the two connections: a heartbeat's commit index never exceeds
- * the peer's match index, and votes and responses do not depend on appends.
+ * Sends messages to one peer. Messages are dropped when the queue is full. Appends use a separate connection, so that
+ * they do not delay heartbeats, votes or responses: a megabyte of entries takes about twenty round trips, which is
+ * seconds on busy hosts. Reordering between the two connections is safe. A heartbeat's commit index never exceeds the
+ * peer's match index, and votes and responses do not depend on appends.
  */
 export class PeerLink {
   readonly options: LinkOptions;

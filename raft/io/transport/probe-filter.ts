@@ -31,7 +31,7 @@ export class ProbeFilter {
   }
 
   /**
-   * Called when all appends have been flushed. A retransmission is then blocked for at least the duration of the flush,
+   * Called when all appends have been flushed. Retransmissions are then blocked for at least as long as the flush took,
    * because sending the append again would take just as long.
    */
   markWritten(now: number): void {

@@ -78,8 +78,9 @@ function authorizeCall(call: PeerCall, receiver: Receiver | undefined): Authoriz
   if (!Number.isSafeInteger(from) || from < 1)
     throw new CallRejectedError(grpc.status.INVALID_ARGUMENT, "the caller's member ID is missing or invalid");
   const { id, formerIds = [], authorize } = receiver.settings;
-  // After a forced new cluster, report a removal only to members of the old cluster. A newly joined member also
-  // connects to the old IDs while it replays the log, but it never belonged to the old cluster.
+  // After a new cluster was forced, report a removal only to members of the old cluster. A newly joined member also
+  // connects to the old IDs while it replays the log. That member never belonged to the old cluster, so it must not be
+  // reported as removed.
   const isFromOldCluster = formerIds.includes(to) && formerIds.includes(from);
   if (to !== id && !isFromOldCluster) {
     throw new CallRejectedError(grpc.status.NOT_FOUND, `wrong member: expected ${to}, but reached ${id}`);
@@ -99,8 +100,8 @@ function deliver(call: DeliverCall, reply: Reply, { receiver, from }: Authorized
   const { log } = receiver.settings;
   let closed = false;
   let isCheckingRemoval = false;
-  // Send headers now. Until the caller receives them, its gRPC library buffers everything it sends for a possible
-  // retry.
+  // Send the response headers now. Until the caller receives them, its gRPC library keeps a copy of every outgoing
+  // message for a possible retry.
   call.sendMetadata(new grpc.Metadata());
   const cleanUp = (): void => {
     closed = true;

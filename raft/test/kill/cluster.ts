@@ -101,8 +101,9 @@ export class ProcessCluster {
   }
 
   /**
-   * Waits until there is a leader and all members have the same state and membership. It starts with a quorum read,
-   * because until a new leader commits an entry in its term, all members may agree on an outdated state.
+   * Waits until there is a leader and all members have the same state and membership. A quorum read is done first.
+   * Without that read, all members could agree on an outdated state, because a new leader may not have committed an
+   * entry in its term yet.
    */
   async waitForConvergence(): Promise<Dump> {
     const read = { kind: "read", key: "", consistency: "quorum" } as const;
@@ -184,7 +185,8 @@ export class ProcessCluster {
 }
 
 /**
- * Returns a loopback address that is unique to this test process, so that a member's port stays free during a restart.
+ * Returns a loopback address that is unique to this test process. No other test can then take a member's port while the
+ * member restarts.
  */
 function getLoopbackHost(number: number): string {
   return `127.${1 + (process.pid % 250)}.${Math.floor(process.pid / 250) % 250}.${number}`;

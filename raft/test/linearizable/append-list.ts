@@ -4,10 +4,10 @@ import { formatOperation, getEndTime, type Operation, quote } from "./operation.
  * Checks an append-only list with distinct items. Returns a description of the violation, or undefined if the history
  * is linearizable.
  *
- * The longest read fixes the order of all appends that it saw, and the length of every other read fixes its position
- * among them. Appends that no read saw come last, or never happened if their outcome is unknown. So only one order
- * needs checking. It is invalid exactly if an operation in a later step finished before an operation in an earlier step
- * started.
+ * The longest read determines the order of all appends that it saw. The length of every other read determines that
+ * read's position among the appends. Appends that no read saw come last, or never happened if their outcome is unknown.
+ * So only one order needs checking. That order is invalid if and only if an operation in a later step finished before
+ * an operation in an earlier step started.
  */
 export function checkAppendList(operations: readonly Operation[]): string | undefined {
   const appends = new Map<string, Operation>();

@@ -74,8 +74,8 @@ function findConflict(zones: readonly Zone[]): readonly [Zone, Zone] | undefined
     if (before !== undefined && zone.firstEnd < before.lastBegin) return [before, zone];
   }
   for (const zone of zones.filter((item) => !isLong(item))) {
-    // Long zones (those whose earliest return precedes their latest call) do not overlap, so only the last long zone
-    // that starts before this zone can contain it.
+    // A zone is long if its earliest return precedes its latest call. Long zones do not overlap each other. So the only
+    // long zone that can contain this zone is the last long zone that starts before it.
     const around = lastStartingBefore(long, zone.lastBegin);
     if (around !== undefined && zone.firstEnd < around.lastBegin) return [around, zone];
   }

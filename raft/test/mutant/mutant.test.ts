@@ -13,7 +13,10 @@ import { type MutantJob, runJobs, selectChecks } from "./run-checks.ts";
 const seedsMax = 60;
 
 const examined = soakSize({ sample: mutants.filter((_, index) => index % 15 === 0), full: mutants });
-/** The number of seeds for the unmodified sources. No failure ends that run early, so every seed is run. */
+/**
+ * The number of seeds for the unmodified sources. All of these seeds run, because there is no failure to stop the run
+ * early.
+ */
 const seedsWithoutBug = soakSize({ sample: 3, full: seedsMax });
 
 const byName = mutants.map((mutant) => [mutant.name, mutant] as const);
