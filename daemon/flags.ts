@@ -208,9 +208,9 @@ function parsePath({ source, value }: ResolvedFlag): string {
 }
 
 function parseLogLevel({ source, value }: ResolvedFlag): LogLevel {
-  const knownVariables = logLevels.find((level) => level === value);
-  if (knownVariables === undefined) throw badRequest(`${source}: "${value}" must be one of ${logLevels.join(", ")}`);
-  return knownVariables;
+  const logLevel = logLevels.find((level) => level === value);
+  if (logLevel === undefined) throw badRequest(`${source}: "${value}" must be one of ${logLevels.join(", ")}`);
+  return logLevel;
 }
 
 function parseListenAddress({ source, value, example }: ResolvedFlag): string {

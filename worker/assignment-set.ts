@@ -24,9 +24,9 @@ export interface AssignmentStep {
  */
 export class AssignmentReader {
   /**
-   * The assignments that the worker reported to the leader when the session began. The current assignments may be
-   * newer, because the session with the previous leader may still have been running. Undefined once the first complete
-   * set has arrived.
+   * The assignments that the worker reported to the leader when this session began. The worker's current assignments
+   * may be newer, because the previous leader's session may have delivered more changes since then. Undefined once the
+   * first complete set has arrived.
    */
   #reportedAssignments: Assignments | undefined;
   #isComplete = false;

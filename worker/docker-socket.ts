@@ -9,7 +9,8 @@ import type { Mount, TaskSpec } from "../model/service/spec.ts";
 export function withDockerSocket(spec: TaskSpec, socket: string): TaskSpec {
   const { Mounts, Labels = {} } = spec.ContainerSpec;
   if (Mounts === undefined || keepsEngineSocket(Labels)) return spec;
-  // With a writable mount, root in the container could change the socket's permissions on the host.
+  // The read-only socket is mounted read-only. With a writable mount, root in the container could change the socket's
+  // permissions on the host.
   const replacement = usesReadOnlySocket(Labels)
     ? { Source: getReadOnlySocketPath(socket), ReadOnly: true }
     : { Source: socket };
@@ -29,8 +30,8 @@ function normalizePath(path: string): string {
 }
 
 /**
- * Returns the path of the read-only API socket, such as "api.view" for "api.sock". ".view" has the same length as
- * ".sock", because the kernel limits the length of socket paths.
+ * Returns the path of the read-only API socket, such as "api.view" for "api.sock". The kernel limits the length of
+ * socket paths, so ".view" is deliberately no longer than ".sock".
  */
 export function getReadOnlySocketPath(socket: string): string {
   return `${socket.replace(/\.sock$/, "")}.view`;

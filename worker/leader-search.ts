@@ -17,7 +17,7 @@ export interface DialStep {
 interface DialState {
   /** Whether there is a pending attempt or an open session with this manager. A busy manager is not dialed again. */
   busy: boolean;
-  /** While the attempt to this manager is pending, no other manager is dialed before this time. */
+  /** While the attempt to this manager is pending, other managers are not dialed until this time. */
   exclusiveUntil: number;
   endedAt: number;
   /**
@@ -110,7 +110,7 @@ export class LeaderSearch {
     const state = this.#getState(address);
     if (state.busy) return;
     this.#hint = address;
-    // A short delay remains, so that two managers that redirect to each other do not cause a tight loop.
+    // Still wait briefly before dialing, so that two managers that redirect to each other do not cause a tight loop.
     state.readyAt = Math.min(state.readyAt, state.endedAt + hintDelayMs);
   }
 
@@ -196,15 +196,15 @@ export class LeaderSearch {
 }
 
 /**
- * How long to wait for a manager's response before also dialing the next manager. `certain` applies to a leader that
- * has just issued this node's certificate. A slow response from that leader means that many nodes are joining, so
- * dialing other managers would only add load. `many` is the upper limit, used when many workers search at once.
+ * How long to wait for a manager's response before also dialing the next manager. The longer `certain` delay is for a
+ * leader that has just issued this node's certificate. If that leader is slow, many nodes are joining, and dialing
+ * other managers would only add load. `many` is the maximum delay, used when many workers search at once.
  */
 const staggerMs = { certain: 1_500, other: 200, many: 4_000 } as const;
 /**
  * How long to wait for a manager's welcome message. Other managers are dialed in the meantime. When thousands of
- * workers reconnect at once, their handshakes queue up and retries would add to the queue. The timeout is therefore
- * long enough for all of those handshakes, and grows for a manager that has timed out before.
+ * workers reconnect at once, their handshakes queue up, and timing out early would only add retries to the queue. The
+ * timeout is therefore long enough for the whole queue. It grows for a manager that has timed out before.
  */
 const timeoutMs = { first: 8_000, most: 32_000 } as const;
 const retryMs = { first: 100, urgent: 300, most: 2_000 } as const;

@@ -69,9 +69,7 @@ export async function chooseAddresses(request: AddressRequest): Promise<Addresse
 
 /** Whether the address is assigned to an interface of this host. */
 export function isLocalAddress(address: string): boolean {
-  return Object.values(networkInterfaces()).some((all = []) =>
-    all.some((advertiseFamily) => advertiseFamily.address === address),
-  );
+  return Object.values(networkInterfaces()).some((all = []) => all.some((entry) => entry.address === address));
 }
 
 /** Adds the default port if the address has none. */

@@ -2,9 +2,9 @@ import type { IpFamily } from "../../base/ip/address.ts";
 import { gatewayGroup, linkNames } from "../links/names.ts";
 
 /*
- * Rules for the iptables FORWARD chain. Docker sets the chain's policy to DROP, and a drop in any table is final, so
- * Skein's packets must be accepted in that same chain. The jump to Skein's chain comes right after DOCKER-USER, so that
- * the administrator's rules in DOCKER-USER take precedence.
+ * Rules for the iptables FORWARD chain. Docker sets this chain's policy to DROP. An accept rule in another table cannot
+ * override a drop, so Skein's packets must be accepted in the FORWARD chain itself. The jump to Skein's chain comes
+ * right after DOCKER-USER, so that the administrator's rules in DOCKER-USER take precedence.
  */
 
 const chain = "SKEIN-FORWARD";
@@ -17,9 +17,9 @@ const accepts: readonly string[] = [
   `-m devgroup --dst-group ${group} -j ACCEPT`,
 ];
 /**
- * Replacements for Docker's default bridge rules, used after another process has flushed those rules. Tasks without a
- * network use the default bridge, and Docker restores its rules only on startup or when firewalld reloads. Docker's
- * other bridges remain isolated from the default bridge.
+ * Replacements for Docker's default bridge rules, used after another process has flushed Docker's rules. They are
+ * needed because tasks without a network use the default bridge, and Docker restores its rules only on startup or when
+ * firewalld reloads. Docker's other bridges remain isolated from the default bridge.
  */
 const bridgeAccepts: readonly string[] = [
   "-o docker0 -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT",

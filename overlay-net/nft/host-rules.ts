@@ -161,9 +161,9 @@ function buildSets(desired: DesiredDataPlane): readonly Script[] {
   return [
     buildNodeMacMap(desired),
     script`map published { type inet_proto . inet_service : verdict; }`,
-    // Pairs each node's host address with that node's mesh subnet. A request from a node to one of its own tasks is
-    // masqueraded here, because otherwise that node would receive a packet from the mesh with its own address as the
-    // source.
+    // This set pairs each node's host address with that node's mesh subnet. It matches requests that a node sent and
+    // that are being forwarded to a task on the same node. These requests are masqueraded here. Otherwise the sending
+    // node would receive a mesh packet with its own address as the source.
     script`set own { type ipv4_addr . ipv4_addr; flags interval; ${formatElements(nodeSubnets)} }`,
   ];
 }
@@ -222,8 +222,8 @@ export function buildConnectionChains(
     script`  ${mesh} ct state invalid drop`,
     script`  ${mesh} ct state new ${ip} daddr != ${slice} drop`,
     script`  ${mesh} ct state new ct mark set ether saddr map @node_by_mac`,
-    // Update the mark on every UDP packet. A UDP client may switch to another ingress node while using the same socket,
-    // and its packets then still match the same conntrack entry on this node.
+    // Update the mark on every UDP packet, because a UDP client may switch to another ingress node while using the same
+    // socket. Its packets then still match the existing conntrack entry, whose mark refers to the old ingress node.
     script`  ${mesh} meta l4proto udp ct direction original ct mark set ether saddr map @node_by_mac`,
     script`  iifgroup ${group} ct direction reply ${replyMarkMatch} meta mark set ct mark`,
     script`}`,
@@ -257,9 +257,9 @@ function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
   const slices = desired.peers.map(({ slice }) => token.subnet(getNodeSubnet(desired.self.meshPool, slice)));
   return [
     script`set others { type ipv4_addr; flags interval; ${formatElements(slices)} }`,
-    // The first rule matches traffic to other nodes' subnets, including relay traffic, which is not NATed. The second
-    // rule matches only DNATed traffic, because pool addresses that are not assigned to a node may belong to unrelated
-    // hosts.
+    // The first rule matches all traffic to other nodes' subnets, including relay traffic, which is not NATed. The
+    // second rule covers the whole mesh pool, but matches only DNATed traffic. Pool addresses that are not
+    // assigned to a node may belong to unrelated hosts.
     ...buildMeshOnlyChain([
       script`ip daddr @others`,
       script`ip daddr ${formatMeshSubnets(desired)} ct direction original ct status dnat`,
@@ -268,8 +268,8 @@ function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
 }
 
 /**
- * Drops mesh requests and replies that would otherwise leave unencrypted over the default route while mesh0 or its
- * routes are missing.
+ * Drops mesh requests and replies while mesh0 or its routes are missing. Otherwise these packets would leave
+ * unencrypted over the default route.
  */
 export function buildMeshOnlyChain(requests: readonly Script[]): readonly Script[] {
   const leavesMesh = script`oifname != { "${linkNames.mesh}", "lo" } oifgroup != ${group}`;
@@ -333,8 +333,8 @@ export function buildPortChains(port: PortItem, family: IpFamily): readonly Scri
   const backends = port.backends.map(({ address, port: target }) => ({ address, port: target }));
   const dnat = script`meta l4proto ${token.protocol(port.protocol)} ${buildDnat(backends, port.isSticky)};`;
   if (port.on === undefined) return [script`chain ${getPortChainName(port)} { ${dnat} }`];
-  // Uses one rule per subnet, because nft does not allow overlapping subnets in a set. On other addresses, the port
-  // behaves as if it were not published.
+  // Uses one rule per subnet, because nft does not allow overlapping subnets in a set. On addresses outside these
+  // subnets, the port behaves as if it were not published.
   const restrictedChain = getRestrictedChainName(port);
   const { ip, subnet } = familyKeywords[family];
   const rules = port.on

@@ -12,8 +12,8 @@ import { type Script, script, token } from "./script.ts";
  */
 
 /**
- * The resolver uses the first of these ports that is free. The ports are above the kernel's ephemeral range, and they
- * are fixed so that a restart does not change any nftables rules.
+ * The resolver listens on the first free port in this list. The ports are above the kernel's ephemeral range. They are
+ * fixed so that a restart does not change any nftables rules.
  */
 export const resolverPorts = [61_053, 61_153, 61_253, 61_353, 61_453] as const;
 
@@ -24,8 +24,8 @@ export function buildResolverRules({ self, resolverPort = resolverPorts[0] }: De
   const protocols = [script`udp`, script`tcp`];
   const toResolver = script`iifgroup ${group} ip daddr ${gateway}`;
   return [
-    // Only the first NAT rule that matches a connection takes effect. This no-op DNAT therefore stops a container that
-    // publishes port 53 on all addresses from capturing the DNS queries.
+    // This no-op DNAT stops a container that publishes port 53 on all addresses from capturing the DNS queries. It
+    // works because only the first NAT rule that matches a connection takes effect.
     script`chain dns_keep {`,
     script`  type nat hook prerouting priority -110;`,
     script`  ${toResolver} meta l4proto { tcp, udp } th dport 53 dnat to ${gateway}:53`,

@@ -2,8 +2,8 @@ import { invalid } from "../../base/error.ts";
 import { getFamily, isHostAddress, isIpv4, isIpv4Block, isIpv6, isIpv6Block } from "../../base/ip/address.ts";
 
 /**
- * Script text for nft, `ip -batch` and `bridge -batch`. It contains only source literals and values validated by
- * `token`, so that input from a node, a user or old state cannot inject tokens or lines.
+ * Script text for nft, `ip -batch` and `bridge -batch`. A script contains only source literals and values validated by
+ * `token`. This prevents input from a node, a user or old state from injecting tokens or lines.
  */
 export type Script = string & { readonly __kind: "script" };
 

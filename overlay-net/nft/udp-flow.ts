@@ -6,8 +6,8 @@ import type { VirtualService } from "./vip-rules.ts";
 
 /**
  * A group of UDP flows with the same NAT mapping. NAT rules are evaluated only for the first packet of a flow, and a
- * UDP flow never expires while its client keeps sending. Unless its conntrack entry is deleted, a flow therefore keeps
- * going to a removed backend, or to no backend at all.
+ * UDP flow never expires while its client keeps sending. A flow therefore keeps its original mapping until its
+ * conntrack entry is deleted. That mapping may point to a removed backend, or to no backend at all.
  */
 export interface UdpFlow {
   /** The address that clients send to. */
@@ -82,7 +82,7 @@ export function removesBackend(before: readonly VirtualService[], after: readonl
 
 /**
  * Returns whether the change only adds backends to services that already have backends. Such a change can be delayed,
- * because clients are served in the meantime.
+ * because the existing backends serve clients in the meantime.
  */
 export function onlyAddsBackends(before: readonly VirtualService[], after: readonly VirtualService[]): boolean {
   if (removesBackend(before, after)) return false;

@@ -5,10 +5,12 @@ import { buildBaseChains, type VirtualService } from "./vip-rules.ts";
 
 /*
  * The nftables table that load-balances virtual IPs inside a container. It is laid out so that an update changes only
- * map elements. Each service's backends are numbered, and these numbers are called slots. The `backends` map translates
- * a virtual IP and a slot to a task address. The `services` map sends a virtual IP to a chain that picks a slot, and
- * all services with the same number of slots share that chain. With one chain per service, updates would get slower as
- * services are added, because libnftables reads all chains and sets from the kernel before it changes a rule.
+ * map elements. Changing a rule would get slower as services are added, because libnftables first reads all chains and
+ * sets from the kernel. The table therefore avoids one chain per service.
+ *
+ * Each service's backends are numbered, and these numbers are called slots. The `services` map sends a virtual IP to a
+ * chain that picks a slot. All services with the same number of slots share that chain. The `backends` map then
+ * translates the virtual IP and the slot to a task address.
  */
 
 /** Maps each virtual IP to its backends. */

@@ -18,7 +18,10 @@ export interface WireguardPeer {
   readonly hasHandshake?: boolean;
 }
 
-/** Shorter than the 30-second UDP NAT timeout of many routers. */
+/**
+ * The keepalive interval is shorter than the 30-second UDP NAT timeout of many routers, so that the NAT mapping stays
+ * open.
+ */
 const keepaliveSeconds = 25;
 
 interface LocalPeerSettings {
@@ -73,9 +76,9 @@ export interface ConfigChange {
 }
 
 /**
- * Returns only the settings that differ, so that existing WireGuard sessions continue. A peer endpoint that WireGuard
- * has learned is kept, even when the peer's key changes. It is replaced only if the configured endpoint has changed
- * since `before`.
+ * Returns only the settings that differ, so that existing WireGuard sessions continue. If WireGuard has learned a
+ * peer's endpoint, the learned endpoint is kept even when the peer's key changes. The learned endpoint is replaced only
+ * if the configured endpoint has changed since `before`.
  */
 export function diffConfig(observed: WireguardConfig, desired: WireguardConfig, before = desired): ConfigChange {
   const [current, previous] = [indexByAddress(observed), indexByAddress(before)];

@@ -50,8 +50,9 @@ export function getMeshMtu(self: SelfItem, unencryptedMtu: number): number {
 }
 
 /**
- * Returns whether this node may rotate its key pair to the given generation. Nodes rotate one at a time, because
- * WireGuard queues packets while one peer changes its key but drops them if both peers change their keys at once.
+ * Returns whether this node may rotate its key pair to the given generation. Nodes rotate one at a time to avoid packet
+ * loss. WireGuard queues packets while one peer changes its key, but drops packets if both peers change their keys at
+ * once.
  */
 export function isNextToRotate(slice: number, peers: readonly PeerItem[], generation: number): boolean {
   return peers.every((peer) => peer.slice >= slice || (peer.wireguard?.generation ?? generation) === generation);

@@ -27,8 +27,8 @@ export interface Engine {
   removeImage(idOrName: string): Promise<void>;
   /**
    * Creates the container on its first network, and returns its ID. Use `connect` to add the other networks before
-   * starting the container. Populating a new volume can be slow. If `waitSignal` is given, the call therefore keeps
-   * waiting until that signal aborts or the engine stops responding to pings.
+   * starting the container. Creation can be slow if a new volume must be populated. Pass `waitSignal` to keep waiting
+   * until that signal aborts or the engine stops responding to pings.
    */
   create(plan: ContainerPlan, waitSignal?: AbortSignal): Promise<string>;
   /** Applies the container's SELinux label to files that it mounts. */

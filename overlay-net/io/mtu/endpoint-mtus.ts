@@ -111,12 +111,12 @@ async function resize(
   if (outerLink === undefined || outerLink.mtu === mtu) return true;
   const isDone = await inNamespace(sandbox, async (stack, inside) => {
     // Skips an interface that still has its initial name, because the engine is about to rename it.
-    const innerMtu = inside.find(
+    const innerLink = inside.find(
       ({ index, peer, name }) =>
         index === outerLink.peer && peer === outerLink.index && name !== linkNames.container(id),
     );
-    if (innerMtu !== undefined) await stack.applyIgnoringMissing([{ do: "setMtu", link: innerMtu.name, mtu }]);
-    return innerMtu !== undefined;
+    if (innerLink !== undefined) await stack.applyIgnoringMissing([{ do: "setMtu", link: innerLink.name, mtu }]);
+    return innerLink !== undefined;
   });
   if (isDone !== true) return false;
   await outerStack.applyIgnoringMissing([{ do: "setMtu", link, mtu }]);

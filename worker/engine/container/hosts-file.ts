@@ -13,8 +13,8 @@ const target = "/etc/hosts";
 
 /**
  * Returns whether Skein must write the container's /etc/hosts. Applications advertise the address that their own
- * hostname resolves to. With several networks that address would be arbitrary, because the engine lists the addresses
- * of all networks in random order.
+ * hostname resolves to. If the engine wrote the file for a container with several networks, that address would be
+ * arbitrary, because the engine lists the addresses in random order.
  */
 export function needsHostsFile({ networking, spec }: Pick<ContainerPlan, "networking" | "spec">): boolean {
   const { Hosts = [], Mounts = [] } = spec.ContainerSpec;

@@ -16,7 +16,7 @@ export function withInterfaceSysctls(plan: ContainerPlan, minor: number): Contai
   const settings = interfaceSysctls.map(
     ([name, value]) => `${name.replace(firstInterfacePattern, "$1.IFNAME.")}=${value}`,
   );
-  // The user's per-network sysctls go last so that they take precedence, because they are more specific.
+  // The user's per-network sysctls are more specific, so they go last and take precedence.
   const userSysctls = first.driverOptions?.[option] ?? "";
   const combined = [...settings, userSysctls].filter((entry) => entry !== "").join(",");
   const attachment = { ...first, driverOptions: { ...first.driverOptions, [option]: combined } };

@@ -144,7 +144,8 @@ export class DockerEngine implements Engine {
   }
 
   async removeImage(idOrName: string): Promise<void> {
-    // Removes by ID, because the engine does not store names that have both a tag and a digest.
+    // Removes the image by ID. Removing it by name would fail for a name with both a tag and a digest, because the
+    // engine does not store such names.
     const id = await this.imageId(idOrName);
     if (id !== undefined) await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/images/${id}` }));
   }

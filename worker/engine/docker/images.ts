@@ -41,8 +41,8 @@ export interface ImageInspection {
 
 /** Returns the digest that an image has in the registry of `image`, or undefined if it was only built or loaded. */
 export function findRegistryDigest(image: string, { RepoDigests, Descriptor }: ImageInspection): string | undefined {
-  // The containerd image store lists a digest for every image. Locally built and loaded images are recognized by a name
-  // annotation, which pulled images lack.
+  // With the containerd image store, every image has a digest, even if it was never pulled. Locally built and loaded
+  // images are instead recognized by a name annotation, which pulled images lack.
   if (Descriptor?.annotations?.["io.containerd.image.name"] !== undefined) return undefined;
   const repository = getRepository(image);
   return RepoDigests?.find((reference) => reference.startsWith(`${repository}@`))?.split("@")[1];

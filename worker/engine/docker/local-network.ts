@@ -4,9 +4,9 @@ import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkResponse } from "./responses.ts";
 
 /**
- * If the network refers to a config-only network, copies the settings of that network into the create request.
- * `ConfigFrom` cannot be used, because the engine does not accept labels together with it, and Skein identifies its
- * networks by label.
+ * If the network refers to a config-only network, copies the config-only network's settings into the create request.
+ * `ConfigFrom` cannot be used, because the engine rejects a request with both `ConfigFrom` and labels. Skein needs the
+ * labels to identify its networks.
  */
 export async function withConfig(
   body: Readonly<Record<string, unknown>>,

@@ -34,8 +34,8 @@ export async function withManagedPlugins(http: Pick<DockerHttp, "call">, listed:
         return capability === undefined ? [] : [{ type: typeNames[capability] ?? capability, name }];
       }),
     );
-  // The plugins are sorted because the engine lists them in random order, and every change to the node description is
-  // written to the Raft log.
+  // Sort the plugins, because the engine lists them in random order. A different order would count as a change to the
+  // node description, and every such change is written to the Raft log.
   const byKey = new Map([...listed, ...managedPlugins].map((plugin) => [`${plugin.type} ${plugin.name}`, plugin]));
   return [...byKey].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, plugin]) => plugin);
 }

@@ -28,9 +28,9 @@ export async function ensureDockerNetwork(http: DockerHttp, network: EngineNetwo
 }
 
 /**
- * Removes the network if it is attachable, so that it can be recreated, and returns whether it was removed. Older Skein
- * versions created attachable networks, and that flag cannot be changed. The network is kept while any container refers
- * to it, because a stopped container cannot start after its network's ID has changed.
+ * Removes the network if it is attachable, and returns whether it was removed. Older Skein versions created attachable
+ * networks, and the flag can be changed only by recreating the network. The network is kept while any container refers
+ * to it. Recreating the network changes its ID, which would prevent a stopped container from starting.
  */
 async function removeIfAttachable(http: DockerHttp, found: NetworkResponse, ownerLabel: string): Promise<boolean> {
   if (found.Attachable !== true || found.Labels?.[ownerLabel] === undefined) return false;

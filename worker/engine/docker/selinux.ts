@@ -5,8 +5,8 @@ import { getErrorMessage } from "../../../base/error.ts";
 
 /**
  * Applies a container's SELinux label to files, as Docker Swarm does for secrets and configs. The engine can relabel
- * files itself, but only for mounts in `Binds`. Skein does not use `Binds`, because its paths cannot contain a colon
- * and a missing file would become an empty directory.
+ * files itself, but only for mounts in `Binds`. Skein does not use `Binds` for two reasons: paths in `Binds` cannot
+ * contain a colon, and the engine would replace a missing file with an empty directory.
  */
 export async function relabel(paths: readonly string[], mountLabel: string): Promise<void> {
   if (paths.length === 0 || mountLabel === "") return;

@@ -162,8 +162,8 @@ class VolumeEvents {
 }
 
 /**
- * Returns an identifier for an engine's data directory. The engine ID alone is not enough, because before version 23
- * the ID is stored in /etc/docker and stays the same when the data directory is lost.
+ * Returns an identifier for an engine's data directory. The engine ID alone is not enough. Before version 23, the
+ * engine stores its ID in /etc/docker, so the ID stays the same when the data directory is lost.
  */
 export async function computeStoreId({
   ID,

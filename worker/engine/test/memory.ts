@@ -288,7 +288,7 @@ export class MemoryEngine implements Engine {
     if (this.busy.has(fake.status.name)) throw new EngineError("away", "the engine did not respond");
     const isRequested = ({ stream }: LogLine): boolean => request[stream];
     const before = fake.lines.filter(isRequested);
-    // No line can be missed here, because there has been no `await` since `before` was read.
+    // No log line can be missed here, because no `await` has occurred since `before` was read.
     const after = request.follow && fake.status.state === "running" ? fake.logFeed.branch(signal) : [];
     const count = request.tail === "all" ? before.length : Number(request.tail);
     const since = parseSince(request.since);

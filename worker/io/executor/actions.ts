@@ -105,9 +105,9 @@ export class ContainerActions {
   }
 
   /**
-   * Connects running containers to the gateway network if their service has published a port since they started. Before
-   * that, these containers needed only Docker's default bridge. `containerOf` returns the ID of a task's running
-   * container.
+   * Connects running containers to the gateway network if their service published a port after they started. Without a
+   * published port, these containers needed only Docker's default bridge. `containerOf` returns the ID of a task's
+   * running container.
    */
   async openPorts(containerOf: (task: TaskItem) => string | undefined): Promise<void> {
     const { dataplane, engine, assignments } = this.#options;
@@ -135,8 +135,8 @@ export class ContainerActions {
   }
 
   /**
-   * For a task without an overlay network, restores the gateway network connection that `openPorts` added, if that
-   * network is missing from `connected`.
+   * Reconnects a container to the gateway network if that network is missing from `connected`. This applies only to
+   * tasks without an overlay network, whose gateway connection was added by `openPorts`.
    */
   async restoreLatePorts(task: TaskItem, containerId: string, connected: readonly string[]): Promise<void> {
     const { dataplane, assignments } = this.#options;

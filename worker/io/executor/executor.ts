@@ -62,8 +62,8 @@ export class Executor {
   };
   readonly #pendingActions = new Set<Promise<void>>();
   /**
-   * False until the engine's containers have been listed once. No task is processed before that, because a container
-   * that has not been discovered yet would be created a second time.
+   * False until the engine's containers have been listed once. No task is processed before then. Otherwise the executor
+   * could create a duplicate of a container that it has not discovered yet.
    */
   #open = false;
 
@@ -281,15 +281,15 @@ export class Executor {
   #isRetryable(record: TaskRecord, action: EngineAction, error: unknown, now: number): boolean {
     if (isEngineError(error, "away") || action.do === "signal" || action.do === "remove") return true;
     if (action.do !== "create") return false;
-    // An old network with the same name is being replaced, but containers are still stopping on it. Do not start the
-    // retry timeout until their stop grace period has expired.
+    // An old network with the same name must be replaced, but containers on it are still stopping. Start the retry
+    // timeout only after the stop grace period of those containers has expired.
     if (getErrorMessage(error).includes("active endpoints") && this.#hasStoppingContainer(now))
       record.failingSince = now;
-    const existingRecord = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;
-    if (isEngineError(error, "conflict")) return existingRecord;
+    const isWithinRetryTimeout = now - (record.failingSince ?? now) < dataPlaneTimeoutMs;
+    if (isEngineError(error, "conflict")) return isWithinRetryTimeout;
     // The assignments are still incomplete, and the missing items will arrive.
     if (error instanceof SkeinError)
-      return existingRecord && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
+      return isWithinRetryTimeout && (error.code === "NOT_FOUND" || error.code === "UNAVAILABLE");
     const isImageMissing = error instanceof EngineError && error.kind === "absent" && record.failures < 2;
     if (isImageMissing) record.update({ imageReady: false });
     return isImageMissing;
@@ -308,8 +308,8 @@ function isShuttingDown(item: TaskItem | undefined): boolean {
 }
 
 /**
- * Adds a hint about the missing kernel module, because for an unsupported interface type the engine returns only the
- * kernel's error text.
+ * Adds a hint about the missing kernel module. If an interface type is unsupported, the engine returns only the
+ * kernel's error text, which does not name the module.
  */
 function addKernelModuleHint(reason: string): string {
   const [, driver] = /(ipvlan|macvlan) port: operation not supported/.exec(reason) ?? [];

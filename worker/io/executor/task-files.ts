@@ -42,9 +42,9 @@ export class TaskFiles {
   }
 
   /**
-   * Writes the secrets and configs that the task references. Throws NOT_FOUND if one of them has not been assigned yet,
-   * and INVALID for a bad template. `root` holds the host UID and GID of the container's root user. They are added as
-   * offsets to each file's UID and GID.
+   * Writes the secrets and configs that the task references. Throws NOT_FOUND if a secret or config has not been
+   * assigned yet, and INVALID for a bad template. `root` holds the host UID and GID of the container's root user. Each
+   * file's owner on the host is its configured UID and GID plus these values.
    */
   async write(
     task: TaskItem,

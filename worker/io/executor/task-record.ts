@@ -127,9 +127,9 @@ export class TaskRecord {
   }
 
   /**
-   * Inspects the container, and handles two cases in which the engine lists a container but cannot inspect it. If a
-   * power loss damaged the container, it is treated as exited unless it is running. If the container is blocked, for
-   * example on an unreachable volume server, the request times out.
+   * Inspects the container. In two cases the engine lists a container but cannot inspect it. First, a power loss may
+   * have damaged the container; it is then treated as exited unless the list shows it as running. Second, the request
+   * may time out because the container is blocked, for example on an unreachable volume server.
    */
   async #inspect(id: string, engine: Engine, log: Log): Promise<ContainerStatus | undefined> {
     try {

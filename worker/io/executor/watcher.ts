@@ -22,14 +22,14 @@ interface WatchTarget {
   /** Returns the task's record, or undefined for an unknown task. */
   findRecord(id: TaskId): TaskRecord | undefined;
   /**
-   * Returns the task's record. If the task is unknown and a leader has already sent the complete assignments, creates a
-   * record so that the task's container gets removed.
+   * Returns the task's record. For an unknown task, creates a record so that the task's container gets removed. The
+   * record is created only after a leader has sent the complete assignments.
    */
   ensureRecord(id: TaskId): TaskRecord | undefined;
   inspect(record: TaskRecord): Promise<void>;
   /** Called when all containers have been checked. */
   onSynced(): void;
-  /** Called repeatedly once the engine has been unavailable for a long time, until the next call of `onSynced`. */
+  /** Called when the engine has been unavailable for a long time. The calls repeat until `onSynced` is called. */
   onLost(reason: string): void;
 }
 
@@ -46,12 +46,12 @@ export interface WatcherOptions {
 /** How often all containers are checked, because engine events can be dropped silently. */
 const relistMs = 15_000;
 /**
- * An idle node checks its containers less often, because engines drop events only during bursts. After `after` checks
- * without an event, only one in `every` checks runs.
+ * An idle node checks its containers less often, because engines drop events only during bursts. `after` is the number
+ * of checks without an event that makes the node idle. An idle node then runs one check per `every` intervals.
  */
 const idleChecks = { after: 2, every: 4 } as const;
 const retryMs = { first: 100, max: 2_000 } as const;
-/** How often the engine is pinged, because a hanging engine keeps its event stream open. */
+/** How often the engine is pinged. The event stream cannot detect a hanging engine, because the stream stays open. */
 const pingIntervalMs = 5_000;
 /**
  * The node is reported as down after its engine has been unavailable for this long, because its containers may be dead
@@ -126,8 +126,8 @@ export class ContainerWatcher {
       log("warn", isUnavailable ? "Docker Engine is unavailable" : "unexpected response from Docker Engine", {
         reason,
       });
-    // Do not report the engine as unavailable on the first failure. A long time since the engine's last response may
-    // only mean that the host was suspended.
+    // Do not report the engine as unavailable on the first failure, even if its last response was long ago. The host
+    // may simply have been suspended in the meantime.
     else if (clock.monotonic() - this.#lastResponseAt >= engineDownMs) target.onLost(reason);
   }
 

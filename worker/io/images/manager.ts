@@ -85,8 +85,8 @@ export class ImageManager {
   }
 
   /**
-   * Returns whether a cached image must be pulled again. An image that is pinned by digest never changes, but a tag may
-   * have moved since the last version of the service.
+   * Returns whether a cached image must be pulled again. An image that is pinned by digest never changes. A tag,
+   * however, may point to a different image than it did for the previous version of the service.
    */
   #needsRefresh(task: TaskItem): boolean {
     if (task.spec.ContainerSpec.Image.includes("@")) return false;
@@ -135,8 +135,8 @@ export class ImageManager {
   async #refresh({ task, signal, onStatus }: PullContext, id: string): Promise<void> {
     const image = task.spec.ContainerSpec.Image;
     const digest = await this.#engine.registryDigest(image);
-    // An image name without a registry refers to Docker Hub, so a failed pull is normal for an image that was built or
-    // loaded on the node.
+    // A failed pull is normal for an image that was built or loaded on the node. Its name usually has no registry, so
+    // the pull goes to Docker Hub.
     const isLocalBuild = digest === undefined && getRegistry(image) === "docker.io";
     const useShortTimeout = isLocalBuild || this.#lastCheck(task) === "failed";
     try {
@@ -150,8 +150,8 @@ export class ImageManager {
       });
     } catch (error) {
       if (signal.aborted) throw error;
-      // Ping the engine to find out whether the engine or the registry is unavailable. The ping throws if it is the
-      // engine.
+      // Ping the engine to distinguish an engine outage from a registry outage. The ping throws if the engine is
+      // unavailable.
       if (isEngineError(error, "away")) await this.#engine.ping();
       if (!isLocalBuild) {
         this.#recordCheck(task, true);

@@ -36,8 +36,8 @@ export class Puller {
     const key = `${image} ${task.registryAuth ?? ""}`;
     const found = this.#runningPulls.get(key);
     const running = found === undefined || found.pull.isOver ? this.#start(key, task, localId, options) : found;
-    // If the pull in progress resolved the tag for a different spec, the tag may have moved since then, so pull again
-    // afterwards.
+    // If the pull in progress resolved the tag for a different spec, the tag may point to a newer image by now. In that
+    // case, pull again after the current pull finishes.
     const isOutdated = running.pull.hasResponse && !image.includes("@") && !isSame(running.spec, task.spec);
     await running.pull.join(options);
     if (isOutdated) await this.pull(task, await this.#engine.imageId(image), options);

@@ -39,7 +39,10 @@ export class RateLimits {
   }
 }
 
-/** Matches the message, because the engine passes on neither the registry's status code nor its Retry-After header. */
+/**
+ * Detects a rate limit from the error message, because the engine passes on neither the registry's status code nor its
+ * Retry-After header.
+ */
 export function isRateLimit(error: unknown): boolean {
   return /toomanyrequests|too many requests|(?:HTTP|status(?: code)?:?) 429\b/i.test(getErrorMessage(error));
 }

@@ -22,8 +22,8 @@ export interface Waiter {
 }
 
 /**
- * The intervals for progress reports. Each report causes a Raft write for every waiting task, so short pulls send no
- * reports and long pulls cause at most one write per second.
+ * The intervals for progress reports. Each report causes one Raft write per waiting task. The intervals are chosen so
+ * that short pulls send no reports, and long pulls cause at most one Raft write per second.
  */
 const reportMs = { first: 3_000, min: 10_000, perWaiter: 1_000 } as const;
 /**

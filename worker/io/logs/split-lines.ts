@@ -2,9 +2,9 @@ import { limits } from "../../../base/limit.ts";
 import type { LogLine } from "../../engine/engine.ts";
 
 /**
- * Splits the engine's log lines into parts for the leader, because gRPC messages have a size limit. No part ends inside
- * a UTF-8 character, because clients decode each part separately. This also repairs characters that the engine cut when
- * it split a long line at 16 KiB. The bytes of each stream are unchanged.
+ * Splits the engine's log lines into parts for the leader, because gRPC messages have a size limit. Parts never end
+ * inside a UTF-8 character, because clients decode each part separately. The engine splits long lines at 16 KiB,
+ * possibly inside a character, and such characters are rejoined here. The bytes of each stream are unchanged.
  */
 export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenerator<LogLine> {
   /** For each stream, the leading bytes of a character that continues in the next line. */
@@ -29,7 +29,8 @@ export async function* splitLogLines(lines: AsyncIterable<LogLine>): AsyncGenera
 /** Trims an incomplete UTF-8 character from the end. */
 function withWholeCharacters(bytes: Uint8Array): Uint8Array {
   for (let count = 1; count <= 3; count += 1) {
-    // The number of leading 1 bits in a character's first byte is its length. Continuation bytes have exactly one.
+    // In UTF-8, the number of leading 1 bits in a multi-byte character's first byte equals the character's length in
+    // bytes. A continuation byte has exactly one leading 1 bit.
     const leadingOneBits = Math.clz32(~((bytes.at(-count) ?? 0) << 24));
     if (leadingOneBits !== 1) return leadingOneBits > count ? bytes.subarray(0, -count) : bytes;
   }

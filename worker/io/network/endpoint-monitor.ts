@@ -30,8 +30,8 @@ export interface EndpointMonitorOptions {
 
 const periodMs = 5_000;
 /**
- * How often a container is checked even if its routing table is unchanged, because losing the carrier does not change
- * any route.
+ * How often a container is checked even if its routing table is unchanged. This check is needed because an interface
+ * can lose its carrier without any route changing.
  */
 const fullCheckMs = 30_000;
 /**
@@ -156,8 +156,8 @@ export class EndpointMonitor {
       this.#recordFailure(record, `${reason}, and reconnecting it failed: ${getErrorMessage(error)}`, "reconnect");
       return;
     }
-    // Count the attempt as failed until the next check confirms the endpoints, because the engine may report success
-    // for a stale endpoint.
+    // Count the reconnect as failed until the next check confirms that the endpoints work. The engine may report
+    // success even though an endpoint is stale.
     this.#failures.set(record, (this.#failures.get(record) ?? 0) + 1);
   }
 

@@ -42,7 +42,8 @@ export class NetworkManager {
 
   /**
    * Removes the networks that no task needs. A network that a container still uses is left for a later call. If a
-   * removal fails for another reason, the remaining networks are still tried and the first such error is then thrown.
+   * removal fails for any other reason, this method continues with the remaining networks and then throws the first
+   * error.
    */
   async removeUnused(isNeeded: (name: string) => boolean): Promise<void> {
     const failures: unknown[] = [];

@@ -4,7 +4,8 @@ import { type AssignmentBucket, getSharedBucket, hasDedicatedBucket } from "../.
 
 /**
  * Returns the shared assignment buckets with their digests. The digests are computed from the items instead of being
- * stored, so that the leader detects an item that was altered by disk corruption or by an older Skein version.
+ * stored. If disk corruption or an older Skein version altered an item, its bucket's digest changes and the leader
+ * detects the mismatch.
  */
 export function digestSharedBuckets(assignments: Assignments): readonly AssignmentBucket[] {
   const known = digestCache.get(assignments) ?? computeDigests(assignments);

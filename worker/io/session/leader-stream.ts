@@ -50,8 +50,8 @@ export interface StreamOptions {
 }
 
 /**
- * The number of missed heartbeats after which the worker starts searching for a new leader (`doubt`), and after which
- * it closes the session (`lost`).
+ * Thresholds for missed heartbeats. At `doubt`, the worker starts searching for a new leader. At `lost`, the worker
+ * closes the session.
  */
 const missedHeartbeatLimits = { doubt: 2, lost: 3 } as const;
 type WorkerMessage = skein.v1.WorkerMessage.$Properties;
@@ -276,8 +276,8 @@ const channelOptions: grpc.ChannelOptions = {
   "grpc.per_rpc_retry_buffer_size": fragmentBytes / 2,
   // An HTTP proxy in the environment is meant for internet traffic, and cannot reach the managers.
   "grpc.enable_http_proxy": 0,
-  // Keepalives are for log and tunnel streams, which outlive the session if the leader's host disappears. The session
-  // itself has heartbeats.
+  // Keepalives are needed for log and tunnel streams, which would otherwise stay open after the leader's host
+  // disappears. The session stream uses heartbeats instead.
   "grpc.keepalive_time_ms": 30_000,
   "grpc.keepalive_timeout_ms": 20_000,
   // Skein uses neither channelz statistics nor service configs from DNS.

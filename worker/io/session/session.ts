@@ -125,8 +125,8 @@ export class Session {
   /** Moves the session to `leader` immediately. Called when this node's own Raft reports a new leader. */
   switchLeader(leader: string): void {
     if (this.#currentAttempt?.address === leader) return;
-    // Add the address to the list of managers as well. A leader hint is tried only once, and after `swarm reconnect` no
-    // other manager can redirect to this address.
+    // Also add the address to the list of managers, so that a failed attempt is retried. A leader hint is tried only
+    // once, and after `swarm reconnect` no other manager can redirect to this address.
     this.#search.setManagers([...new Set([...this.#search.known, leader])]);
     this.#search.hint(leader);
     this.#currentAttempt?.stream.close(`${leader} is the leader`);
@@ -408,8 +408,9 @@ export class Session {
 }
 
 /**
- * Returns whether managers are waiting for this report. They wait for a task that is running, has terminated, or is
- * ready to replace another task. They also wait for a container to start, so that they can publish its DNS records.
+ * Returns whether managers are waiting for this report. Managers wait for reports that a task is running, has
+ * terminated, or is ready to replace another task. They also wait for the report that a container has started, so that
+ * they can publish its DNS records.
  */
 function isAwaited({ state, isStarted }: TaskReport): boolean {
   return isStarted === true || state === "ready" || taskStates[state] >= taskStates.running;

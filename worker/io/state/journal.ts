@@ -12,7 +12,9 @@ interface StoredEntry {
 
 /** The line that marks the end of a save. Lines that are not followed by a commit line are ignored. */
 const commitLine = '"commit"';
-/** Extra space that obsolete lines may use before the file is rewritten, on top of the size of the current entries. */
+/**
+ * The file is rewritten when its obsolete lines take up more than the size of the current entries plus this many bytes.
+ */
 const slackBytes = 1024 * 1024;
 
 /**

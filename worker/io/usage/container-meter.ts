@@ -77,7 +77,8 @@ export function createContainerMeter({ proc, sys }: KernelMounts, id: string, pi
 
 /**
  * Returns a function that sums the disk I/O of the given processes and their exited children. The totals never
- * decrease, even when a `docker exec` process exits without a parent in the container to inherit its counters.
+ * decrease. This holds even for an exited `docker exec` process, which has no parent in the container to inherit its
+ * counters.
  */
 function createProcessIoCounter(proc: string): (pids: string) => { readonly read: number; readonly written: number } {
   const counted = { read: 0, written: 0 };
@@ -94,8 +95,8 @@ function createProcessIoCounter(proc: string): (pids: string) => { readonly read
 
 /**
  * Sums the resident set sizes of all processes in a cgroup and its descendants, for kernels without the memory
- * controller. Shared pages are counted once per process, because the exact value in smaps_rollup requires walking all
- * page tables.
+ * controller. The sum is too high if processes share pages, because shared pages are counted once per process.
+ * smaps_rollup has the exact value, but reading it walks all page tables.
  */
 function sumResidentBytes(proc: string, group: string): number {
   const pids = readKernelFile(`${group}/cgroup.procs`).match(/\d+/g) ?? [];

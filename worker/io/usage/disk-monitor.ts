@@ -17,8 +17,8 @@ export interface DiskMonitorOptions {
 
 const periodMs = 3_000;
 /**
- * The engine's directory is queried only once in this many checks. It rarely changes, and querying it costs far more
- * than a statfs call.
+ * The engine's directory is queried once per this many disk checks. The directory rarely changes, and querying the
+ * engine costs far more than a statfs call.
  */
 const checksPerEngineRequest = 20;
 

@@ -31,8 +31,8 @@ export interface RecorderOptions {
  */
 const saveIntervalMinutes = 30;
 /**
- * If the time since the previous usage request is within this range, current usage is the average over that time. If
- * more time has passed, usage is measured over the next second.
+ * Bounds for the time since the previous usage request. Within these bounds, current usage is the average since that
+ * request. If more time has passed, usage is measured over the next second instead.
  */
 const currentMs = { least: 1_000, most: 20_000 } as const;
 

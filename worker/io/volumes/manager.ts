@@ -65,8 +65,8 @@ export class VolumeManager {
   }
 
   /**
-   * Checks a task that must run where its volume data is. Throws PRECONDITION if the task would start without that
-   * data, or could corrupt it.
+   * Checks a task that is pinned to the node with its volume data. Throws PRECONDITION if the task would start without
+   * that data, or could corrupt it.
    */
   async #checkStore({ plan, task, hostname }: Omit<VolumeCheck, "assignments">): Promise<void> {
     if (task.volumeStoreId !== (await this.#engine.volumeStore.id())) {
@@ -91,8 +91,9 @@ export class VolumeManager {
   async #remove(name: string, { users, directory }: EngineVolume): Promise<void> {
     // These containers will not run again, and were kept only for their logs.
     for (const { id } of users) await this.#engine.remove(id);
-    // Never remove a volume that is still mounted, because the engine deletes everything in its directory. After a
-    // restart the engine may have lost track of a remote mount, and would delete the files on the server.
+    // Never remove a volume that is still mounted, because the engine deletes everything in the volume's directory.
+    // After a restart, the engine may have lost track of a remote mount. Removing the volume would then delete the
+    // files on the remote server.
     if (await isMounted(directory)) {
       throw new EngineError("conflict", `failed to recreate volume ${name}: ${directory} is still a mount point`);
     }
