@@ -69,8 +69,8 @@ export class TcpProxy {
   }
 
   /**
-   * Breaks all connections repeatedly. Each number in the list is how many bytes are forwarded to the target before the
-   * next break. The list is modified.
+   * Breaks all connections repeatedly. Each number in the list is the number of bytes to forward to the target before
+   * the next break. This method modifies the list.
    */
   cutAfter(forwardedBytes: number[]): void {
     this.#cuts = forwardedBytes;

@@ -25,7 +25,8 @@ async function measure(scale: number): Promise<{ cpuSeconds: number; peakMiB: nu
 
 test("needs at most ten times the CPU time and memory when a long-lived cluster grows tenfold", async () => {
   const baseMiB = process.memoryUsage.rss() / 2 ** 20;
-  // Measure the small cluster first, because a process's peak memory never decreases.
+  // Measure the small cluster first. A process's peak memory never decreases, so the large cluster's peak would hide
+  // the small cluster's peak.
   const small = await measure(1);
   const large = await measure(10);
   const cpuRatio = large.cpuSeconds / small.cpuSeconds;

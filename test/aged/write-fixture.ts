@@ -41,8 +41,8 @@ try {
 }
 
 /**
- * Compacts the Raft log to keep the archive small. It does this by changing the encryption key, which makes Raft take a
- * snapshot and delete the whole log.
+ * Compacts the Raft log to keep the archive small. Compaction is triggered by changing the encryption key, which makes
+ * Raft take a snapshot and delete the whole log.
  */
 async function compact(stateDir: string): Promise<void> {
   const path = join(stateDir, "identity.json");

@@ -1,8 +1,8 @@
 import { Pool } from "undici";
 
 /**
- * An HTTP client with persistent connections, so that connection setup is not measured. It is used instead of Node's
- * built-in client because it needs less than half the CPU time, and the clients share the host with the cluster.
+ * An HTTP client with persistent connections, so that connection setup is not measured. This client needs less than
+ * half the CPU time of Node's built-in client. That matters because the clients run on the same host as the cluster.
  */
 export class RestClient {
   readonly #pool: Pool;

@@ -63,8 +63,7 @@ const busy = Math.round(cores * Number(values.busy));
 exitOnSignals();
 const runScope = new RunScope("skein-starved-");
 const group = new StarvedGroup(`skein-starved-${process.pid}`, cores);
-// This handler is registered after the exit handler that kills the processes, because only an empty cgroup can be
-// removed.
+// Register this handler after the exit handler that kills the processes, because only an empty cgroup can be removed.
 process.on("exit", () => group.remove());
 
 const waits: number[] = [];

@@ -21,7 +21,10 @@ export interface StepOptions {
    * finish later and cannot be observed directly.
    */
   readonly agreementMs: number;
-  /** Whether an earlier step already reported the difference, so that this step does not wait for it to disappear. */
+  /**
+   * Returns true if an earlier step already reported the difference. This step does not wait for such a difference to
+   * disappear.
+   */
   readonly isReported: (difference: Difference) => boolean;
 }
 
@@ -42,8 +45,8 @@ export async function runStep({ skein, swarm }: Twins, step: ProbedStep, options
   const deadline = realClock.monotonic() + options.agreementMs;
   for (let isLate = false; ; record = await observeBoth()) {
     const differences = unexpectedDifferences(record).filter((difference) => !options.isReported(difference));
-    // Stop polling if waiting cannot help: a command's result never changes, and a cluster that has not converged has
-    // already timed out.
+    // Stop polling if waiting cannot help. There are two such cases: a command's result differs, which never changes,
+    // or a cluster has already timed out without converging.
     const isFinal = differences.some(({ path }) => /^(command|convergence):/.test(path));
     if (differences.length === 0 || isFinal || isLate) return record;
     await wait(pollMs, new AbortController().signal);

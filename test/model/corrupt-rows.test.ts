@@ -49,8 +49,8 @@ for (const line of [
 const rows = getRows(script.world);
 const healthyService = script.world.state.serviceByName("calm")?.id ?? asId("");
 /**
- * Returns false for the records that must stay intact: those of the service that must keep working, and of the node
- * that can always run that service.
+ * Returns false for records that must stay intact. These are the records of one service that must keep working, and of
+ * a node that can always run that service.
  */
 const mayBeCorrupted = (change: (typeof rows)[number]): boolean =>
   change.id !== "m1" &&

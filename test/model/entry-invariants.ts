@@ -235,8 +235,8 @@ function isMoving(state: State, task: Task, live: readonly Task[]): boolean {
 }
 
 /**
- * Returns how many extra tasks a replica slot may have. When failed nodes return, their tasks coexist with the
- * replacement tasks until one task in the slot is running.
+ * Returns how many extra tasks a replica slot may have. When a failed node returns, its task coexists with the
+ * replacement task until one task in the slot is running.
  */
 function countExtraTasks(live: readonly Task[]): number {
   return live.some((task) => task.status.state === "running") ? 0 : 2;

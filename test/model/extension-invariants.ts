@@ -12,8 +12,8 @@ import { compareStates, isLive, type Task } from "../../model/task/task.ts";
 import { assertInvariant } from "./invariant.ts";
 
 /**
- * Checks the invariants of Skein's extensions after every Raft entry. It tracks history that the cluster state does not
- * keep: the node on which each replica slot ran, and which scheduled job runs happened.
+ * Checks the invariants of Skein's extensions after every Raft entry. This class tracks history that is not in the
+ * cluster state: the node on which each replica slot ran, and the runs of scheduled jobs.
  */
 export class ExtensionInvariants {
   /**

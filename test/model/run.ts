@@ -5,8 +5,8 @@ import { generateOperations } from "./operation.ts";
 import { ClusterSimulation } from "./simulation.ts";
 
 /**
- * The three planning modes under test. The first is the default. The second plans each replica slot separately. The
- * third also plans per slot, and computes and discards an extra plan before each cycle.
+ * The three planning modes under test. The first mode is the default. The second mode plans each replica slot
+ * separately. The third mode is like the second, but also computes and discards an extra plan before each cycle.
  */
 const planningModes: readonly TestLeaderOptions[] = [{}, { wholeMax: 0 }, { wholeMax: 0, rehearse: true }];
 

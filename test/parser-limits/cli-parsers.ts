@@ -185,8 +185,8 @@ export const stressCases: readonly StressCase[] = [
   ...toStressCases(argumentParsers, argumentLength),
   ...toStressCases(files, 100_000),
   ...toStressCases(responseParsers, 100_000),
-  // Inputs are tried at up to ten times this length, which is a tenth of the file size limit. The length is kept low
-  // because the YAML parser needs seconds for a million repetitions of certain characters.
+  // Inputs are tried at up to ten times this length. The longest input is then a tenth of the file size limit. The
+  // length is kept low because the YAML parser needs seconds for a million repetitions of certain characters.
   { name: "a compose file", length: 10_000, parse: (input) => compose(input), expectedError: CliError },
   ...expansionCases,
 ];

@@ -49,7 +49,8 @@ describe("a manager whose power is cut", { timeout }, () => {
   );
 
   test("loses acknowledged writes when fsync is disabled, which shows that these tests can fail", async () => {
-    // Disable snapshots so that the log stays readable. The check then finds lost writes instead of a damaged file.
+    // Disable snapshots so that the log stays readable. Data loss then shows up as missing writes instead of a damaged
+    // file.
     const { Version, Spec } = await manager.request<Swarm>("GET", "/swarm");
     const spec = { ...Spec, Raft: { ...Spec.Raft, SnapshotInterval: 10_000 } };
     await manager.request("POST", `/swarm/update?version=${Version.Index}`, spec);

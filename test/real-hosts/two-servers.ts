@@ -74,8 +74,8 @@ async function checkHosts(kernel: RegExp): Promise<void> {
 }
 
 async function createSwarm(): Promise<void> {
-  // Use a long heartbeat period, because the clock of a busy guest runs slower than the clock of an idle guest, so
-  // heartbeats would seem late.
+  // Use a long heartbeat period. A busy guest's clock runs slower than an idle guest's clock, so the busy guest's
+  // heartbeats would otherwise seem late.
   const init = await manager.sh(`skein swarm init --advertise-addr ${manager.address} --dispatcher-heartbeat 10m`);
   const token = /SWMTKN-\S+/.exec(init)?.[0];
   await worker.sh(`skein swarm join --token ${token} ${manager.address}:2377`);

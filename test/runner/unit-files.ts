@@ -12,7 +12,10 @@ type Project = "sync" | "component" | "integration" | "mocked";
 
 const integration = /^(daemon|node|deploy|raft|test|web)\/|(^|\/)io\/|docker-/;
 
-/** Returns the unit test files by project. The project follows from a file's path and source, so new files need no entry. */
+/**
+ * Returns the unit test files by project. The project is derived from each file's path and source code, so new files do
+ * not need to be listed anywhere.
+ */
 export function unitFiles(): Record<Project, string[]> {
   const files: Record<Project, string[]> = { sync: [], component: [], integration: [], mocked: [] };
   for (const file of globSync("**/*.test.ts", { cwd: root, exclude: ["**/node_modules", "**/dist"] })) {

@@ -2,8 +2,8 @@ import { totalEntryBytes } from "../../core/entry.ts";
 import type { ConfigChange, Entry, Ready } from "../../core/types.ts";
 
 /**
- * Emulates etcd's size limit on entries that are waiting to be applied. etcd computes entry sizes differently, so this
- * class converts etcd's limit to the equivalent for our core each time the core reads the option.
+ * Emulates etcd's size limit on entries that are waiting to be applied. etcd computes entry sizes differently from our
+ * core. Each time the core reads the option, this class converts etcd's limit to the equivalent limit for the core.
  */
 export class ApplyLimit {
   readonly #bytesMax: number;
@@ -23,7 +23,8 @@ export class ApplyLimit {
     const fits = waiting.findLastIndex((_, at) => before + wireBytes(waiting.slice(0, at + 1)) <= this.#bytesMax) + 1;
     const taken = waiting.slice(0, Math.max(fits, 1));
     const bytes = totalEntryBytes([...this.#unapplied, ...taken]);
-    // The core stops returning entries once it reaches its limit, so it must reach the limit only when etcd would.
+    // The core stops returning entries when it reaches its limit. Choose the limit so that the core stops only when
+    // etcd would stop.
     return before + wireBytes(taken) >= this.#bytesMax ? bytes : bytes + 1;
   }
 

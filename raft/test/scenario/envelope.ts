@@ -12,8 +12,8 @@ export type Envelope =
   | { readonly kind: "applied"; readonly to: number; readonly entries: readonly Entry[] };
 
 /**
- * A message from a core. When the message is delivered, the Ready with the sequence number `saves` counts as saved.
- * `saves` is only set on a member's message to itself, and only if no other response reports that Ready as saved.
+ * A message from a core. If `saves` is set, delivering the message marks the Ready with that sequence number as saved.
+ * `saves` is set only on a member's message to itself, and only if no other response marks that Ready as saved.
  */
 interface CoreEnvelope {
   readonly kind: "message";

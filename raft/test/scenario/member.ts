@@ -60,7 +60,8 @@ export class Member {
     const { role } = this.#core.soft;
     const result = call(this.#core);
     const after = this.#core.soft.role;
-    // A pre-vote only changes the role, so a configured timeout also applies to the next attempt.
+    // A pre-vote changes only the role and not the term, so the timeout that the scenario set still applies to the next
+    // attempt.
     if (term !== this.#core.hard.term || (role !== after && after !== "pre-candidate"))
       this.#randomizedTimeout = undefined;
     return result;

@@ -80,8 +80,8 @@ export class Client {
   }
 
   /**
-   * Picks the member to call, which is usually the client's last known leader. This matters because only clients that
-   * still use an old leader could see stale reads.
+   * Picks the member to call, which is usually the client's last known leader. Clients must keep calling old leaders,
+   * because otherwise they could never see a stale read.
    */
   #target(): Member | undefined {
     const { random } = this.#context;

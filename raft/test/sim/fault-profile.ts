@@ -226,8 +226,8 @@ function createMixedProfile(random: Random): FaultProfile {
 }
 
 /**
- * Returns the longest safe lease in ticks. It is the election timeout, minus two ticks because a follower's ticks may
- * fire in pairs, and minus the clock drift.
+ * Returns the longest safe lease in ticks: the election timeout minus the clock drift, minus two ticks. The two ticks
+ * allow for a follower whose ticks fire in pairs.
  */
 function getMaxLeaseTicks(drift: number): number {
   return Math.floor(((electionTicks - 2) * (1 - drift)) / (1 + drift));

@@ -51,8 +51,8 @@ export class LeaseTraps {
   }
 
   /**
-   * Cuts off one voter from the leader until that voter's election timeout has passed. Then isolates the leader and
-   * restarts the remaining voters, so that they lose track of their recent leader contact.
+   * Disconnects one voter from the leader until that voter's election timeout has passed. Then isolates the leader and
+   * restarts the remaining voters. The restart erases their record of recent leader contact.
    */
   #restartVoters(leader: Member, successor: Member, otherMembers: readonly Member[]): void {
     const { random } = this.#context;

@@ -9,8 +9,8 @@ npm run sim -- --seeds N [--from K] [--minutes M] [--workers W] [--failures F]
                                             runs N seeds from K on, for M minutes at most, and ends after F failures`;
 
 /**
- * The minimum number of seeds per thread. With fewer seeds, the first thread would finish them all before a second
- * thread has loaded its code.
+ * The minimum number of seeds per thread. With fewer seeds, the first thread would finish all seeds before a second
+ * thread had loaded its code.
  */
 const seedsPerWorkerMin = 50;
 
@@ -87,8 +87,8 @@ async function runMany({ from, seeds, minutes, workers, failures }: RunOptions):
     from,
     seeds,
     workers,
-    // The deadline for starting seeds. It moves into the past once the failure limit is reached, which stops the run
-    // early.
+    // No new seed starts after this deadline. When the failure limit is reached, the getter returns a time in the past,
+    // which stops the run early.
     get until() {
       return failed.length >= failures ? start : start + minutes * 60_000;
     },

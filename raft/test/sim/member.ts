@@ -172,7 +172,7 @@ export class Member {
     this.#startTicker(run);
   }
 
-  /** Ticks like the real Ticker: it makes up for one missed tick, but drops several. */
+  /** Ticks like the real Ticker. A single missed tick runs late. If several ticks were missed, they are dropped. */
   #startTicker(run: number): void {
     const { queue, random } = this.#context;
     const { clock } = this;

@@ -52,7 +52,8 @@ export class Process {
   #confirmed: { readonly point: number; readonly read: ReadRequest & { readonly before: number } }[] = [];
   #lastRead = 0;
   /**
-   * The ID of the last read by `canServeLeaseRead`. It counts down, so that it never collides with a client's read ID.
+   * The ID of the last read that `canServeLeaseRead` requested. These IDs count down from 0, so they never collide with
+   * a client's read ID.
    */
   #probeReadId = 0;
   #servedProbeRead = false;
@@ -60,8 +61,8 @@ export class Process {
   #woken = false;
   #received: StoredSnapshot | undefined;
   /**
-   * Readys that wait until an earlier snapshot is installed. Each Ready is stored with the snapshot that it accepted,
-   * if any.
+   * Ready objects that are held back until an earlier snapshot is installed. Each Ready is stored with the snapshot
+   * that it accepted, if any.
    */
   #deferredSaves: PendingSave[] | undefined;
   readonly #sending = new Map<number, number>();
@@ -389,9 +390,10 @@ export class Process {
 }
 
 /**
- * Returns the core options for a member. Without pre-vote and check-quorum, a member ignores a stale leader and
+ * Returns the core options for a member. Pre-vote and check-quorum are both enabled after all faults are repaired,
+ * because the cluster might not converge without them. Without these options, a member ignores a stale leader and
  * announces its higher term only by campaigning. If its vote requests reach only non-members, it may ignore the leader
- * forever. That is safe but prevents convergence, so both options are enabled once all faults are repaired.
+ * forever. That is safe, but the member never catches up.
  */
 function coreOptions(id: number, { profile, faultsEnabled }: SimContext): CoreOptions {
   const forceElectionGuards = !faultsEnabled && lacksElectionGuards(profile);

@@ -8,8 +8,8 @@ import { Summary } from "./summary.ts";
 const seedsPerTest = 50;
 const seeds = soakSize({ sample: 50, full: 500 });
 /**
- * The fraction of `minimumCounts` that this run must reach. Counts vary more with few seeds, so a small run only needs
- * half of its proportional share.
+ * The fraction of `minimumCounts` that this run must reach. Counts vary more when there are few seeds, so a small run
+ * needs only half the count that its number of seeds would suggest.
  */
 const share = soakSize({ sample: 0.05, full: 1 });
 const chunks = Array.from({ length: seeds / seedsPerTest }, (_, at) => ({
@@ -17,7 +17,10 @@ const chunks = Array.from({ length: seeds / seedsPerTest }, (_, at) => ({
   to: (at + 1) * seedsPerTest,
 }));
 
-/** The minimum count of each event over 500 seeds, because a simulation in which nothing happens proves nothing. */
+/**
+ * The minimum count of each event over 500 seeds. These minimums ensure that the simulation does not pass merely
+ * because nothing happened.
+ */
 const minimumCounts: Omit<Record<keyof Counts, number>, "simulatedMs" | "recoveryMs"> = {
   acknowledged: 20_000,
   failedWrites: 5_000,

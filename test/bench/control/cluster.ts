@@ -33,8 +33,8 @@ interface NodeRow {
 
 const clientsMax = 32;
 /**
- * The maximum number of simulated workers per process. The workers in a process share one event loop, whereas each real
- * worker has its own event loop.
+ * The maximum number of simulated workers per process. The number is limited because these workers share one event
+ * loop, whereas each real worker has its own event loop.
  */
 const workersPerProcessMax = 450;
 

@@ -15,8 +15,8 @@ type Task = Omit<TaskContext, "path" | "container"> & { container?: ContainerSta
 
 /**
  * A lightweight worker that appears real to the managers: it has a real certificate and session, and runs the real task
- * state machine. Its containers exist only in memory. It stores only its own tasks, and `SharedAssignments` stores all
- * other assignment items once for many workers.
+ * state machine. Its containers exist only in memory. The worker stores only its own tasks. All other assignment items
+ * are in a `SharedAssignments` object that many workers share.
  */
 export class LightWorker {
   readonly #shared: SharedAssignments;

@@ -105,8 +105,8 @@ function verifyPlacement({ state }: Store, { isConstrained }: ClusterLayout): st
     if (!isConstrained && getSpan(ofService.values()) > 1) faults.add("a service is spread unevenly");
     if (isConstrained && getSpan(ofRack.values()) > 1) faults.add("a service is spread unevenly across racks");
   }
-  // Check the per-node totals only without placement preferences. With preferences, the spread across racks takes
-  // priority over node load, and racks may differ in size.
+  // Check the per-node totals only if there are no placement preferences. With preferences, spreading across racks
+  // takes priority over node load. Racks may differ in size, so the per-node totals may be uneven.
   if (!isConstrained && getSpan(perNode.values()) > 1) faults.add("the node loads are uneven");
   return faults.size === 0 ? (isConstrained ? "constraints satisfied, racks even" : "even") : [...faults].join(", ");
 }

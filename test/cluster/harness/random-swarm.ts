@@ -27,8 +27,8 @@ const kinds: readonly (readonly [number, string])[] = [
 ];
 const weightedKinds = kinds.flatMap(([weight, kind]) => Array.from({ length: weight }, () => kind));
 /**
- * These events never run concurrently with another event. Losing one manager permanently while another manager leaves
- * could cause loss of quorum, and the `rest` event needs an idle cluster.
+ * These events never run concurrently with another event. Quorum could be lost if one manager failed permanently while
+ * another manager was leaving. The `rest` event needs an idle cluster.
  */
 const exclusiveKinds = ["leave", "wipe", "rest"];
 const concurrentKinds = weightedKinds.filter((kind) => !exclusiveKinds.includes(kind));
@@ -215,8 +215,8 @@ export class RandomSwarm {
   }
 
   /**
-   * Whether the swarm would keep quorum if this node failed permanently. For a manager, this is only certain once the
-   * cluster has converged.
+   * Returns true if the swarm would keep quorum after a permanent failure of this node. For a manager, the result is
+   * reliable only after the cluster has converged.
    */
   async #isExpendable(name: string): Promise<boolean> {
     if (this.#stopped.has(name)) return false;

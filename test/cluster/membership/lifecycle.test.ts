@@ -67,8 +67,8 @@ describe("swarm lifecycle", () => {
     await leader.stop();
     const left = testNodes.filter((testNode) => testNode !== leader);
     const successor = await waitForLeader(left);
-    // The worker on each manager gets the new leader from the local Raft member, without first having to detect that
-    // the old leader is down.
+    // The worker component of each manager gets the new leader from its local Raft member. It does not have to detect
+    // first that the old leader is down.
     await until("both workers to receive the new leader", async () =>
       left.every(({ announcedLeaders }) => announcedLeaders.at(-1) === successor.address),
     );
@@ -211,7 +211,8 @@ describe("nodes and tasks", () => {
       return now !== first && now;
     });
     await until("a third", async () => (await certificate()) !== second);
-    // The first certificate has expired or is about to, so a working node must have renewed it.
+    // The first certificate has expired or is about to expire, so a node that still works must have renewed its
+    // certificate.
     await until(
       "the first certificate to expire",
       async () => Date.now() > Date.parse(new X509Certificate(first ?? "").validTo),

@@ -145,7 +145,7 @@ test("keeps scheduled jobs suspended after a restore until `swarm resume` is run
   const later = vi.spyOn(realClock, "now").mockImplementation(() => Date.now() + 61_000);
   onTestFinished(() => later.mockRestore());
   const restarted = await cluster.start("r1");
-  // Commit a write, to be sure that the leader has planned all services by then.
+  // Commit a write. When that write completes, the leader has planned all services.
   expect((await restarted.request("POST", "/configs/create", { Name: "c", Data: "eA==" })).status).toBe(201);
   expect(runsAt(restarted)?.due).toBe(due);
   expect((await restarted.request("GET", "/info")).body.Swarm.Warnings.join()).toContain("skein swarm resume");

@@ -181,7 +181,7 @@ test("leaves no secrets on disk when autolock is enabled on an existing swarm", 
   await update(first, { locks: true });
   const key = await getUnlockKey(first);
   expect(found(first, [...plaintexts, ...always, key])).toEqual([]);
-  // The previous Raft key was stored unencrypted, so it must not decrypt any remaining file.
+  // The previous Raft key was stored unencrypted, so no remaining file may still be encrypted with that key.
   const previousKey = Buffer.from(nameOfKey(Buffer.from(identity.raft?.key ?? "", "base64")), "hex").toString("latin1");
   await first.request("POST", "/services/create", service("later"));
   await until("the previous Raft key to be unused", async () => found(first, [previousKey]).length === 0);

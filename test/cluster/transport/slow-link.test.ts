@@ -29,7 +29,8 @@ vi.setConfig({ testTimeout: 300_000 });
 test("a worker on a 1 Mbit/s link keeps its session and starts other tasks while it receives large configs", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   // Transferring each config takes longer than three heartbeat periods. The small service's task is sent together with
-  // the second config. A third config is therefore needed to make the large service start after the small service.
+  // the second config. With only two configs, both services would start together, so a third config is needed to delay
+  // the large service.
   const configs = await createConfigs(manager, { count: 3, bytes: 420_000 });
   const sessions = countSessions(cluster, worker);
   link.speed = { megabitsPerSecond: 1, rttMs: 100 };

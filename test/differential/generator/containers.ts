@@ -31,8 +31,8 @@ export function createContainer(scenario: Scenario, node: Role, isRunning: boole
 }
 
 /**
- * Creates an operation on a container. The operation usually picks a container in the given state, and sometimes any
- * container.
+ * Creates an operation on a container. The operation usually picks a container that is in the given state. Occasionally
+ * it picks a container regardless of its state.
  */
 function onContainer(
   state: "running" | "stopped" | "any",

@@ -11,7 +11,7 @@ import { removeStack, stackOperations } from "./stacks.ts";
 export interface ProbedStep extends Step {
   readonly dnsNames: readonly string[];
   readonly ports: readonly number[];
-  /** The services that were scaled, and so may have lost a replica slot and that slot's task history. */
+  /** The services that were scaled. Scaling may have removed a replica slot, together with that slot's task history. */
   readonly scaledServices: readonly string[];
 }
 
@@ -25,7 +25,8 @@ export interface Sequence {
 const stepsBeforeRemoval = 16;
 const groups = [serviceOperations, containerOperations, stackOperations];
 /**
- * Each seed favors one group of operations, so that several commands act on the same objects before they are removed.
+ * Each seed favors one group of operations by this weight. Several commands then act on the same objects before those
+ * objects are removed.
  */
 const favoredWeight = 5;
 

@@ -43,8 +43,8 @@ export async function startTwinLab(lab: Lab): Promise<() => void> {
 
 async function formCluster(side: Side): Promise<void> {
   const { manager, worker } = side.hosts;
-  // With a long heartbeat period, CPU load cannot mark a node as down.
-  // With a high history limit, the timing of the task reaper has no effect.
+  // The long heartbeat period keeps CPU load from marking a node as down. The high task history limit keeps the timing
+  // of the task reaper from affecting the results.
   const settings = "--dispatcher-heartbeat 1m --task-history-limit 20";
   await side.mustRun("manager", `docker swarm init --advertise-addr ${manager.address} ${settings}`);
   const token = await side.mustRun("manager", "docker swarm join-token --quiet worker");

@@ -98,7 +98,8 @@ async function listHostContainers(host: string): Promise<Container[]> {
 
 /**
  * Counts running task containers through the Engine API. Polling loops check this count before they call
- * `runningContainers`. That function starts ten docker processes, so polling it would keep both CPU cores busy.
+ * `runningContainers`. `runningContainers` starts ten docker processes, so calling it in every poll would keep both CPU
+ * cores busy.
  */
 async function countContainers(service?: string): Promise<number> {
   const label = `com.docker.swarm.service.name${service === undefined ? "" : `=${service}`}`;
@@ -161,8 +162,8 @@ export async function fetchFromClient(url: string): Promise<string | undefined> 
 interface LoadReport {
   readonly answered: number;
   /**
-   * The number of responses without a visit count, because the task that served them could not reach redis by name in
-   * time.
+   * The number of responses that have no visit count. The count is missing if the task could not resolve and reach
+   * redis in time.
    */
   readonly uncounted: number;
   readonly failures: readonly { readonly at: number; readonly url: string; readonly error: string }[];

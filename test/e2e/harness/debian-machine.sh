@@ -38,8 +38,7 @@ mount --make-rprivate /
 mount -t tmpfs -o mode=755 tmpfs "$root"
 cd "$root"
 mkdir changes work machine
-# Save the list of cgroup hierarchies now, because the host's hierarchies are no longer visible by the time the list is
-# needed.
+# Save the list of cgroup hierarchies now. It is needed later, when the host's hierarchies are no longer visible.
 hierarchies=$(cd $groups && ls -d */ | tr -d /)
 unified=$(cat $groups/cgroup.controllers 2>/dev/null) || unified=
 mount -t overlay -o "lowerdir=/,upperdir=$root/changes,workdir=$root/work" overlay machine

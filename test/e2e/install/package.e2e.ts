@@ -39,8 +39,8 @@ test("keeps an existing node's containers running when skeind runs from the Debi
   await lab.killAgent("w2");
   await eventually("w2 to be marked down", async () => (await stateOfW2()) === "Down");
   const daemon = [`${directory}/usr/bin/skeind`, ...flags, ...more];
-  // Start the daemon from a shell that exits, so that the daemon belongs to the lab host and is stopped with the host's
-  // other processes.
+  // Start the daemon from a shell that exits immediately. The daemon is then reparented to the lab host, and is stopped
+  // with the host's other processes.
   await lab.exec("w2", ["sh", "-c", 'setsid "$@" </dev/null >/dev/null 2>&1 &', "sh", ...daemon]);
   await eventually("w2 to be ready again", async () => (await stateOfW2()) === "Ready");
   expect(await waitForContainers("steady", 5)).toEqual(before);

@@ -137,7 +137,7 @@ test("rotates all keys without packet loss", async () => {
     return await eventually("more pings", async () => (await answered()).length > count + 10);
   };
   await sh("w1", ": >/run/pings");
-  // WireGuard queues up to 128 packets. The ping rate is low enough that the queue does not overflow while the new key
+  // Keep the ping rate low. WireGuard queues up to 128 packets, and that queue must not overflow while the new key
   // reaches the peer and the handshake is retried after 5 seconds.
   const ping = await inTask("w1", `busybox ping -i 0.1 ${getTask("m2").closed} >>/run/pings 2>&1 & echo $!`);
   await more();

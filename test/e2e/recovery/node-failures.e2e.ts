@@ -183,8 +183,8 @@ async function countShown(url: string): Promise<number> {
 }
 
 /**
- * Waits until no orphaned task container is running. Returns the list of orphans, which is then empty, so that the
- * caller can assert on it.
+ * Waits until no orphaned task container is running. Returns the resulting empty list of orphans for the caller to
+ * assert on.
  */
 async function orphanContainers(): Promise<string[]> {
   const wanted = new Set(

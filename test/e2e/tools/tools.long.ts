@@ -9,8 +9,8 @@ import { startSmallLab } from "../harness/small-lab.ts";
 
 /*
  * Installs each tool according to its own documentation, on one manager and one worker. The labs have no registry, so
- * every image is busybox with a binary mounted from this host: the real Traefik and Prometheus, and replay scripts from
- * this directory for the other tools.
+ * every image is busybox with a program mounted from this host. Traefik and Prometheus are the real binaries. The other
+ * tools are replaced by replay scripts from this directory.
  */
 
 const lab = new Lab(`${labName.slice(0, 5)}tool`);

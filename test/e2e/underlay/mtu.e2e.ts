@@ -78,7 +78,7 @@ test("keeps a network's explicit MTU, and clamps the TCP MSS on its published po
   await expectMtus("fixed", "w1", 1_450);
   await expectPublished("m1", 8_082);
   const connection = `exec 3<>/dev/tcp/${lab.host("m1").address}/8082; ss -tin dport = 8082`;
-  // The MTU minus 40 bytes of IP and TCP headers, and 12 bytes of TCP timestamps.
+  // The MTU minus 52 bytes: 40 bytes of IP and TCP headers, and 12 bytes of TCP timestamps.
   expect(await onHost("client", `bash --norc -c '${connection}'`)).toContain(` mss:${1_330 - 52} `);
 });
 

@@ -57,8 +57,8 @@ function deliver(cluster: ScenarioCluster, selection: Selection, mode = { revers
   for (const envelope of mode.reverse ? taken.toReversed() : taken) {
     const [head = "", ...rest] = describeEnvelope(envelope);
     cluster.output.print(`${selection.drop === true ? "dropped: " : ""}${head}`, ...rest);
-    // Looking up the receiver throws if that member does not exist yet, so messages to it can be dropped but not
-    // delivered.
+    // Do not look up the receiver when dropping a message. The lookup throws if the member does not exist yet, and
+    // messages to such a member can still be dropped.
     const response = selection.drop === true ? undefined : cluster.member(selection.to).receive(envelope);
     if (response !== undefined) cluster.output.print(response);
   }

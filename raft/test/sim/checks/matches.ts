@@ -29,8 +29,7 @@ export class MatchCheck {
     for (const [id, { match }] of core.progress) {
       if (match === 0 || match === seen.matches.get(id)) continue;
       seen.matches.set(id, match);
-      // Skip the leader itself, because its entries are either saved or queued to be saved before anything that depends
-      // on them.
+      // Skip the leader itself. Its entries are either already saved, or queued ahead of any save that depends on them.
       if (id === process.id) continue;
       const entryTerm = core.termAt(match);
       if (entryTerm === undefined) continue;
