@@ -51,8 +51,9 @@ interface StaticFile {
 }
 
 /**
- * Serves the directory's files from memory. The files are few, and they are not read on demand because an upgrade
- * replaces them on disk while the process is running. Unknown paths get index.html for client-side routing.
+ * Serves the directory's files from memory. There are only a few files. They are all read at startup, because an
+ * upgrade replaces them on disk while the process is running. Unknown paths outside /assets/ get index.html for
+ * client-side routing.
  */
 export function createStaticHandler(directory: string): StaticHandler {
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());

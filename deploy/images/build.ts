@@ -45,7 +45,8 @@ async function build(directory: string, busybox: Buffer): Promise<void> {
       rmSync(`${cacheDirectory}/${name}`, { recursive: true });
     }
   }
-  renameSync(partialDirectory, directory); // Rename the directory only after it is complete, because the next run uses it without validation.
+  // Rename the directory only after it is complete, because the next run uses it without validation.
+  renameSync(partialDirectory, directory);
 }
 
 /** Returns a digest of the image inputs: the sources in this directory and the host's busybox binary. */

@@ -25,7 +25,8 @@ export async function prepareRedisFiles(cache: string): Promise<string> {
       copyWithParents(library, `${partialDirectory}${name}`);
   }
   rmSync(unpackedDirectory, { recursive: true, force: true });
-  renameSync(partialDirectory, directory); // Rename the directory only after it is complete, because the next run uses it without validation.
+  // Rename the directory only after it is complete, because the next run uses it without validation.
+  renameSync(partialDirectory, directory);
   return directory;
 }
 

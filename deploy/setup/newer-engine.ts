@@ -34,7 +34,8 @@ export async function downloadNewerEngine(cache = cacheDirectory, suite: DebianS
     }
     for (const directory of [`${workDirectory}/unpacked/usr/bin`, `${workDirectory}/unpacked/usr/sbin`])
       copyBinaries(directory, programs);
-    renameSync(programs, directory); // Rename the directory only after it is complete, because the next run uses it without validation.
+    // Rename the directory only after it is complete, because the next run uses it without validation.
+    renameSync(programs, directory);
   } finally {
     rmSync(workDirectory, { recursive: true, force: true });
   }

@@ -103,7 +103,8 @@ export class Server {
       const { code, stdout } = await this.attempt("cat /proc/sys/kernel/random/boot_id", 20_000);
       return code === 0 && stdout !== this.#bootId && stdout;
     });
-    await this.attempt("systemctl is-system-running --wait"); // Ignore failed systemd units here. Each test decides whether a failed unit matters.
+    // Ignore failed systemd units here. Each test decides whether a failed unit matters.
+    await this.attempt("systemctl is-system-running --wait");
   }
 
   #qemuCommand({ architecture, kernel, initramfs, disk }: DiskImage): string[] {

@@ -7,7 +7,8 @@ interface Summary {
 }
 
 const slowestFilesMax = 15;
-const failureLinesMax = 36; // The line limit for failures. It is chosen so that the failures and the table of steps together fit into the last 60 lines of a log.
+/** With this line limit, the failures and the table of steps together fit into the last 60 lines of a log. */
+const failureLinesMax = 36;
 
 /** Prints the summary of this process's run and exits. */
 export function exitWithSummary(outcomes: readonly Outcome[]): void {

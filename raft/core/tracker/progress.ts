@@ -74,8 +74,8 @@ export class Progress {
   }
 
   /**
-   * Returns true if sending `commit` would advance the member's commit index beyond the last commit index that was sent
-   * to it.
+   * Returns true if `commit` is higher than the last commit index sent to the member, and the member has been sent
+   * entries beyond that earlier index.
    */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;
