@@ -1,0 +1,43 @@
+import type { ProxyRoute } from "./proxy-state.ts";
+
+/** The part of a route's backend that cannot be changed through HAProxy's runtime API. */
+export interface BackendRules {
+  readonly lines: readonly string[];
+  readonly users?: readonly string[];
+  readonly maintenancePage?: string;
+}
+
+const defaultMaintenancePage =
+  '<!doctype html><html lang="en"><meta name="viewport" content="width=device-width"><title>Down for maintenance</title>' +
+  '<body style="font-family:system-ui,sans-serif;text-align:center;padding:4em 1em"><h1>Down for maintenance</h1>' +
+  "<p>Please try again in a few minutes.</p></body></html>\n";
+
+/** Returns no rules for a route without options, so that such a route fits into any spare backend. */
+export function getBackendRules(route: ProxyRoute): BackendRules {
+  const { allow, users, redirectTo, maintenancePage, stripPath, path, isSticky, isHttp2 } = route;
+  const lines: string[] = [];
+  if (allow !== undefined) {
+    // One line per block, because a line is limited to 64 words.
+    lines.push(...allow.map((block) => `acl allowed var(txn.client) -m ip ${block}`));
+    lines.push(allow.length > 0 ? "http-request deny unless allowed" : "http-request deny");
+  }
+  if (redirectTo !== undefined) {
+    lines.push(`http-request redirect prefix %[var(txn.scheme)]://${redirectTo} code 308`);
+  }
+  if (stripPath === true && path !== "/") {
+    const segments = path.split("/").length - 1;
+    lines.push(`http-request set-header X-Forwarded-Prefix ${path}`);
+    lines.push(`http-request replace-path ^(?:/+[^/]+){${segments}}/?(.*) /\\1`);
+  }
+  if (isSticky === true) {
+    // A dynamic cookie is a hash of the task's address, so it is valid on every node.
+    lines.push(`cookie skein${path.replace(/\W/g, "_")}affinity insert indirect nocache httponly dynamic`);
+    lines.push("dynamic-cookie-key skein");
+  }
+  if (isHttp2 === true) lines.push("default-server proto h2");
+  return {
+    lines,
+    ...(users !== undefined && { users }),
+    ...(maintenancePage !== undefined && { maintenancePage: maintenancePage || defaultMaintenancePage }),
+  };
+}

@@ -1,0 +1,175 @@
+import type { Backend, Layout } from "./layout.ts";
+import type { ProxyState } from "./proxy-state.ts";
+import { httpsRedirectBackend } from "./route-map.ts";
+
+/* Uses only features of HAProxy 2.4, the oldest version that a supported distribution ships. */
+
+export interface ConfigOptions {
+  /** The directory of the map, the certificates and the maintenance pages. */
+  readonly configDirectory: string;
+  readonly runtimeSocket: string;
+  /** The addresses to listen on. An IPv6 address is written without brackets. */
+  readonly addresses: readonly string[];
+  readonly httpPort: number;
+  readonly httpsPort: number;
+  /** The number of threads. By default, HAProxy starts one per CPU. */
+  readonly threads?: number;
+}
+
+export const routeMapFile = "routes.map";
+export const certificateListFile = "certificates.list";
+export const accessLogRing = "access";
+
+/** The limit on connections that a node accepts. HAProxy lowers it if the file descriptor limit requires that. */
+const maxConnections = 30_000;
+
+/** Renders every section that does not depend on the routes. If this text changes, HAProxy has to be reloaded. */
+export function renderFrontend(state: ProxyState, options: ConfigOptions): string {
+  const { configDirectory, runtimeSocket, addresses, httpPort, httpsPort, threads } = options;
+  const binds = addresses.flatMap((address) => {
+    const family = address.includes(":") ? " v6only" : "";
+    const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni alpn h2,http/1.1`;
+    return [`bind ${address}:${httpPort}${family}`, `bind ${address}:${httpsPort}${family} ${tls}`];
+  });
+  return [
+    section("global", [
+      `stats socket ${runtimeSocket} mode 600 level admin expose-fd listeners`,
+      `maxconn ${maxConnections}`,
+      "no strict-limits",
+      ...(threads === undefined ? [] : [`nbthread ${threads}`]),
+      // After a reload, the old worker keeps running for its open connections, such as WebSockets.
+      "hard-stop-after 24h",
+      "mworker-max-reloads 50",
+      "ssl-default-bind-options ssl-min-ver TLSv1.2",
+      "ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20",
+      "ssl-load-extra-files none",
+    ]),
+    section(`ring ${accessLogRing}`, ["format raw", "maxlen 2048", "size 4194304"]),
+    section("defaults", [
+      "mode http",
+      "balance roundrobin",
+      "timeout connect 2s",
+      "timeout http-request 15s",
+      "timeout http-keep-alive 75s",
+      // Event streams, gRPC streams and WebSockets may be idle for a long time.
+      "timeout client 1h",
+      "timeout server 1h",
+      "timeout tunnel 1h",
+      "timeout client-fin 30s",
+      "retries 10",
+      "option redispatch 1",
+      "retry-on conn-failure empty-response",
+      // A host that loses power does not close its connections. These options detect that within seconds.
+      "option srvtcpka",
+      "srvtcpka-idle 2s",
+      "srvtcpka-intvl 1s",
+      "srvtcpka-cnt 3",
+      // Idle connections are closed before the application closes them, which Node.js does after 5 seconds.
+      "default-server tcp-ut 4s pool-purge-delay 1s",
+    ]),
+    section("frontend ingress", [
+      ...binds,
+      `log ring@${accessLogRing} len 2048 local0`,
+      "option dontlognull",
+      'log-format "%b %Ts.%ms %[var(txn.client)] %ST %B %Ta %si %HM %{+E}[var(txn.url)]"',
+      ...renderClientRules(state.trustedProxies),
+      ...renderRoutingRules(state, `${configDirectory}/${routeMapFile}`),
+    ]),
+    section(`backend ${httpsRedirectBackend}`, [
+      `http-request redirect prefix https://%[var(txn.host)]${httpsPort === 443 ? "" : `:${httpsPort}`} code 308`,
+    ]),
+    section("backend not-found", [
+      'http-request return status 404 content-type text/plain string "404 page not found\\n"',
+    ]),
+  ].join("");
+}
+
+/** Determines the client's address and scheme, and replaces the headers that a client could forge. */
+function renderClientRules(trustedProxies: readonly string[]): readonly string[] {
+  const hasProxies = trustedProxies.length > 0;
+  const fromProxy = [
+    ...trustedProxies.flatMap((block) => [
+      `acl from_proxy src ${block}`,
+      `acl client_is_proxy var(txn.client) -m ip ${block}`,
+    ]),
+    // The client is the last address in X-Forwarded-For that is not a trusted proxy.
+    ...[1, 2, 3, 4].map(
+      (hop) => `http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-${hop}) if client_is_proxy`,
+    ),
+    "http-request set-var(txn.scheme) str(https) if from_proxy { req.hdr(x-forwarded-proto) -i https }",
+  ];
+  return [
+    "http-request set-var(txn.client) src",
+    "http-request set-var(txn.scheme) ssl_fc,iif(https,http)",
+    ...(hasProxies ? fromProxy : []),
+    "http-request del-header x-forwarded- -m beg",
+    "http-request del-header forwarded",
+    "http-request set-header X-Forwarded-For %[var(txn.client)]",
+    "http-request set-header X-Real-IP %[var(txn.client)]",
+    "http-request set-header X-Forwarded-Proto %[var(txn.scheme)]",
+    "http-request set-header X-Forwarded-Host %[req.fhdr(host)]",
+  ];
+}
+
+function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): readonly string[] {
+  const challenge = "{ path_beg /.well-known/acme-challenge/ } { path_reg ^/[^/]+/[^/]+/[A-Za-z0-9_-]+$ }";
+  const lookup = `concat(,txn.path,/),map_beg(${mapFile})`;
+  return [
+    "http-request set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
+    "http-request set-var(txn.path) path",
+    "http-request set-var(txn.url) base",
+    // Applications decode and normalize paths. Routes match on the same form, or "/public/../admin" and "//admin"
+    // would bypass the allow list and authentication of "/admin".
+    "acl needs_normalizing path_sub % // /. ; '\\'",
+    "http-request set-var(txn.path) 'path,url_dec,regsub([/\\x5c]+,/,g),regsub(;[^/]*,,g)' if needs_normalizing",
+    "http-request deny deny_status 400 if needs_normalizing { var(txn.path) -m reg /[.][.]?(/|$) }",
+    "http-request deny deny_status 400 if needs_normalizing !{ path,url_dec -m found }",
+    "http-request deny deny_status 400 if { var(txn.host) -m sub / }",
+    // A request that may have changed something is only retried if it was never sent.
+    "http-request disable-l7-retry unless { method GET HEAD OPTIONS PUT DELETE }",
+    ...(acmeThumbprint === undefined
+      ? []
+      : [
+          `http-request return status 200 content-type text/plain lf-string "%[path,field(-1,/)].${acmeThumbprint}" if !{ ssl_fc } ${challenge}`,
+        ]),
+    `http-request set-var(txn.backend) var(txn.scheme),concat(://,txn.host),${lookup}`,
+    "http-request set-var(txn.domain) var(txn.host),field(2,.,0) unless { var(txn.backend) -m found }",
+    `http-request set-var(txn.backend) var(txn.scheme),concat(://*.,txn.domain),${lookup} if { var(txn.domain) -m found }`,
+    "use_backend %[var(txn.backend)]",
+    "default_backend not-found",
+  ];
+}
+
+export function renderBackends(layout: Layout, configDirectory: string): string {
+  return layout.map((backend) => renderBackend(backend, configDirectory)).join("");
+}
+
+function renderBackend(backend: Backend, configDirectory: string): string {
+  const { name, rules, slots } = backend;
+  const { lines, users, maintenancePage } = rules;
+  const access = lines.filter((line) => /^(acl|http-request deny)/.test(line));
+  const page = `${configDirectory}/${getPageFile(backend)}`;
+  const userlist = users?.map((line) => `user ${line.replace(":", " password '")}'`);
+  return (
+    (userlist === undefined ? "" : section(`userlist ${name}`, userlist)) +
+    section(`backend ${name}`, [
+      ...access,
+      ...(users === undefined ? [] : [`http-request auth realm Restricted unless { http_auth(${name}) }`]),
+      ...(maintenancePage === undefined
+        ? []
+        : [
+            `http-request return status 503 content-type "text/html; charset=utf-8" file ${page} hdr Cache-Control no-store`,
+          ]),
+      ...lines.slice(access.length),
+      ...slots.map(({ endpoint, isEnabled }, index) => `server s${index} ${endpoint}${isEnabled ? "" : " disabled"}`),
+    ])
+  );
+}
+
+export function getPageFile({ name }: Backend): string {
+  return `${name}.html`;
+}
+
+function section(title: string, lines: readonly string[]): string {
+  return `${title}\n${lines.map((line) => `  ${line}\n`).join("")}\n`;
+}

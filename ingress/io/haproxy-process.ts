@@ -1,0 +1,129 @@
+import { execFile } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import { sendCommand } from "./runtime-api.ts";
+
+export interface HaproxyProcessOptions {
+  /** The HAProxy binary. */
+  readonly binary: string;
+  readonly configFile: string;
+  /** The directory for the sockets and the PID file. HAProxy's user must be able to write to it. */
+  readonly runDirectory: string;
+  /** The unprivileged user that HAProxy runs as. If absent, it runs as the current user. */
+  readonly user?: { readonly uid: number; readonly gid: number } | undefined;
+}
+
+const pollMs = 10;
+const transitionTimeoutMs = 30_000;
+
+/**
+ * Controls an HAProxy daemon in master-worker mode. The daemon is not a child process, so it keeps serving while
+ * `skeind` restarts, and the next `skeind` finds it by its PID file.
+ */
+export class HaproxyProcess {
+  readonly runtimeSocket: string;
+  readonly #masterSocket: string;
+  readonly #pidFile: string;
+  readonly #options: HaproxyProcessOptions;
+
+  constructor(options: HaproxyProcessOptions) {
+    this.#options = options;
+    this.runtimeSocket = `${options.runDirectory}/runtime.sock`;
+    this.#masterSocket = `${options.runDirectory}/master.sock`;
+    this.#pidFile = `${options.runDirectory}/haproxy.pid`;
+  }
+
+  /** Returns the PID of the master process, or undefined if HAProxy is not running. */
+  async findMaster(): Promise<number | undefined> {
+    const pid = Number.parseInt(await readFile(this.#pidFile, "utf8").catch(() => ""), 10);
+    // The PID may have been reused, and the unprivileged process can write any number to the file.
+    const commandLine = await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
+    return commandLine.split("\0").includes(this.#options.configFile) ? pid : undefined;
+  }
+
+  /** Returns HAProxy's error messages for the configuration file, or undefined if it is valid. */
+  checkConfig(): Promise<string | undefined> {
+    return this.#run(["-c"]);
+  }
+
+  /** Starts HAProxy, or reloads it without closing connections. Resolves when the new worker accepts requests. */
+  async startOrReload(): Promise<void> {
+    const master = await this.findMaster();
+    const previous = master === undefined ? undefined : await this.findWorker();
+    if (master === undefined) {
+      const failure = await this.#run(["-W", "-D", "-p", this.#pidFile, "-S", `${this.#masterSocket},mode,600`]);
+      if (failure !== undefined) throw new Error(`failed to start HAProxy: ${failure}`);
+    } else {
+      // The master ignores signals until it has finished its previous reload, which is when its socket responds.
+      await waitUntil("respond", async () => (await this.#listWorkers().catch(() => [])).length > 0);
+      process.kill(master, "SIGUSR2");
+    }
+    await waitUntil("load its configuration", async () => ![undefined, previous].includes(await this.findWorker()));
+  }
+
+  /** Returns the PID of the worker that accepts new connections. */
+  async findWorker(): Promise<number | undefined> {
+    const info = await sendCommand(this.runtimeSocket, "show info").catch(() => "");
+    const pid = /^Pid: (\d+)$/m.exec(info)?.[1];
+    return pid === undefined ? undefined : Number(pid);
+  }
+
+  /** Sends a command to the current worker and to the old workers that still serve connections from before a reload. */
+  async sendToAllWorkers(command: string): Promise<readonly string[]> {
+    const workers = await this.#listWorkers();
+    return await Promise.all(workers.map((pid) => sendCommand(this.#masterSocket, `@!${pid} ${command}`)));
+  }
+
+  async stop(): Promise<void> {
+    const master = await this.findMaster();
+    if (master === undefined) return;
+    await waitUntil("stop", async () => {
+      if ((await this.findMaster()) === undefined) return true;
+      process.kill(master, "SIGTERM"); // Repeated, because the master ignores signals during a reload.
+      return false;
+    });
+  }
+
+  async #listWorkers(): Promise<readonly number[]> {
+    const table = await sendCommand(this.#masterSocket, "show proc");
+    return [...table.matchAll(/^(\d+) +worker /gm)].map(([, pid]) => Number(pid));
+  }
+
+  /** Runs HAProxy until it exits or becomes a daemon. Returns its error messages if it fails. */
+  #run(flags: readonly string[]): Promise<string | undefined> {
+    const { binary, configFile, user } = this.#options;
+    const capability = "-all,+net_bind_service";
+    const dropPrivileges = user && [
+      "setpriv",
+      `--reuid=${user.uid}`,
+      `--regid=${user.gid}`,
+      "--clear-groups",
+      "--no-new-privs",
+      `--inh-caps=${capability}`,
+      `--ambient-caps=${capability}`,
+      `--bounding-set=${capability}`,
+    ];
+    const [command = binary, ...args] = [...(dropPrivileges ?? []), binary, "-f", configFile, ...flags];
+    // The environment of skeind can contain credentials.
+    const options = {
+      env: { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" },
+      cwd: "/",
+      maxBuffer: 2 ** 26,
+    };
+    return new Promise((resolve) => {
+      execFile(command, args, options, (error, _stdout, stderr) => {
+        const alerts = [...stderr.matchAll(/^\[ALERT\][^:]*: (.*)$/gm)].map(([, alert]) => alert);
+        resolve(error === null ? undefined : alerts.slice(0, 2).join(" ") || stderr.trim() || error.message);
+      });
+    });
+  }
+}
+
+async function waitUntil(action: string, isDone: () => Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + transitionTimeoutMs;
+  while (!(await isDone())) {
+    if (performance.now() > deadline)
+      throw new Error(`HAProxy did not ${action} within ${transitionTimeoutMs / 1_000} seconds`);
+    await sleep(pollMs);
+  }
+}

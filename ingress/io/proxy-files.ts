@@ -1,0 +1,119 @@
+import { hash } from "node:crypto";
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { certificateListFile, getPageFile, renderBackends, routeMapFile } from "../haproxy-config.ts";
+import type { Layout } from "../layout.ts";
+import type { ProxyCertificate } from "../proxy-state.ts";
+import { formatRouteMap, type RouteMap } from "../route-map.ts";
+import type { HaproxyProcessOptions } from "./haproxy-process.ts";
+
+/** A complete configuration of HAProxy. It contains no private keys. */
+export interface Snapshot {
+  readonly frontend: string;
+  readonly layout: Layout;
+  readonly routeMap: RouteMap;
+  /** The SHA-256 digest of each certificate's PEM data, by host. */
+  readonly certificates: Readonly<Record<string, string>>;
+}
+
+/** The snapshot that a worker process is running with. */
+export interface AppliedSnapshot extends Snapshot {
+  readonly workerPid: number;
+}
+
+/**
+ * The proxy's files. They always describe the current state, also after changes through the runtime API, so that a
+ * reload never brings back old routes. The directory should be in memory, because it contains private keys.
+ */
+export class ProxyFiles {
+  readonly configDirectory: string;
+  readonly configFile: string;
+  readonly runDirectory: string;
+  readonly #directory: string;
+  readonly #user: HaproxyProcessOptions["user"];
+  /** The content of each file as last written. */
+  readonly #contents = new Map<string, string>();
+
+  constructor(directory: string, user: HaproxyProcessOptions["user"]) {
+    if (!/^(\/[\w.-]+)+$/.test(directory)) throw new Error(`invalid proxy directory ${JSON.stringify(directory)}`);
+    this.#directory = directory;
+    this.#user = user;
+    this.configDirectory = `${directory}/config`;
+    this.configFile = `${this.configDirectory}/haproxy.cfg`;
+    this.runDirectory = `${directory}/run`;
+  }
+
+  getCertificateFile(host: string): string {
+    // A host name can be longer than a file name may be.
+    return `${this.configDirectory}/${hash("sha256", host).slice(0, 32)}.pem`;
+  }
+
+  write({ frontend, layout, routeMap }: Snapshot, certificates: readonly ProxyCertificate[]): void {
+    if (!existsSync(this.runDirectory)) this.#createDirectories();
+    const directory = this.configDirectory;
+    const files = new Map(certificates.map(({ host, pem }) => [this.getCertificateFile(host), pem]));
+    files.set(
+      `${directory}/${certificateListFile}`,
+      certificates.map(({ host }) => `${this.getCertificateFile(host)} ${host}\n`).join(""),
+    );
+    for (const backend of layout) {
+      if (backend.rules.maintenancePage !== undefined)
+        files.set(`${directory}/${getPageFile(backend)}`, backend.rules.maintenancePage);
+    }
+    files.set(`${directory}/${routeMapFile}`, formatRouteMap(routeMap));
+    files.set(this.configFile, frontend + renderBackends(layout, directory));
+    for (const [path, content] of files) if (this.#contents.get(path) !== content) this.#replace(path, content);
+    for (const path of readdirSync(directory).map((name) => `${directory}/${name}`)) {
+      if (files.has(path)) continue;
+      rmSync(path, { force: true });
+      this.#contents.delete(path);
+    }
+  }
+
+  /** Returns undefined if no snapshot was saved, or if an update was interrupted. */
+  loadApplied(): AppliedSnapshot | undefined {
+    try {
+      return JSON.parse(readFileSync(`${this.#directory}/applied.json`, "utf8")) as AppliedSnapshot; // Written below.
+    } catch {
+      return undefined;
+    }
+  }
+
+  saveApplied(snapshot: AppliedSnapshot | undefined): void {
+    const path = `${this.#directory}/applied.json`;
+    if (snapshot === undefined) rmSync(path, { force: true });
+    else writeFileSync(path, JSON.stringify(snapshot), { mode: 0o600 });
+  }
+
+  remove(): void {
+    rmSync(this.#directory, { recursive: true, force: true });
+    this.#contents.clear();
+  }
+
+  /** HAProxy can read its configuration, but can only write to the run directory. */
+  #createDirectories(): void {
+    this.#contents.clear();
+    for (const path of [this.#directory, this.configDirectory, this.runDirectory]) {
+      mkdirSync(path, { recursive: true });
+      chmodSync(path, 0o750);
+      if (this.#user !== undefined) chownSync(path, path === this.runDirectory ? this.#user.uid : 0, this.#user.gid);
+    }
+  }
+
+  #replace(path: string, content: string): void {
+    const temporary = `${path}.new`;
+    writeFileSync(temporary, content);
+    chmodSync(temporary, 0o644); // Independent of the umask. The directory restricts access.
+    renameSync(temporary, path);
+    this.#contents.set(path, content);
+  }
+}

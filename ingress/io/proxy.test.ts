@@ -1,0 +1,168 @@
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { WebSocket, WebSocketServer } from "ws";
+import { IngressProxy } from "./proxy.ts";
+import { createCertificate, createProxy, createRoute, startTask } from "./test/harness.ts";
+
+const empty = { certificates: [], trustedProxies: [] };
+
+/** A task that responds only when the test releases it. */
+async function startSlowTask() {
+  const arrived = Promise.withResolvers();
+  const task = await startTask("", (_, response) => arrived.resolve(() => response.end("slow")));
+  return { task, arrived: arrived.promise };
+}
+
+test("runs only while there are routes, without root privileges", async () => {
+  const { apply, get, getWorkerPid, options } = createProxy();
+  await apply([]);
+  await expect(get("http://shop.test/")).rejects.toThrow("ECONNREFUSED");
+  await apply([createRoute("shop.test", [await startTask("shop")])]);
+  expect((await get("http://shop.test/")).body).toBe("shop /");
+  expect(readFileSync(`/proc/${getWorkerPid()}/status`, "utf8")).toMatch(/^Uid:\t[1-9]/m);
+  await apply([]);
+  await expect(get("http://shop.test/")).rejects.toThrow("ECONNREFUSED");
+  expect(existsSync(options.directory)).toBe(false);
+});
+
+test("changes tasks, routes and certificates without a reload", async () => {
+  const { apply, get, getWorkerPid, warnings } = createProxy();
+  await apply([createRoute("a.test", [await startTask("first")])]);
+  const pid = getWorkerPid();
+  for (let version = 0; version < 10; version += 1) {
+    const certificate = createCertificate("b.test");
+    const tasks = [await startTask(`v${version}`)];
+    await apply([createRoute("a.test", tasks), createRoute("b.test", tasks)], { certificates: [certificate] });
+    expect((await get("http://a.test/")).body).toBe(`v${version} /`);
+    expect((await get("https://b.test/", { ca: certificate.pem })).body).toBe(`v${version} /`);
+  }
+  await apply([createRoute("b.test", [])]);
+  expect((await get("http://a.test/")).status).toBe(404);
+  await expect(get("https://b.test/")).rejects.toThrow("unrecognized name");
+  expect([getWorkerPid(), warnings]).toEqual([pid, []]);
+});
+
+test("adopts a running HAProxy after a restart, and restarts one that has died", async () => {
+  const { apply, get, getWorkerPid, options } = createProxy();
+  const [old, replacement] = [await startTask("old"), await startTask("new")];
+  await apply([createRoute("shop.test", [old])]);
+  const pid = getWorkerPid();
+  const restarted = new IngressProxy(options);
+  const state = { ...empty, routes: [createRoute("shop.test", [replacement])] };
+  await restarted.apply(state);
+  expect([(await get("http://shop.test/")).body, getWorkerPid()]).toEqual(["new /", pid]);
+  process.kill(pid, "SIGKILL");
+  await expect.poll(() => restarted.isHealthy()).toBe(false);
+  await restarted.apply(state);
+  expect((await get("http://shop.test/")).body).toBe("new /");
+});
+
+test("keeps WebSockets open and fails no request while other routes force reloads", async () => {
+  const { apply, get, getWorkerPid, address, options } = createProxy();
+  const task = await startTask("chat");
+  new WebSocketServer({ server: task.server }).on("connection", (socket) =>
+    socket.on("message", (data) => socket.send(data)),
+  );
+  const chat = createRoute("chat.test", [task]);
+  await apply([chat]);
+  const socket = new WebSocket(`ws://${address}:${options.httpPort}/`, { headers: { host: "chat.test" } });
+  onTestFinished(() => socket.terminate());
+  await once(socket, "open");
+  const statuses = new Set();
+  let isDone = false;
+  const clients = Array.from({ length: 4 }, async () => {
+    while (!isDone) statuses.add(await get("http://chat.test/").then(({ status }) => status, String));
+  });
+  const pids = new Set();
+  for (let reload = 0; reload < 5; reload += 1) {
+    await apply([createRoute("other.test", [task], { allow: [`10.0.0.${reload}`] }), chat]);
+    pids.add(getWorkerPid());
+  }
+  isDone = true;
+  await Promise.all(clients);
+  socket.send("still here");
+  expect([String((await once(socket, "message"))[0]), pids.size, [...statuses]]).toEqual(["still here", 5, [200]]);
+});
+
+test.each([
+  ["without a reload", {}],
+  ["across a reload", { isSticky: true }],
+])("reports a task as drained only after its last request has finished, %s", async (_, change) => {
+  const { apply, get, proxy } = createProxy();
+  const { task, arrived } = await startSlowTask();
+  await apply([createRoute("shop.test", [task])]);
+  const response = get("http://shop.test/");
+  const release = await arrived;
+  await apply([createRoute("shop.test", [await startTask("new")], change)]);
+  const addresses = new Set([task.address]);
+  await expect(proxy.waitUntilDrained(addresses, AbortSignal.timeout(300))).rejects.toThrow();
+  release();
+  await proxy.waitUntilDrained(addresses, AbortSignal.timeout(30_000));
+  expect((await response).body).toBe("slow");
+});
+
+test("holds a request while the only replica restarts, but not when the service is scaled to zero", async () => {
+  const { apply, get, proxy } = createProxy();
+  await apply([createRoute("shop.test", [], { replicas: 1 }), createRoute("off.test", [])]);
+  const response = get("http://shop.test/", { method: "POST" });
+  expect((await get("http://off.test/")).status).toBe(503);
+  await expect.poll(async () => (await proxy.getStatistics()).get("off.test").responses5xx).toBe(1);
+  await apply([createRoute("shop.test", [await startTask("back")]), createRoute("off.test", [])]);
+  expect((await response).body).toBe("back /");
+});
+
+test("retries on another task, but never repeats a POST request that was sent", async () => {
+  const { apply, get } = createProxy();
+  const methods = [];
+  const crashing = await startTask("", (request) => {
+    methods.push(request.method);
+    request.socket.destroy();
+  });
+  const healthy = await startTask("healthy");
+  await apply([
+    createRoute("a.test", [crashing, { address: healthy.address, port: 2 }, healthy]),
+    createRoute("b.test", [crashing]),
+  ]);
+  for (let count = 0; count < 6; count += 1) expect((await get("http://a.test/")).body).toBe("healthy /");
+  expect(methods).toContain("GET");
+  expect((await get("http://b.test/", { method: "POST" })).status).toBe(502);
+  expect(methods.filter((method) => method === "POST")).toHaveLength(1);
+});
+
+test("counts requests across reloads and logs them by route", async () => {
+  const { apply, get, proxy } = createProxy();
+  const task = await startTask("", (request, response) => response.writeHead(Number(request.url.slice(1, 4))).end());
+  const shop = createRoute("shop.test", [task]);
+  await apply([shop]);
+  for (const status of [200, 500]) await get(`http://shop.test/${status}`);
+  await apply([createRoute("other.test", [task], { isSticky: true }), shop]);
+  await get("http://shop.test/404?token=secret");
+  await expect
+    .poll(async () => (await proxy.getStatistics()).get("shop.test"))
+    .toMatchObject({ requests: 3, responses4xx: 1, responses5xx: 1 });
+  await expect
+    .poll(() => proxy.getAccessLog())
+    .toMatchObject([
+      {
+        routeId: "shop.test",
+        client: "127.0.0.1",
+        status: 404,
+        method: "GET",
+        url: "shop.test/404",
+        taskAddress: task.address,
+      },
+    ]);
+});
+
+test("reports a port that is in use, and starts once it is free", async () => {
+  const { apply, get, address, options } = createProxy();
+  const server = createServer();
+  await once(server.listen(options.httpPort, address), "listening");
+  const routes = [createRoute("shop.test", [await startTask("shop")])];
+  await expect(apply(routes)).rejects.toThrow(/failed to start HAProxy: .*Address already in use/);
+  await once(server.close(), "close");
+  await apply(routes);
+  expect((await get("http://shop.test/")).status).toBe(200);
+});

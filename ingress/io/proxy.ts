@@ -1,0 +1,263 @@
+import { hash } from "node:crypto";
+import { getErrorMessage } from "../../base/error.ts";
+import { wait } from "../../base/io/wait.ts";
+import {
+  accessLogRing,
+  type ConfigOptions,
+  certificateListFile,
+  renderFrontend,
+  routeMapFile,
+} from "../haproxy-config.ts";
+import { createLayout, type Layout, updateLayout } from "../layout.ts";
+import type { ProxyCertificate, ProxyRoute, ProxyState, Rejection } from "../proxy-state.ts";
+import { createRouteMap, diffRouteMaps } from "../route-map.ts";
+import {
+  type AccessLogEntry,
+  parseAccessLogLine,
+  parseBackendStatistics,
+  parseBusySlots,
+  type RouteCounters,
+  type RouteStatistics,
+} from "../statistics.ts";
+import { validateState } from "../validate.ts";
+import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
+import { type AppliedSnapshot, ProxyFiles, type Snapshot } from "./proxy-files.ts";
+import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
+
+export interface ProxyOptions
+  extends Omit<ConfigOptions, "configDirectory" | "runtimeSocket">,
+    Pick<HaproxyProcessOptions, "binary" | "user"> {
+  /** The proxy's own directory, which should be in memory. HAProxy's user must be able to reach it. */
+  readonly directory: string;
+  readonly log: (message: string) => void;
+}
+
+type Item = ProxyRoute | ProxyCertificate;
+
+const drainPollMs = 50;
+
+/** The HAProxy instance of one node. Calls of `apply` and `remove` must not overlap. */
+export class IngressProxy {
+  readonly #options: ProxyOptions;
+  readonly #files: ProxyFiles;
+  readonly #process: HaproxyProcess;
+  #applied: AppliedSnapshot | undefined;
+  /** HAProxy's error for each item that it has refused, by fingerprint. The item is tried again when it changes. */
+  #refused = new Map<string, string>();
+  /** The counters of workers that a reload has replaced, by route. */
+  #earlierCounters: ReadonlyMap<string, RouteCounters> = new Map();
+
+  constructor(options: ProxyOptions) {
+    this.#options = options;
+    this.#files = new ProxyFiles(options.directory, options.user);
+    const { configFile, runDirectory } = this.#files;
+    this.#process = new HaproxyProcess({ binary: options.binary, user: options.user, configFile, runDirectory });
+    this.#applied = this.#files.loadApplied();
+  }
+
+  /**
+   * Makes HAProxy serve the state, and starts it if it is not running. Stops HAProxy if there are no routes. Returns the
+   * items that are not served. Throws if HAProxy cannot run at all, for example because its port is in use.
+   */
+  async apply(desired: ProxyState): Promise<readonly Rejection[]> {
+    if (desired.routes.length === 0) {
+      await this.remove();
+      return [];
+    }
+    const { state, rejections } = validateState(desired);
+    if (!(await this.#tryRuntimeUpdate(this.#withoutRefused(state)))) await this.#reload(state);
+    const refused = (kind: Rejection["kind"], id: string, item: Item): readonly Rejection[] => {
+      const reason = this.#findRefusal(item);
+      return reason === undefined ? [] : [{ kind, id, reason: `HAProxy rejected the ${kind}: ${reason}` }];
+    };
+    return [
+      ...rejections,
+      ...state.routes.flatMap((route) => refused("route", route.id, route)),
+      ...state.certificates.flatMap((certificate) => refused("certificate", certificate.host, certificate)),
+    ];
+  }
+
+  /** Checks that HAProxy still runs with the applied state. If it does not, `apply` repairs it. */
+  async isHealthy(): Promise<boolean> {
+    return this.#applied !== undefined && (await this.#process.findWorker()) === this.#applied.workerPid;
+  }
+
+  /** Resolves when no request to any of the task addresses is in progress. Apply a state without them first. */
+  async waitUntilDrained(addresses: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
+    while ((await this.#process.findMaster()) !== undefined) {
+      // The master does not respond during a reload. Requests may still be in progress then.
+      const outputs = await this.#process.sendToAllWorkers("show servers conn").catch(() => []);
+      if (outputs.length > 0 && !outputs.flatMap(parseBusySlots).some(({ address }) => addresses.has(address))) return;
+      await wait(drainPollMs, signal);
+    }
+  }
+
+  /** Returns the statistics of each route, by route ID. */
+  async getStatistics(): Promise<ReadonlyMap<string, RouteStatistics>> {
+    const [applied, earlierCounters] = [this.#applied, this.#earlierCounters];
+    if (applied === undefined) return new Map();
+    const [info = "", csv = ""] = (await sendCommand(this.#process.runtimeSocket, "show info;show stat -1 2 -1")).split(
+      /^(?=# pxname)/m,
+    );
+    // After a reload, the same backend names belong to other routes.
+    if (!info.includes(`\nPid: ${applied.workerPid}\n`)) throw new Error("HAProxy is reloading");
+    const backends = parseBackendStatistics(csv);
+    const result = new Map<string, RouteStatistics>();
+    for (const { name, routeId, isRetired } of applied.layout) {
+      const current = backends.get(name);
+      if (routeId === undefined || isRetired === true || current === undefined) continue;
+      const earlier = earlierCounters.get(routeId);
+      result.set(routeId, {
+        requests: current.requests + (earlier?.requests ?? 0),
+        responses4xx: current.responses4xx + (earlier?.responses4xx ?? 0),
+        responses5xx: current.responses5xx + (earlier?.responses5xx ?? 0),
+        latencyMs: current.latencyMs,
+      });
+    }
+    return result;
+  }
+
+  /** Returns the most recent requests, oldest first. HAProxy keeps them in a 4 MiB ring buffer until its next reload. */
+  async getAccessLog(): Promise<readonly AccessLogEntry[]> {
+    const applied = this.#applied;
+    if (applied === undefined) return [];
+    const [info = "", ...lines] = (
+      await sendCommand(this.#process.runtimeSocket, `show info;show events ${accessLogRing}`)
+    ).split("\n\n");
+    if (!info.includes(`\nPid: ${applied.workerPid}\n`)) throw new Error("HAProxy is reloading");
+    const routeIds = new Map(
+      applied.layout.flatMap(({ name, routeId }) => (routeId === undefined ? [] : [[name, routeId] as const])),
+    );
+    return lines.flatMap((block) => block.split("\n")).flatMap((line) => parseAccessLogLine(line, routeIds) ?? []);
+  }
+
+  /** Stops HAProxy, which closes all its connections, and deletes its files. */
+  async remove(): Promise<void> {
+    await this.#process.stop();
+    this.#files.remove();
+    this.#applied = undefined;
+    this.#earlierCounters = new Map();
+  }
+
+  /** Returns false if the change requires a reload. */
+  async #tryRuntimeUpdate(state: ProxyState): Promise<boolean> {
+    const applied = this.#applied;
+    if (applied === undefined || !(await this.isHealthy())) return false;
+    const socket = this.#process.runtimeSocket;
+    try {
+      const busy = parseBusySlots(await sendCommand(socket, "show servers conn"));
+      const change = updateLayout(applied.layout, state.routes, new Set(busy.map(({ slot }) => slot)));
+      if (change === undefined) return false;
+      const snapshot = this.#createSnapshot(state, change.layout);
+      if (snapshot.frontend !== applied.frontend) return false;
+      this.#files.saveApplied(undefined);
+      this.#files.write(snapshot, state.certificates);
+      for (const certificate of state.certificates) {
+        const previous = applied.certificates[certificate.host];
+        if (previous !== snapshot.certificates[certificate.host])
+          await this.#putCertificate(certificate, previous === undefined);
+      }
+      const mapCommands = diffRouteMaps(
+        `${this.#files.configDirectory}/${routeMapFile}`,
+        applied.routeMap,
+        snapshot.routeMap,
+      );
+      await runCommands(socket, [...change.enable, ...mapCommands, ...change.disable]);
+      for (const host of Object.keys(applied.certificates)) {
+        if (!Object.hasOwn(snapshot.certificates, host)) await this.#deleteCertificate(host);
+      }
+      this.#setApplied({ ...snapshot, workerPid: applied.workerPid });
+      return true;
+    } catch (error) {
+      this.#options.log(`failed to update HAProxy at runtime, reloading it instead: ${getErrorMessage(error)}`);
+      return false;
+    }
+  }
+
+  async #putCertificate({ host, pem }: ProxyCertificate, isNew: boolean): Promise<void> {
+    const socket = this.#process.runtimeSocket;
+    const file = this.#files.getCertificateFile(host);
+    if (isNew) await runCommand(socket, `new ssl cert ${file}`, /New empty certificate store/);
+    await runCommand(socket, `set ssl cert ${file} <<\n${pem}`, /Transaction (created|updated)/);
+    await runCommand(socket, `commit ssl cert ${file}`, /Success!/);
+    if (isNew) await runCommand(socket, `add ssl crt-list ${this.#certificateList} <<\n${file} ${host}\n`, /Success!/);
+  }
+
+  async #deleteCertificate(host: string): Promise<void> {
+    const file = this.#files.getCertificateFile(host);
+    await runCommand(this.#process.runtimeSocket, `del ssl crt-list ${this.#certificateList} ${file}`, /deleted/);
+    await runCommand(this.#process.runtimeSocket, `del ssl cert ${file}`, /deleted/);
+  }
+
+  get #certificateList(): string {
+    return `${this.#files.configDirectory}/${certificateListFile}`;
+  }
+
+  async #reload(state: ProxyState): Promise<void> {
+    const current = new Set(
+      this.#refused.size === 0 ? [] : [...state.routes, ...state.certificates].map(getFingerprint),
+    );
+    this.#refused = new Map([...this.#refused].filter(([fingerprint]) => current.has(fingerprint)));
+    this.#files.saveApplied(undefined);
+    // Until the reload succeeds, the running worker may have only part of an update, so no PID counts as healthy.
+    const counters = await this.getStatistics().catch(() => this.#earlierCounters);
+    if (this.#applied !== undefined) this.#applied = { ...this.#applied, workerPid: -1 };
+    this.#earlierCounters = counters;
+    let accepted = this.#withoutRefused(state);
+    if ((await this.#check(accepted)) !== undefined) {
+      const failure = await this.#check({ ...state, routes: [], certificates: [] });
+      if (failure !== undefined) throw new Error(`failed to run HAProxy: ${failure}`);
+      await this.#findRefusedItems(state, [...accepted.routes, ...accepted.certificates]);
+      accepted = this.#withoutRefused(state);
+    }
+    const snapshot = this.#createSnapshot(accepted, createLayout(accepted.routes));
+    this.#files.write(snapshot, accepted.certificates);
+    await this.#process.startOrReload();
+    this.#setApplied({ ...snapshot, workerPid: (await this.#process.findWorker()) ?? -1 });
+  }
+
+  /** Bisects the items until each one that HAProxy refuses is isolated. */
+  async #findRefusedItems(state: ProxyState, items: readonly Item[]): Promise<void> {
+    const routes = items.filter((item) => "id" in item);
+    const failure = await this.#check({ ...state, routes, certificates: items.filter((item) => "pem" in item) });
+    const [first] = items;
+    if (failure === undefined || first === undefined) return;
+    if (items.length === 1) return void this.#refused.set(getFingerprint(first), failure);
+    await this.#findRefusedItems(state, items.slice(0, items.length >> 1));
+    await this.#findRefusedItems(state, items.slice(items.length >> 1));
+  }
+
+  #check(state: ProxyState): Promise<string | undefined> {
+    this.#files.write(this.#createSnapshot(state, createLayout(state.routes)), state.certificates);
+    return this.#process.checkConfig();
+  }
+
+  #withoutRefused(state: ProxyState): ProxyState {
+    const isAccepted = (item: Item): boolean => this.#findRefusal(item) === undefined;
+    return { ...state, routes: state.routes.filter(isAccepted), certificates: state.certificates.filter(isAccepted) };
+  }
+
+  #findRefusal(item: Item): string | undefined {
+    return this.#refused.size === 0 ? undefined : this.#refused.get(getFingerprint(item));
+  }
+
+  #createSnapshot(state: ProxyState, layout: Layout): Snapshot {
+    const paths = { configDirectory: this.#files.configDirectory, runtimeSocket: this.#process.runtimeSocket };
+    return {
+      frontend: renderFrontend(state, { ...this.#options, ...paths }),
+      layout,
+      routeMap: createRouteMap(state.routes, layout),
+      certificates: Object.fromEntries(state.certificates.map(({ host, pem }) => [host, hash("sha256", pem)])),
+    };
+  }
+
+  #setApplied(applied: AppliedSnapshot): void {
+    this.#applied = applied;
+    this.#files.saveApplied(applied);
+  }
+}
+
+/** Ignores a route's tasks, so that a refused route is not checked again whenever they change. */
+function getFingerprint(item: Item): string {
+  return hash("sha256", JSON.stringify({ ...item, endpoints: undefined, replicas: undefined }));
+}

@@ -1,0 +1,36 @@
+import { createConnection } from "node:net";
+import { text } from "node:stream/consumers";
+
+const timeoutMs = 10_000;
+/** A line of commands has to fit into HAProxy's 16 KiB buffer. */
+const maxLineLength = 8_000;
+
+/** Sends one line to a socket of HAProxy's runtime API, and returns the complete response. */
+export async function sendCommand(socketPath: string, command: string): Promise<string> {
+  const socket = createConnection(socketPath);
+  socket.setTimeout(timeoutMs, () =>
+    socket.destroy(new Error(`HAProxy did not respond within ${timeoutMs / 1_000} seconds`)),
+  );
+  // The master's socket only closes the connection after the client has.
+  socket.end(`${command}\n`);
+  return await text(socket);
+}
+
+/** Runs commands that change servers or maps. Throws if any of them fails. */
+export async function runCommands(socketPath: string, commands: readonly string[]): Promise<void> {
+  for (let start = 0; start < commands.length; ) {
+    let line = commands[start++] ?? "";
+    while (start < commands.length && line.length < maxLineLength) line += `;${commands[start++]}`;
+    const output = await sendCommand(socketPath, line);
+    const failure = output
+      .split("\n")
+      .find((message) => !/^(IP changed|no need to change|port changed|$)/.test(message));
+    if (failure !== undefined) throw new Error(`HAProxy rejected a runtime command: ${failure}`);
+  }
+}
+
+/** Runs a command that reports success with a message. Throws if the response does not match. */
+export async function runCommand(socketPath: string, command: string, success: RegExp): Promise<void> {
+  const output = await sendCommand(socketPath, command);
+  if (!success.test(output)) throw new Error(`HAProxy rejected a runtime command: ${output.trim()}`);
+}

@@ -1,0 +1,140 @@
+import { type BackendRules, getBackendRules } from "./backend-rules.ts";
+import type { ProxyRoute } from "./proxy-state.ts";
+
+/*
+ * HAProxy 2.4 cannot add backends or servers while it runs. The configuration therefore declares spare backends and
+ * spare server slots, and most changes only assign those through the runtime API, without a reload.
+ */
+
+export interface Backend {
+  readonly name: string;
+  /** Undefined for a spare backend. */
+  readonly routeId?: string;
+  /** The route has been removed. The backend is not reused, because it may still have connections and statistics. */
+  readonly isRetired?: true;
+  readonly rules: BackendRules;
+  readonly slots: readonly Slot[];
+}
+
+export interface Slot {
+  /** "address:port". A disabled slot keeps its last endpoint, so that its remaining connections can be counted. */
+  readonly endpoint: string;
+  readonly isEnabled: boolean;
+}
+
+export type Layout = readonly Backend[];
+
+export interface LayoutChange {
+  readonly layout: Layout;
+  /** Runtime API commands to run before the maps are updated. */
+  readonly enable: readonly string[];
+  /** Runtime API commands to run after the maps are updated. */
+  readonly disable: readonly string[];
+}
+
+/**
+ * Nothing listens here. While a route has no task, HAProxy retries this endpoint once a second, and so holds each
+ * request until a task appears or the retries run out.
+ */
+const waitingRoom = "127.0.0.1:1";
+const freeSlot: Slot = { endpoint: waitingRoom, isEnabled: false };
+const minSlots = 4;
+const spareSlots = 8;
+const minSpareBackends = 16;
+
+export function createLayout(routes: readonly ProxyRoute[]): Layout {
+  const used = routes.map((route, index): Backend => {
+    const endpoints = getEndpoints(route);
+    // A start-first update can double the number of tasks.
+    const size = Math.max(minSlots, 2 * Math.max(endpoints.length, Math.min(route.replicas, 1_000)));
+    const slots = Array.from({ length: size }, (_, slot) => {
+      const endpoint = endpoints[slot];
+      return endpoint === undefined ? freeSlot : { endpoint, isEnabled: true };
+    });
+    return { name: `b${index}`, routeId: route.id, rules: getBackendRules(route), slots };
+  });
+  const spares = Array.from({ length: Math.max(minSpareBackends, routes.length >> 4) }, (_, index) => ({
+    name: `b${routes.length + index}`,
+    rules: { lines: [] },
+    slots: Array.from({ length: spareSlots }, () => freeSlot),
+  }));
+  return [...used, ...spares];
+}
+
+/**
+ * Fits the routes into the running layout. Returns undefined if they do not fit, so that a reload is required.
+ * `busySlots` lists the slots ("backend/server") that still have connections in use.
+ */
+export function updateLayout(
+  layout: Layout,
+  routes: readonly ProxyRoute[],
+  busySlots: ReadonlySet<string>,
+): LayoutChange | undefined {
+  const unassigned = new Map(routes.map((route) => [route.id, route]));
+  const routeOfBackend = new Map<Backend, ProxyRoute>();
+  for (const backend of layout) {
+    const route = backend.isRetired === true ? undefined : unassigned.get(backend.routeId ?? "");
+    if (route === undefined) continue;
+    routeOfBackend.set(backend, route);
+    unassigned.delete(route.id);
+  }
+  const spares = layout.filter(({ routeId }) => routeId === undefined);
+  for (const route of unassigned.values()) {
+    const spare = spares.shift();
+    if (spare === undefined) return undefined;
+    routeOfBackend.set(spare, route);
+  }
+  const change = { layout: [] as Backend[], enable: [] as string[], disable: [] as string[] };
+  for (const backend of layout) {
+    const route = routeOfBackend.get(backend);
+    if (route !== undefined && JSON.stringify(getBackendRules(route)) !== JSON.stringify(backend.rules))
+      return undefined;
+    const slots = assignSlots(backend, route === undefined ? [] : getEndpoints(route), busySlots);
+    if (slots === undefined) return undefined;
+    for (const [index, slot] of slots.entries()) {
+      const server = getSlotName(backend, index);
+      const previous = backend.slots[index];
+      if (slot.endpoint !== previous?.endpoint) {
+        change.enable.push(`set server ${server} addr ${slot.endpoint.replace(":", " port ")}`);
+      }
+      if (slot.isEnabled === previous?.isEnabled) continue;
+      if (slot.isEnabled) change.enable.push(`set server ${server} state ready`);
+      else change.disable.push(`set server ${server} state maint`);
+    }
+    if (route !== undefined) change.layout.push({ ...backend, routeId: route.id, slots });
+    else change.layout.push(backend.routeId === undefined ? backend : { ...backend, isRetired: true, slots });
+  }
+  return change;
+}
+
+function assignSlots(
+  backend: Backend,
+  endpoints: readonly string[],
+  busySlots: ReadonlySet<string>,
+): readonly Slot[] | undefined {
+  const missing = new Set(endpoints);
+  // Enabled slots take precedence, so that an endpoint never moves to a disabled slot that has the same address.
+  const slots = backend.slots.map((slot) => ({ ...slot, isEnabled: slot.isEnabled && missing.delete(slot.endpoint) }));
+  for (const slot of slots) slot.isEnabled ||= missing.delete(slot.endpoint);
+  // A connection that is in use returns to its slot's pool later, and would then carry requests meant for the new task.
+  const free = slots.filter(
+    (slot, index) =>
+      !slot.isEnabled && backend.slots[index]?.isEnabled === false && !busySlots.has(getSlotName(backend, index)),
+  );
+  for (const endpoint of missing) {
+    const slot = free.shift();
+    if (slot === undefined) return undefined;
+    slot.endpoint = endpoint;
+    slot.isEnabled = true;
+  }
+  return slots;
+}
+
+function getEndpoints({ endpoints, replicas }: ProxyRoute): readonly string[] {
+  if (endpoints.length === 0 && replicas > 0) return [waitingRoom];
+  return [...new Set(endpoints.map(({ address, port }) => `${address}:${port}`))];
+}
+
+function getSlotName({ name }: Backend, index: number): string {
+  return `${name}/s${index}`;
+}

@@ -1,0 +1,42 @@
+import type { Layout } from "./layout.ts";
+import type { ProxyRoute } from "./proxy-state.ts";
+
+/** Maps "scheme://host/path/" to a backend. HAProxy selects the longest key that is a prefix of the request's URL. */
+export type RouteMap = Readonly<Record<string, string>>;
+
+export const httpsRedirectBackend = "https-redirect";
+
+export function createRouteMap(routes: readonly ProxyRoute[], layout: Layout): RouteMap {
+  const backends = new Map(
+    layout.filter(({ isRetired }) => isRetired !== true).map(({ routeId, name }) => [routeId, name]),
+  );
+  const map: Record<string, string> = {};
+  for (const { id, hosts, path, isHttps } of routes) {
+    const backend = backends.get(id);
+    if (backend === undefined) continue;
+    for (const host of hosts) {
+      const url = `${host}${path === "/" ? "" : path}/`;
+      // A route without TLS needs an HTTPS entry too. Otherwise, HTTPS requests for its path would match a shorter
+      // prefix of the same host, and bypass its allow list and authentication.
+      map[`https://${url}`] ??= backend;
+      map[`http://${url}`] ??= isHttps ? httpsRedirectBackend : backend;
+    }
+  }
+  return map;
+}
+
+/** Returns the runtime API commands that turn one map into the other. Entries are added before any are deleted. */
+export function diffRouteMaps(file: string, before: RouteMap, after: RouteMap): readonly string[] {
+  const changed = Object.entries(after).filter(([key, backend]) => before[key] !== backend);
+  const removed = Object.keys(before).filter((key) => after[key] === undefined);
+  return [
+    ...changed.map(([key, backend]) => `${before[key] === undefined ? "add" : "set"} map ${file} ${key} ${backend}`),
+    ...removed.map((key) => `del map ${file} ${key}`),
+  ];
+}
+
+export function formatRouteMap(map: RouteMap): string {
+  return Object.entries(map)
+    .map(([key, backend]) => `${key} ${backend}\n`)
+    .join("");
+}

@@ -1,0 +1,84 @@
+/** Counters of one route on one node. They only increase while `skeind` runs, across reloads of HAProxy. */
+export interface RouteCounters {
+  readonly requests: number;
+  readonly responses4xx: number;
+  readonly responses5xx: number;
+}
+
+export interface RouteStatistics extends RouteCounters {
+  /** The average time until the task's response headers arrived, over the last 1,024 requests. */
+  readonly latencyMs: number;
+}
+
+export interface SlotUsage {
+  /** "backend/server". */
+  readonly slot: string;
+  readonly address: string;
+  readonly connections: number;
+}
+
+export interface AccessLogEntry {
+  readonly routeId: string;
+  /** Milliseconds since the Unix epoch. */
+  readonly time: number;
+  readonly client: string;
+  /** -1 if the client disconnected before the response. */
+  readonly status: number;
+  readonly bytes: number;
+  readonly durationMs: number;
+  /** The task's mesh address. Undefined if the proxy responded itself. */
+  readonly taskAddress: string | undefined;
+  readonly method: string;
+  /** The host and path, as the client sent them. The query string is not logged, because it may contain credentials. */
+  readonly url: string;
+}
+
+/** Parses the CSV of `show stat`, by backend name. Columns are found by name, because HAProxy versions differ. */
+export function parseBackendStatistics(csv: string): ReadonlyMap<string, RouteStatistics> {
+  const [header = "", ...lines] = csv.trim().split("\n");
+  const columns = header.replace("# ", "").split(",");
+  const [requests = 0, status4xx = 0, status5xx = 0, latency = 0] = ["req_tot", "hrsp_4xx", "hrsp_5xx", "rtime"].map(
+    (name) => columns.indexOf(name),
+  );
+  return new Map(
+    lines.map((line) => {
+      const cells = line.split(",");
+      const read = (column: number): number => Number(cells[column]) || 0;
+      return [
+        cells[0] ?? "",
+        {
+          requests: read(requests),
+          responses4xx: read(status4xx),
+          responses5xx: read(status5xx),
+          latencyMs: read(latency),
+        },
+      ];
+    }),
+  );
+}
+
+/** Parses the output of `show servers conn`, and returns the slots that have connections in use. */
+export function parseBusySlots(output: string): readonly SlotUsage[] {
+  return output.split("\n").flatMap((line) => {
+    const [slot = "", , address = "", , , , used] = line.split(" ", 7);
+    return !line.startsWith("#") && Number(used) > 0 ? [{ slot, address, connections: Number(used) }] : [];
+  });
+}
+
+/** Parses a line in the `log-format` of the frontend. Returns undefined for a request that matched no route. */
+export function parseAccessLogLine(line: string, routeIds: ReadonlyMap<string, string>): AccessLogEntry | undefined {
+  const [backend = "", seconds, client = "", status, bytes, duration, task, method = "", ...url] = line.split(" ");
+  const routeId = routeIds.get(backend);
+  if (routeId === undefined || url.length === 0) return undefined;
+  return {
+    routeId,
+    time: Math.round(Number(seconds) * 1_000),
+    client,
+    status: Number(status),
+    bytes: Number(bytes),
+    durationMs: Number(duration),
+    taskAddress: task === "-" ? undefined : task,
+    method,
+    url: url.join(" "),
+  };
+}

@@ -1,0 +1,73 @@
+import { isIpv4, isIpv4Block, isIpv6Block } from "../base/ip/address.ts";
+import type { ProxyCertificate, ProxyRoute, ProxyState, Rejection } from "./proxy-state.ts";
+
+/*
+ * Managers validate routes when they are created. These checks repeat that on the node, so that no character with a
+ * meaning in HAProxy's configuration, maps or runtime API can reach them, whatever a manager sends.
+ */
+
+const hostPattern = /^(?=.{1,253}$)(\*\.)?[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*$/;
+const pathPattern = /^(?=.{1,256}$)(\/|(\/[\w.~@+=-]+)+)$/;
+const userPattern = /^[\w.@+-]{1,64}:\$[\w$./=]{1,255}$/;
+const pemBlock = /-----BEGIN [A-Z ]+-----[A-Za-z0-9+/=\s]+?-----END [A-Z ]+-----/g;
+/** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
+const maxPageBytes = 14_000;
+
+/** Removes invalid routes and certificates, and returns the reason for each. */
+export function validateState(state: ProxyState): {
+  readonly state: ProxyState;
+  readonly rejections: readonly Rejection[];
+} {
+  const rejections: Rejection[] = [];
+  const accept = (kind: Rejection["kind"], id: string, reason: string | undefined): boolean => {
+    if (reason !== undefined) rejections.push({ kind, id, reason });
+    return reason === undefined;
+  };
+  const { acmeThumbprint = "" } = state;
+  return {
+    rejections,
+    state: {
+      routes: state.routes.filter((route) => accept("route", route.id, findRouteError(route))),
+      certificates: state.certificates
+        .map(({ host, pem }) => ({ host, pem: normalizePem(pem) }))
+        .filter((certificate) => accept("certificate", certificate.host, findCertificateError(certificate))),
+      trustedProxies: state.trustedProxies.filter(isBlock),
+      ...(/^[\w-]{43}$/.test(acmeThumbprint) && { acmeThumbprint }),
+    },
+  };
+}
+
+function findRouteError(route: ProxyRoute): string | undefined {
+  const { hosts, path, endpoints, allow = [], users = [], redirectTo, maintenancePage = "" } = route;
+  if (!hosts.every((host) => hostPattern.test(host))) return "invalid host name";
+  if (!pathPattern.test(path)) return "invalid path";
+  if (redirectTo !== undefined && !hostPattern.test(redirectTo)) return "invalid redirect host";
+  if (!allow.every(isBlock)) return "invalid address in the allow list";
+  if (!users.every((user) => userPattern.test(user)))
+    return 'the basic authentication secret must contain "user:hash" lines';
+  if (!endpoints.every(({ address, port }) => isIpv4(address) && isPort(port))) return "invalid task address";
+  if (new TextEncoder().encode(maintenancePage).length > maxPageBytes) {
+    return `the maintenance page is larger than ${maxPageBytes} bytes`;
+  }
+  return undefined;
+}
+
+function findCertificateError({ host, pem }: ProxyCertificate): string | undefined {
+  if (!hostPattern.test(host)) return "invalid host name";
+  if (!pem.includes("BEGIN CERTIFICATE")) return "the PEM data contains no certificate";
+  return pem.includes("PRIVATE KEY-----") ? undefined : "the PEM data contains no unencrypted private key";
+}
+
+/** Keeps only the PEM blocks, without empty lines, because an empty line ends a payload in the runtime API. */
+function normalizePem(pem: string): string {
+  const blocks = (pem.match(pemBlock) ?? []).filter((block) => !block.includes("ENCRYPTED PRIVATE KEY"));
+  return blocks.map((block) => `${block.replace(/\s*[\r\n]\s*/g, "\n")}\n`).join("");
+}
+
+function isBlock(text: string): boolean {
+  return isIpv4Block(text) || isIpv6Block(text);
+}
+
+function isPort(port: number): boolean {
+  return Number.isInteger(port) && port > 0 && port < 65_536;
+}
