@@ -48,11 +48,3 @@ export interface ProxyCertificate {
   /** The certificate chain and the private key, in PEM format. */
   readonly pem: string;
 }
-
-/** A route or certificate that the proxy does not serve. All others are unaffected. */
-export interface Rejection {
-  readonly kind: "route" | "certificate";
-  /** The ID of the route, or the host of the certificate. */
-  readonly id: string;
-  readonly reason: string;
-}

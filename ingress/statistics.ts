@@ -1,36 +1,10 @@
-/** Counters of one route on one node. They only increase while `skeind` runs, across reloads of HAProxy. */
-export interface RouteCounters {
-  readonly requests: number;
-  readonly responses4xx: number;
-  readonly responses5xx: number;
-}
-
-export interface RouteStatistics extends RouteCounters {
-  /** The average time until the task's response headers arrived, over the last 1,024 requests. */
-  readonly latencyMs: number;
-}
+import type { AccessLogEntry, RouteStatistics } from "../model/http/node-status.ts";
 
 export interface SlotUsage {
   /** "backend/server". */
   readonly slot: string;
   readonly address: string;
   readonly connections: number;
-}
-
-export interface AccessLogEntry {
-  readonly routeId: string;
-  /** Milliseconds since the Unix epoch. */
-  readonly time: number;
-  readonly client: string;
-  /** -1 if the client disconnected before the response. */
-  readonly status: number;
-  readonly bytes: number;
-  readonly durationMs: number;
-  /** The task's mesh address. Undefined if the proxy responded itself. */
-  readonly taskAddress: string | undefined;
-  readonly method: string;
-  /** The host and path, as the client sent them. The query string is not logged, because it may contain credentials. */
-  readonly url: string;
 }
 
 /** Parses the CSV of `show stat`, by backend name. Columns are found by name, because HAProxy versions differ. */

@@ -1,5 +1,6 @@
 import { isIpv4, isIpv4Block, isIpv6Block } from "../base/ip/address.ts";
-import type { ProxyCertificate, ProxyRoute, ProxyState, Rejection } from "./proxy-state.ts";
+import type { Rejection } from "../model/http/node-status.ts";
+import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts";
 
 /*
  * Managers validate routes when they are created. These checks repeat that on the node, so that no character with a

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { getErrorMessage } from "../../base/error.ts";
 import { wait } from "../../base/io/wait.ts";
+import type { AccessLogEntry, Rejection, RouteCounters, RouteStatistics } from "../../model/http/node-status.ts";
 import {
   accessLogRing,
   type ConfigOptions,
@@ -9,16 +10,9 @@ import {
   routeMapFile,
 } from "../haproxy-config.ts";
 import { createLayout, type Layout, updateLayout } from "../layout.ts";
-import type { ProxyCertificate, ProxyRoute, ProxyState, Rejection } from "../proxy-state.ts";
+import type { ProxyCertificate, ProxyRoute, ProxyState } from "../proxy-state.ts";
 import { createRouteMap, diffRouteMaps } from "../route-map.ts";
-import {
-  type AccessLogEntry,
-  parseAccessLogLine,
-  parseBackendStatistics,
-  parseBusySlots,
-  type RouteCounters,
-  type RouteStatistics,
-} from "../statistics.ts";
+import { parseAccessLogLine, parseBackendStatistics, parseBusySlots } from "../statistics.ts";
 import { validateState } from "../validate.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
 import { type AppliedSnapshot, ProxyFiles, type Snapshot } from "./proxy-files.ts";

@@ -7,7 +7,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { text } from "node:stream/consumers";
 import { onTestFinished } from "vitest";
-import type { Endpoint, ProxyCertificate, ProxyRoute, ProxyState, Rejection } from "../../proxy-state.ts";
+import type { Rejection } from "../../../model/http/node-status.ts";
+import type { Endpoint, ProxyCertificate, ProxyRoute, ProxyState } from "../../proxy-state.ts";
 import { IngressProxy, type ProxyOptions } from "../proxy.ts";
 
 export interface Response {

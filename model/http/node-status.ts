@@ -1,0 +1,62 @@
+/** The topic of a leader's query for a node's `ProxyStatus`. The request has no body. */
+export const proxyStatusTopic = "proxyStatus";
+/** The topic of an `AccessLogRequest`. The node replies with a list of `AccessLogEntry` objects, oldest first. */
+export const accessLogTopic = "accessLog";
+
+export interface ProxyStatus {
+  /** The ACME account thumbprint that the proxy currently responds to challenges with. */
+  readonly acmeThumbprint?: string;
+  /** Statistics by route ID. */
+  readonly routes: Readonly<Record<string, RouteStatistics>>;
+}
+
+export interface AccessLogRequest {
+  readonly serviceId: string;
+  /** Only entries at or after this time, in milliseconds since the Unix epoch. */
+  readonly since: number;
+  /** At most this many of the newest entries. */
+  readonly limit: number;
+}
+
+/** Why a node's proxy does not serve everything that it is assigned. Stored in the node's description. */
+export interface ProxyHealth {
+  /** Set if the proxy is not running, for example because HAProxy is not installed or port 80 is in use. */
+  readonly error?: string;
+  readonly rejections?: readonly Rejection[];
+}
+
+/** A route or certificate that the proxy does not serve. All others are unaffected. */
+export interface Rejection {
+  readonly kind: "route" | "certificate";
+  /** The ID of the route, or the host of the certificate. */
+  readonly id: string;
+  readonly reason: string;
+}
+
+/** Counters of one route on one node. They only increase while `skeind` runs, across reloads of HAProxy. */
+export interface RouteCounters {
+  readonly requests: number;
+  readonly responses4xx: number;
+  readonly responses5xx: number;
+}
+
+export interface RouteStatistics extends RouteCounters {
+  /** The average time until the task's response headers arrived, over the last 1,024 requests. */
+  readonly latencyMs: number;
+}
+
+export interface AccessLogEntry {
+  readonly routeId: string;
+  /** Milliseconds since the Unix epoch. */
+  readonly time: number;
+  readonly client: string;
+  /** -1 if the client disconnected before the response. */
+  readonly status: number;
+  readonly bytes: number;
+  readonly durationMs: number;
+  /** The task's mesh address. Undefined if the proxy responded itself. */
+  readonly taskAddress: string | undefined;
+  readonly method: string;
+  /** The host and path, as the client sent them. The query string is not logged, because it may contain credentials. */
+  readonly url: string;
+}

@@ -1,0 +1,184 @@
+import { invalid } from "../../base/error.ts";
+import { isIpAddress, isIpv4Block, isIpv6Block } from "../../base/ip/address.ts";
+import type { Labels } from "../cluster/meta.ts";
+
+/**
+ * Labels of a service's first route are "skein.http.KEY". Further routes have a name: "skein.http.NAME.KEY". Routes do
+ * not inherit settings from each other.
+ */
+export const httpLabelPrefix = "skein.http.";
+
+export const routeKeys = [
+  "host",
+  "port",
+  "path",
+  "strip-path",
+  "protocol",
+  "tls",
+  "redirect-from",
+  "sticky",
+  "allow",
+  "auth",
+  "maintenance",
+] as const;
+type RouteKey = (typeof routeKeys)[number];
+
+export type RouteTls =
+  | { readonly kind: "auto" | "internal" | "off" }
+  /** The secret contains the certificate chain and the private key in PEM format. */
+  | { readonly kind: "secret"; readonly secretName: string };
+
+/** An HTTP route, as declared in a service's labels. */
+export interface HttpRoute {
+  /** "" for the unnamed route. */
+  readonly name: string;
+  /** Lowercase, in ASCII. "*.example.com" matches exactly one additional label. */
+  readonly hosts: readonly string[];
+  /** The container port. */
+  readonly port: number;
+  /** "/" or a prefix without a trailing slash. */
+  readonly path: string;
+  readonly stripPath: boolean;
+  readonly isHttp2: boolean;
+  readonly tls: RouteTls;
+  /** Hosts that redirect to the first of `hosts`. They use the same kind of certificate. */
+  readonly redirectFrom: readonly string[];
+  readonly isSticky: boolean;
+  /** CIDR blocks. If absent, every client is allowed. */
+  readonly allow?: readonly string[];
+  /** The name of a secret with "user:hash" lines. */
+  readonly authSecretName?: string;
+  /** Present while the route is in maintenance. `configName` names a config with a custom page. */
+  readonly maintenance?: { readonly configName?: string };
+}
+
+const maxRoutes = 32;
+const maxListLength = 100;
+const hostPattern = /^(?=.{1,253}$)(\*\.)?(?!-)[a-z0-9-]{1,63}(?<!-)(\.(?!-)[a-z0-9-]{1,63}(?<!-))*$/;
+const objectName = /^[a-zA-Z0-9][\w.-]{0,63}$/;
+
+/** Returns the service's routes, sorted by name. Throws INVALID, naming the label and the fix. */
+export function parseRoutes(labels: Labels): readonly HttpRoute[] {
+  const names = new Set(Object.keys(labels).filter(isHttpLabel).map(parseRouteName));
+  if (names.size > maxRoutes) throw invalid(`a service can have at most ${maxRoutes} routes (skein.http.* labels)`);
+  return [...names].sort().map((name) => parseRoute(name, labels));
+}
+
+export function isHttpLabel(label: string): boolean {
+  return label.startsWith(httpLabelPrefix);
+}
+
+export function getRouteLabel(name: string, key: RouteKey): string {
+  return `${httpLabelPrefix}${name === "" ? "" : `${name}.`}${key}`;
+}
+
+/** Identifies a route in the whole cluster. */
+export function getRouteId(serviceId: string, { name }: Pick<HttpRoute, "name">): string {
+  return `${serviceId}/${name}`;
+}
+
+/** Returns every host that the route responds to, including those that it redirects. */
+export function getAllHosts({ hosts, redirectFrom }: HttpRoute): readonly string[] {
+  return [...hosts, ...redirectFrom];
+}
+
+function parseRouteName(label: string): string {
+  const [, name = "", key = ""] =
+    /^(?:([a-z0-9][a-z0-9_-]{0,31})\.)?([^.]*)$/.exec(label.slice(httpLabelPrefix.length)) ?? [];
+  if (routeKeys.some((known) => known === key)) return name;
+  throw invalid(
+    `label ${label} is unknown; use skein.http.KEY or skein.http.NAME.KEY, where KEY is one of ${routeKeys.join(", ")}`,
+  );
+}
+
+function parseRoute(name: string, labels: Labels): HttpRoute {
+  const read = <Value>(
+    key: RouteKey,
+    expected: string,
+    parse: (text: string) => Value | undefined,
+  ): Value | undefined => {
+    const label = getRouteLabel(name, key);
+    const text = labels[label];
+    const value = text === undefined ? undefined : parse(text);
+    if (text !== undefined && value === undefined)
+      throw invalid(`label ${label}: ${JSON.stringify(text)} is not ${expected}`);
+    return value;
+  };
+  const readFlag = (key: RouteKey): boolean => read(key, "true or false", parseBoolean) ?? false;
+  const hosts = read("host", "a list of host names such as shop.example.com,*.example.org", parseHosts);
+  if (hosts === undefined)
+    throw invalid(`label ${getRouteLabel(name, "host")} is missing: set it to the route's host name`);
+  const port = read("port", "a port number from 1 to 65535", parsePort);
+  if (port === undefined)
+    throw invalid(`label ${getRouteLabel(name, "port")} is missing: set it to the port that the container listens on`);
+  const redirectFrom = read("redirect-from", "a list of host names such as www.example.com", parseHosts) ?? [];
+  if (
+    redirectFrom.length > 0 &&
+    (hosts[0]?.startsWith("*") === true || redirectFrom.some((host) => hosts.includes(host)))
+  ) {
+    throw invalid(
+      `label ${getRouteLabel(name, "redirect-from")}: these hosts redirect to the first host of the route, which must be a different host and not a wildcard`,
+    );
+  }
+  const allow = read("allow", "a list of addresses or subnets such as 203.0.113.7,10.0.0.0/8", (text) =>
+    parseList(text, (block) => isIpv4Block(block) || isIpv6Block(block)),
+  );
+  const authSecretName = read("auth", "secret:NAME", (text) => parseReference("secret", text));
+  const maintenance =
+    read("maintenance", "true, false or config:NAME", (text) => parseBoolean(text) ?? parseReference("config", text)) ??
+    false;
+  return {
+    name,
+    hosts,
+    port,
+    path: read("path", "a path prefix such as /api, made of letters, digits and . _ ~ @ + = -", parsePath) ?? "/",
+    stripPath: readFlag("strip-path"),
+    isHttp2: read("protocol", "one of http, http2, grpc", (text) => protocols.get(text)) ?? false,
+    tls: read("tls", "one of auto, internal, off, secret:NAME", parseTls) ?? { kind: "auto" },
+    redirectFrom,
+    isSticky: readFlag("sticky"),
+    ...(allow !== undefined && { allow }),
+    ...(authSecretName !== undefined && { authSecretName }),
+    ...(maintenance !== false && { maintenance: maintenance === true ? {} : { configName: maintenance } }),
+  };
+}
+
+const protocols: ReadonlyMap<string, boolean> = new Map([
+  ["http", false],
+  ["http2", true],
+  ["grpc", true],
+]);
+
+function parseBoolean(text: string): boolean | undefined {
+  return text === "true" || text === "false" ? text === "true" : undefined;
+}
+
+function parsePort(text: string): number | undefined {
+  return /^[1-9]\d{0,4}$/.test(text) && Number(text) < 65_536 ? Number(text) : undefined;
+}
+
+function parseHosts(text: string): readonly string[] | undefined {
+  const lowercase = text.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+  return parseList(lowercase, (host) => hostPattern.test(host) && !isIpAddress(host));
+}
+
+function parseList(text: string, isValid: (item: string) => boolean): readonly string[] | undefined {
+  const items = text.split(",", maxListLength + 1).map((item) => item.trim());
+  return items.length <= maxListLength && items.every(isValid) ? [...new Set(items)] : undefined;
+}
+
+function parsePath(text: string): string | undefined {
+  const isValid = /^(?=.{1,256}$)(\/[\w.~@+=-]+)*\/?$/.test(text) && !/\/\.\.?(\/|$)/.test(text);
+  return isValid ? text.replace(/(?<=.)\/$/, "") : undefined;
+}
+
+function parseTls(text: string): RouteTls | undefined {
+  if (text === "auto" || text === "internal" || text === "off") return { kind: text };
+  const secretName = parseReference("secret", text);
+  return secretName === undefined ? undefined : { kind: "secret", secretName };
+}
+
+function parseReference(kind: "secret" | "config", text: string): string | undefined {
+  const name = text.slice(kind.length + 1);
+  return text.startsWith(`${kind}:`) && objectName.test(name) ? name : undefined;
+}
