@@ -59,6 +59,8 @@ export const indexes = {
   },
   volumeReport: {},
   alert: {},
+  ingress: {},
+  certificate: {},
   grant: { credential: (grant) => grant.credential.digest },
   audit: {},
   keyedChange: {},

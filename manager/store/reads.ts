@@ -6,6 +6,8 @@ import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { IdempotencyRecord } from "../../model/cluster/idempotency.ts";
 import type { Rows, TableName, View } from "../../model/cluster/view.ts";
 import type { Volume, VolumeReport } from "../../model/cluster/volume.ts";
+import type { SiteCertificate } from "../../model/http/certificate.ts";
+import { type Ingress, ingressId } from "../../model/http/ingress.ts";
 import type { Network } from "../../model/network/network.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
@@ -45,6 +47,8 @@ export function emptyTables(indexed: IndexingMode): Tables {
     volume: new Table(indexes.volume, indexed),
     volumeReport: new Table(indexes.volumeReport, indexed),
     alert: new Table(indexes.alert, indexed),
+    ingress: new Table(indexes.ingress, indexed),
+    certificate: new Table(indexes.certificate, indexed),
     grant: new Table(indexes.grant, indexed),
     audit: new Table(indexes.audit, indexed),
     keyedChange: new Table(indexes.keyedChange, indexed),
@@ -135,6 +139,15 @@ export abstract class BaseView implements IndexedView {
   }
   alerts(): Iterable<Alert> {
     return this.all("alert");
+  }
+  ingress(): Ingress | undefined {
+    return this.get("ingress", ingressId);
+  }
+  certificate(id: string): SiteCertificate | undefined {
+    return this.get("certificate", id);
+  }
+  certificates(): Iterable<SiteCertificate> {
+    return this.all("certificate");
   }
   grants(): Iterable<Grant> {
     return this.all("grant");

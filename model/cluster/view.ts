@@ -1,4 +1,6 @@
 import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
+import type { SiteCertificate } from "../http/certificate.ts";
+import type { Ingress } from "../http/ingress.ts";
 import type { Network } from "../network/network.ts";
 import type { Node } from "../node/node.ts";
 import type { Config, Secret } from "../service/secret.ts";
@@ -24,6 +26,8 @@ export interface Rows {
   readonly volumeReport: VolumeReport;
   readonly grant: Grant;
   readonly alert: Alert;
+  readonly ingress: Ingress;
+  readonly certificate: SiteCertificate;
   /** The audit log of recent user requests. */
   readonly audit: AuditBatch;
   /** The results of idempotent requests, kept for a limited time so that clients can retry. */
@@ -67,6 +71,9 @@ export interface View {
   servicesMounting(source: string): Iterable<Service>;
   grants(): Iterable<Grant>;
   alerts(): Iterable<Alert>;
+  ingress(): Ingress | undefined;
+  certificate(id: string): SiteCertificate | undefined;
+  certificates(): Iterable<SiteCertificate>;
   auditBatches(): Iterable<AuditBatch>;
   keyedChange(id: string): IdempotencyRecord | undefined;
 }

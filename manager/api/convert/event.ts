@@ -30,6 +30,8 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
     case "task":
     case "audit":
     case "alert":
+    case "ingress":
+    case "certificate":
     case "volume":
     case "volumeReport":
     case "keyedChange":

@@ -4,6 +4,7 @@ import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
+import { ingressId } from "../../../model/http/ingress.ts";
 import type { Network, NetworkSpec } from "../../../model/network/network.ts";
 import type { NodeFit } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
@@ -30,6 +31,8 @@ export class FakeManager implements ManagerBackend {
     config: new Map(),
     grant: new Map(),
     alert: new Map(),
+    ingress: new Map(),
+    certificate: new Map(),
     volume: new Map(),
     volumeReport: new Map(),
     audit: new Map(),
@@ -94,6 +97,9 @@ export class FakeManager implements ManagerBackend {
       servicesMounting: () => [],
       grants: () => grant.values(),
       alerts: () => alert.values(),
+      ingress: () => this.tables.ingress.get(ingressId),
+      certificate: (id) => this.tables.certificate.get(id),
+      certificates: () => this.tables.certificate.values(),
       auditBatches: () => audit.values(),
       keyedChange: (id) => keyedChange.get(id),
     };

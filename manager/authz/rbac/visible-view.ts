@@ -6,6 +6,8 @@ import type { IdempotencyRecord } from "../../../model/cluster/idempotency.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
+import type { SiteCertificate } from "../../../model/http/certificate.ts";
+import type { Ingress } from "../../../model/http/ingress.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { Node } from "../../../model/node/node.ts";
@@ -107,6 +109,15 @@ export class VisibleView implements View {
     [...this.#all.servicesMounting(source)].flatMap((row) => toArray(this.#service(row)));
   *alerts(): Generator<Alert> {
     if (this.#permissions.role === "admin") yield* this.#all.alerts();
+  }
+  ingress(): Ingress | undefined {
+    return this.#permissions.role === "admin" ? this.#all.ingress() : undefined;
+  }
+  certificate(id: string): SiteCertificate | undefined {
+    return this.#permissions.role === "admin" ? this.#all.certificate(id) : undefined;
+  }
+  *certificates(): Generator<SiteCertificate> {
+    if (this.#permissions.role === "admin") yield* this.#all.certificates();
   }
   *grants(): Generator<Grant> {
     if (this.#permissions.role === "admin") yield* this.#all.grants();
