@@ -19,6 +19,7 @@ const forAll = [
   wireguard,
   tcpdump,
   requirements.age,
+  requirements.pebble,
 ];
 const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild } = requirements;
 const forLong = process.argv.includes("long") ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild] : [];

@@ -21,7 +21,7 @@ try {
   const bundled = new Set<string>();
   for (const program of ["cli", "daemon"]) for (const file of await bundle(program)) bundled.add(file);
   for (const file of await buildDashboard()) bundled.add(file);
-  for (const name of ["apply-sysctl", "find-node", "skein", "skeind"]) copyScript(`bin/${name}`);
+  for (const name of ["apply-sysctl", "create-proxy-user", "find-node", "skein", "skeind"]) copyScript(`bin/${name}`);
   // `skeind --install-systemd` reads these files, so they have the same paths as in a clone.
   for (const path of ["deploy/systemd", "deploy/package/debian/sysctl.conf"]) {
     cpSync(`${root}/${path}`, `${scratch}/${path}`, { recursive: true });

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { existsSync, mkdirSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { until } from "../tools/until.ts";
@@ -35,6 +35,8 @@ export async function powerOff(host: HostPlan): Promise<void> {
   if (init !== undefined) process.kill(init.pid, "SIGKILL");
   await unplug(host);
   if (init !== undefined) await waitForExit(init, host);
+  // The directory of the sockets outlives the host, but on a real host the proxy's files would be lost with /run.
+  rmSync(`${host.runDirectory}/ingress`, { recursive: true, force: true });
   await removeCgroups(`${getLabPaths(host.lab).cgroup}/${host.name}`);
 }
 

@@ -16,8 +16,9 @@ export function formatControlFile({ version, architecture, installedKb, maintain
     `Architecture: ${architecture.deb}`,
     `Maintainer: ${maintainer}`,
     `Installed-Size: ${installedKb}`,
-    // The first three dependencies are for Node.js.
-    "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10)",
+    // The first three dependencies are for Node.js. HAProxy has no minimum version here, because Debian 11 ships 2.2 and
+    // can still run everything except routes.
+    "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10), haproxy, passwd",
     // Used by encrypted networks. wireguard-go is needed only if the kernel lacks WireGuard.
     "Suggests: wireguard-tools, wireguard-go",
     "Section: admin",

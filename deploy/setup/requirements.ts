@@ -32,6 +32,9 @@ export const requirements = {
     "busybox",
     "busybox-static",
   ]),
+  haproxy: defineRequirement("haproxy", "the HTTPS ingress", ["haproxy", "haproxy", "haproxy", "haproxy"]),
+  pebble: defineRequirement("pebble", "ACME tests", ["pebble", "pebble", "pebble", "pebble"]),
+  wrk: defineRequirement("wrk", "the ingress benchmark", ["wrk", "wrk", "wrk", "wrk"]),
   wg: defineRequirement("wg", "encrypted networks", [
     "wireguard-tools",
     "wireguard-tools",

@@ -51,8 +51,8 @@ async function install(
 
 async function inspectHost(more: readonly Requirement[] = []): Promise<HostInfo> {
   const manager = detectPackageManager();
-  const { dockerd, ip, nft, iptables, nsenter, redis } = requirements;
-  const programs = [dockerd, ip, nft, iptables, nsenter, ...more].map(checkRequirement);
+  const { dockerd, ip, nft, iptables, nsenter, haproxy, redis } = requirements;
+  const programs = [dockerd, ip, nft, iptables, nsenter, haproxy, ...more].map(checkRequirement);
   const found = await Promise.all([...programs, checkBusybox()]);
   // With apt, the image's files come from downloaded packages, so redis need not be installed.
   if (manager !== "apt" && !isRedisAvailable(cacheDirectory)) found.push(redis);

@@ -14,7 +14,8 @@ Release: 1
 Summary: Docker Swarm mode, rebuilt
 License: Apache-2.0
 AutoReqProv: no
-Requires: glibc >= 2.28, libgcc, libstdc++, iproute, nftables, iptables, systemd
+Requires: glibc >= 2.28, libgcc, libstdc++, iproute, nftables, iptables, systemd, haproxy, util-linux
+Requires(post): shadow-utils
 # Not "docker", which podman-docker provides too.
 Requires: (docker-ce >= 3:20.10 or moby-engine >= 20.10)
 Suggests: wireguard-tools
@@ -27,6 +28,7 @@ stacks, jobs, overlay networks and published ports, managed with the docker CLI.
 cp -a "$SKEIN_STAGED/." "%{buildroot}"
 
 %post
+/usr/lib/skein/bin/create-proxy-user || :
 if [ "$1" = 1 ]; then
   systemctl enable --quiet skeind.socket skeind.service || :
 fi
@@ -56,6 +58,13 @@ set -- remove
 systemctl disable --quiet skeind.socket skeind.service || :
 
 %postun
+# After a removal, or a downgrade to a version without the ingress, nothing would stop the proxy. The proxy can write to
+# its PID file, so the signal is sent with the proxy's own permissions.
+if ! grep -qs ^X-Ingress= /usr/lib/systemd/system/skeind.service; then
+  setpriv --reuid skein-proxy --regid skein-proxy --clear-groups \
+    sh -c 'read -r pid </run/skein/ingress/run/haproxy.pid && kill "$pid"' 2>/dev/null || :
+  rm -rf /run/skein/ingress
+fi
 [ "$1" = 0 ] || exit 0
 rm -rf /run/skein
 if [ -d /run/systemd/system ]; then
