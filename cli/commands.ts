@@ -191,6 +191,14 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
       whoami: entry("Show the current user and permissions", async () => (await import("./access/whoami.ts")).whoami),
     },
   },
+  ingress: {
+    summary: "Manage the HTTPS ingress",
+    commands: {
+      ca: entry("Print the certificate of the internal CA", async () => (await import("./ingress/ca.ts")).ca),
+      inspect: entry("Display the ingress settings", async () => (await import("./ingress/inspect.ts")).inspect),
+      update: entry("Update the ingress settings", async () => (await import("./ingress/update.ts")).update),
+    },
+  },
   alert: {
     summary: "Manage alert webhooks",
     commands: {

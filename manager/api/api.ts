@@ -41,6 +41,7 @@ import { alertRoutes } from "./routes/skein/alert.ts";
 import { auditRoutes } from "./routes/skein/audit.ts";
 import { clusterVolumeRoutes } from "./routes/skein/cluster-volume.ts";
 import { explainRoutes } from "./routes/skein/explain.ts";
+import { ingressRoutes } from "./routes/skein/ingress.ts";
 import { liveRoutes } from "./routes/skein/live.ts";
 import { metricsRoutes } from "./routes/skein/metrics.ts";
 import { outageRoutes } from "./routes/skein/outage.ts";
@@ -175,6 +176,7 @@ export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions,
     ...eventRoutes(clock),
     ...accessRoutes(),
     ...alertRoutes(),
+    ...ingressRoutes(),
   ];
 }
 

@@ -12,6 +12,7 @@ import { adoptBackup, resumeSchedules } from "./cluster/restore.ts";
 import { activateUnlockKey } from "./cluster/unlock-keys.ts";
 import type { Context } from "./context.ts";
 import { applyOnce } from "./idempotency.ts";
+import { updateIngress } from "./ingress/settings.ts";
 import { attach } from "./network/attachment.ts";
 import { createNetwork, removeNetwork } from "./network/network.ts";
 import { createSecretOrConfig, removeSecretOrConfig, updateSecretOrConfig } from "./secret-config.ts";
@@ -105,6 +106,8 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return removeAlert(draft, command.id);
     case "noteTold":
       return recordAlertDelivery(draft, command);
+    case "updateIngress":
+      return updateIngress(draft, command.update, context);
     case "removeGrant":
       return removeGrant(draft, command.id);
     case "joinNode":

@@ -1,4 +1,5 @@
 import type { AlertId, ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId } from "../../base/id.ts";
+import type { IngressUpdate } from "../http/ingress.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription } from "../node/node.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
@@ -148,6 +149,7 @@ type CommandKind =
   | { readonly kind: "removeAlert"; readonly id: AlertId }
   /** Records the result of a webhook delivery. */
   | ({ readonly kind: "noteTold"; readonly id: AlertId } & Pick<Alert, "told" | "isGreeted" | "failure">)
+  | { readonly kind: "updateIngress"; readonly update: IngressUpdate }
   /** Records a rejected command and the reason in the audit log, and changes nothing else. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
   | { readonly kind: "noteRefusedRequests"; readonly requests: readonly DeniedRequest[] }

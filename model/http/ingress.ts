@@ -8,6 +8,8 @@ export interface Ingress {
   readonly id: typeof ingressId;
   readonly meta: Meta;
   readonly settings: IngressSettings;
+  /** A change may have fixed the cause of a failed order, so it shortens the backoff. */
+  readonly settingsChangedAt?: number;
   /** Created before the first order. One key is used for every ACME directory. */
   readonly acmeAccount?: AcmeAccount;
   /** Issues the certificates of routes with `tls: internal`. It is separate from the CA of the nodes. */
@@ -17,6 +19,64 @@ export interface Ingress {
 export interface IngressSettings {
   /** CIDR blocks of proxies whose X-Forwarded-* headers are accepted. */
   readonly trustedProxies?: readonly string[];
+  /** The URL of the ACME directory. Defaults to `defaultAcmeDirectory`. */
+  readonly acmeDirectory?: string;
+  readonly acmeEmail?: string;
+  /** CA certificates in PEM format that are trusted for the directory, in addition to the host's. */
+  readonly acmeCa?: string;
+  /** External account binding: the key ID, and the name of a secret with the base64url-encoded HMAC key. */
+  readonly acmeEabKeyId?: string;
+  readonly acmeEabSecret?: string;
+  /** The challenge type for hosts other than wildcards. Defaults to "http-01". */
+  readonly acmeChallenge?: ChallengeType;
+  readonly dnsProvider?: DnsProviderName;
+  /** The name of a secret with the base64-encoded TSIG key, or with the Cloudflare API token. */
+  readonly dnsSecret?: string;
+  /** RFC 2136: the primary nameserver as HOST or HOST:PORT, and the name and algorithm of the TSIG key. */
+  readonly dnsServer?: string;
+  readonly dnsTsigKey?: string;
+  readonly dnsTsigAlgorithm?: TsigAlgorithm;
+  /** The resolver for the checks that precede a validation, as IP or IP:PORT. Defaults to the leader's resolvers. */
+  readonly dnsResolver?: string;
+}
+
+export const defaultAcmeDirectory = "https://acme-v02.api.letsencrypt.org/directory";
+export const stagingAcmeDirectory = "https://acme-staging-v02.api.letsencrypt.org/directory";
+
+export const challengeTypes = ["http-01", "dns-01"] as const;
+export type ChallengeType = (typeof challengeTypes)[number];
+export const dnsProviderNames = ["rfc2136", "cloudflare"] as const;
+export type DnsProviderName = (typeof dnsProviderNames)[number];
+export const tsigAlgorithms = ["hmac-sha256", "hmac-sha384", "hmac-sha512"] as const;
+export type TsigAlgorithm = (typeof tsigAlgorithms)[number];
+
+export type ScalarSetting = Exclude<keyof IngressSettings, "trustedProxies">;
+
+/** A validated change to the settings. Omitted settings are unchanged. */
+export interface IngressUpdate {
+  /** An empty string resets the setting to its default. */
+  readonly values: Readonly<Partial<Record<ScalarSetting, string>>>;
+  readonly addedProxies: readonly string[];
+  readonly removedProxies: readonly string[];
+}
+
+/** The response of GET /skein/v1/ingress. A setting without a value is an empty string. */
+export type IngressResponse = Readonly<Record<Capitalize<ScalarSetting>, string>> & {
+  readonly TrustedProxies: readonly string[];
+};
+
+/** The body of POST /skein/v1/ingress. */
+export type IngressUpdateRequest = { readonly [Name in Capitalize<ScalarSetting>]?: string | undefined } & {
+  readonly TrustedProxiesAdd?: readonly string[];
+  readonly TrustedProxiesRemove?: readonly string[];
+};
+
+/** Returns the names of the secrets that the settings refer to. */
+export function getIngressSecretNames({
+  acmeEabSecret,
+  dnsSecret,
+}: Pick<IngressSettings, "acmeEabSecret" | "dnsSecret">): readonly string[] {
+  return [acmeEabSecret, dnsSecret].filter((name) => name !== undefined);
 }
 
 export interface AcmeAccount {
@@ -24,4 +84,17 @@ export interface AcmeAccount {
   readonly key: string;
   /** The JWK thumbprint (RFC 7638). It is public, and is all that a node needs to respond to HTTP-01 challenges. */
   readonly thumbprint: string;
+}
+
+/** Names a setting for API and CLI users, such as "AcmeEmail (--acme-email)". */
+export function describeSetting(name: ScalarSetting): string {
+  return `${capitalize(name)} (--${getFlagName(name)})`;
+}
+
+export function getFlagName(name: string): string {
+  return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
+export function capitalize(name: string): string {
+  return name.charAt(0).toUpperCase() + name.slice(1);
 }

@@ -27,6 +27,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/usage/nodes     GET /skein/v1/usage/tasks        GET /skein/v1/metrics
     GET /skein/v1/nodes/{}/usage  GET /skein/v1/services/{}/usage  GET /skein/v1/tasks/{}/usage
     GET /skein/v1/volumes GET /skein/v1/volumes/{}
+    GET /skein/v1/ingress/ca
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
     GET /skein/v1/services/{}/explain              GET /skein/v1/services/{}/rebalance`,
@@ -62,6 +63,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/containers/{}
     GET /skein/v1/access       POST /skein/v1/access         DELETE /skein/v1/access/{}
     GET /skein/v1/alerts       POST /skein/v1/alerts         DELETE /skein/v1/alerts/{}
+    GET /skein/v1/ingress      POST /skein/v1/ingress
     GET /skein/v1/backup       POST /skein/v1/restore        POST /skein/v1/reconnect     POST /skein/v1/resume
     POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,

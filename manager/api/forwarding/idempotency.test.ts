@@ -55,6 +55,7 @@ const changes: readonly (readonly [string, unknown?])[] = [
   ["POST /configs/create", { Name: "a", Data: "eA==" }],
   ["POST /configs/conf/update?version=7", { Name: "conf" }],
   ["DELETE /configs/conf"],
+  ["POST /skein/v1/ingress", { AcmeEmail: "ops@example.com" }],
   ["POST /swarm/update?version=7&rotateWorkerToken=1", { Name: "default" }],
 ];
 

@@ -40,6 +40,7 @@ const routesByRole = {
     "GET /skein/v1/status",
     "GET /skein/v1/access/whoami",
     "GET /skein/v1/live",
+    "GET /skein/v1/ingress/ca",
     "GET /skein/v1/services/:id/runs",
     "GET /skein/v1/services/:id/history",
     "GET /skein/v1/services/:id/explain",

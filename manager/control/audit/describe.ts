@@ -9,6 +9,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { NodeSpec } from "../../../model/node/node.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges, findChangedFields } from "../../../model/service/spec-change.ts";
+import { describeIngressUpdate } from "../ingress/settings.ts";
 
 /**
  * The user commands that appear in the audit log, with the table that each changes. All other commands are internal.
@@ -42,6 +43,7 @@ const auditedCommands = {
   putGrant: { table: "grant", cliCommand: "access grant" },
   addAlert: { table: "alert", cliCommand: "alert add" },
   removeAlert: { table: "alert", cliCommand: "alert rm" },
+  updateIngress: { table: "ingress", cliCommand: "ingress update" },
   removeGrant: { table: "grant", cliCommand: "access revoke" },
 } as const satisfies Partial<Record<Command["kind"], { readonly table: TableName; readonly cliCommand: string }>>;
 
@@ -67,6 +69,7 @@ export interface RowChange {
 
 /** Formats the command like its CLI equivalent, such as "service update shop_web". */
 export function describeCommand(command: AuditedCommand, { before, after }: RowChange): string {
+  if (command.kind === "updateIngress") return getVerb(command);
   const row = after ?? before;
   const name = row === undefined ? getNameFromCommand(command) : getName(getTable(command), row);
   return `${getVerb(command)} ${name}`;
@@ -135,6 +138,8 @@ export function describeCommandChanges(
       return [`backup of ${command.backupCreatedAt}`];
     case "updateCluster":
       return describeClusterChanges(before as Cluster | undefined, command);
+    case "updateIngress":
+      return describeIngressUpdate(command.update);
     case "putGrant":
       return describeGrant(command.grant);
     default:

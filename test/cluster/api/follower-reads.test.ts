@@ -29,6 +29,8 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/audit": () => ["/skein/v1/audit", "/skein/v1/audit?since=1&by=root"],
   "/skein/v1/access": () => ["/skein/v1/access"],
   "/skein/v1/alerts": () => ["/skein/v1/alerts"],
+  "/skein/v1/ingress": () => ["/skein/v1/ingress"],
+  "/skein/v1/ingress/ca": () => ["/skein/v1/ingress/ca"],
   "/nodes": () => ["/nodes", `/nodes?filters=${filter({ role: ["manager"] })}`],
   "/nodes/:id": ({ node }) => [`/nodes/${node}`, "/nodes/nobody"],
   "/skein/v1/nodes/:id/outage": ({ node }) => [`/skein/v1/nodes/${node}/outage`],

@@ -1,0 +1,80 @@
+import { invalid, SkeinError } from "../../../base/error.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import {
+  describeSetting,
+  getFlagName,
+  getIngressSecretNames,
+  type IngressSettings,
+  type IngressUpdate,
+  ingressId,
+  type ScalarSetting,
+} from "../../../model/http/ingress.ts";
+import type { Draft } from "../../store/draft.ts";
+import { nameKey } from "../../store/index.ts";
+import type { Context } from "../context.ts";
+
+const trustedProxiesMax = 1000;
+const rfc2136Settings = ["dnsServer", "dnsTsigKey", "dnsTsigAlgorithm"] as const;
+
+export function updateIngress(draft: Draft, update: IngressUpdate, { now }: Context): CommandResult {
+  const row = draft.ingress() ?? { id: ingressId, meta: newMeta(now), settings: {} };
+  const settings = applyUpdate(row.settings, update);
+  validateCombination(settings);
+  for (const name of getIngressSecretNames(update.values)) {
+    if (name !== "" && !draft.has("secret", "name", nameKey(name)))
+      throw new SkeinError("NOT_FOUND", { kind: "secret", name });
+  }
+  if (JSON.stringify(settings) !== JSON.stringify(row.settings))
+    draft.put("ingress", { ...row, settings, settingsChangedAt: now });
+  const trustsAll = update.addedProxies.some((block) => block.endsWith("/0"));
+  const warning = "every client is now a trusted proxy, so any client can forge its address in X-Forwarded-For";
+  return { id: ingressId, warnings: trustsAll ? [warning] : [] };
+}
+
+/** Lists the changes for the audit log. No setting is secret, but CA certificates are too long. */
+export function describeIngressUpdate({ values, addedProxies, removedProxies }: IngressUpdate): readonly string[] {
+  return [
+    ...Object.entries(values).map(([name, value]) =>
+      name === "acmeCa" && value !== "" ? getFlagName(name) : `${getFlagName(name)}=${value}`,
+    ),
+    ...addedProxies.map((block) => `trusted-proxy-add ${block}`),
+    ...removedProxies.map((block) => `trusted-proxy-rm ${block}`),
+  ];
+}
+
+function applyUpdate(before: IngressSettings, update: IngressUpdate): IngressSettings {
+  const { values, addedProxies, removedProxies } = update;
+  const { trustedProxies: trusted = [] } = before;
+  const unknown = removedProxies.find((block) => !trusted.includes(block));
+  if (unknown !== undefined)
+    throw invalid(`${unknown} is not a trusted proxy: run "skein ingress inspect" to list the trusted proxies`);
+  const proxies = [...new Set([...trusted.filter((block) => !removedProxies.includes(block)), ...addedProxies])];
+  if (proxies.length > trustedProxiesMax)
+    throw invalid(`at most ${trustedProxiesMax} trusted proxies are allowed: combine addresses into subnets`);
+  // The options of a DNS provider do not apply to its successor.
+  const replacesProvider = values.dnsProvider !== undefined && values.dnsProvider !== before.dnsProvider;
+  const resets = replacesProvider ? ["dnsSecret", ...rfc2136Settings].map((name) => [name, ""]) : [];
+  const merged = { ...before, ...Object.fromEntries(resets), ...values, trustedProxies: proxies };
+  const entries = Object.entries<string | readonly string[]>(merged);
+  return Object.fromEntries(entries.filter(([, value]) => value.length > 0));
+}
+
+function validateCombination(settings: IngressSettings): void {
+  const require = (name: ScalarSetting, by: string): void => {
+    if (settings[name] === undefined) throw invalid(`${by} requires ${describeSetting(name)}`);
+  };
+  const { acmeEabKeyId, acmeEabSecret, acmeChallenge, dnsProvider, dnsSecret } = settings;
+  if (acmeEabKeyId !== undefined) require("acmeEabSecret", describeSetting("acmeEabKeyId"));
+  if (acmeEabSecret !== undefined) require("acmeEabKeyId", describeSetting("acmeEabSecret"));
+  if (acmeChallenge === "dns-01") require("dnsProvider", "the dns-01 challenge");
+  if (dnsSecret !== undefined) require("dnsProvider", describeSetting("dnsSecret"));
+  if (dnsProvider !== undefined) require("dnsSecret", `the DNS provider ${dnsProvider}`);
+  if (dnsProvider === "rfc2136") {
+    require("dnsServer", "the DNS provider rfc2136");
+    require("dnsTsigKey", "the DNS provider rfc2136");
+    return;
+  }
+  const unused = rfc2136Settings.find((name) => settings[name] !== undefined);
+  if (unused !== undefined) throw invalid(`${describeSetting(unused)} requires the DNS provider rfc2136`);
+}

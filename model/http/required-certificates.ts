@@ -1,0 +1,46 @@
+import type { View } from "../cluster/view.ts";
+import { type CertificateIssuer, getCertificateId } from "./certificate.ts";
+import { getAllHosts, type HttpRoute } from "./route.ts";
+
+export interface RequiredCertificate {
+  readonly id: string;
+  readonly issuer: CertificateIssuer;
+  /** The certificate's name: a host of a route, or the wildcard that covers the host. */
+  readonly host: string;
+}
+
+type CertificateView = Pick<View, "certificate" | "ingress">;
+
+/** Returns the certificates that Skein issues and renews for the routes of one service. */
+export function listRequiredCertificates(
+  view: CertificateView,
+  routes: readonly HttpRoute[],
+): readonly RequiredCertificate[] {
+  const all = routes.flatMap((route) =>
+    getAllHosts(route).flatMap((host) => findRequiredCertificate(view, routes, route, host) ?? []),
+  );
+  return [...new Map(all.map((required) => [required.id, required])).values()];
+}
+
+/**
+ * Returns the certificate that serves `host` of `route`, or undefined if Skein issues none for that route. `routes` are
+ * all routes of the service. A wildcard of the same service covers the host, unless the wildcard cannot be ordered, or
+ * is not issued yet while the host has its own certificate.
+ */
+export function findRequiredCertificate(
+  view: CertificateView,
+  routes: readonly HttpRoute[],
+  { tls }: HttpRoute,
+  host: string,
+): RequiredCertificate | undefined {
+  if (tls.kind !== "auto" && tls.kind !== "internal") return undefined;
+  const issuer = tls.kind === "auto" ? "acme" : "internal";
+  const own = { id: getCertificateId(issuer, host), issuer, host } as const;
+  const name = host.replace(/^[^.]+\./, "*.");
+  if (name === host || !routes.some((route) => route.tls.kind === tls.kind && getAllHosts(route).includes(name)))
+    return own;
+  if (issuer === "acme" && view.ingress()?.settings.dnsProvider === undefined) return own;
+  const wildcard = { id: getCertificateId(issuer, name), issuer, host: name } as const;
+  const isIssued = (id: string): boolean => view.certificate(id)?.issued !== undefined;
+  return isIssued(wildcard.id) || !isIssued(own.id) ? wildcard : own;
+}

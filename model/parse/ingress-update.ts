@@ -1,0 +1,98 @@
+import { invalid } from "../../base/error.ts";
+import { isIpAddress, isIpv4Block, isIpv6Block } from "../../base/ip/address.ts";
+import {
+  capitalize,
+  challengeTypes,
+  defaultAcmeDirectory,
+  describeSetting,
+  dnsProviderNames,
+  type IngressUpdate,
+  type ScalarSetting,
+  stagingAcmeDirectory,
+  tsigAlgorithms,
+} from "../http/ingress.ts";
+import { parseServerAddress } from "../http/server-address.ts";
+import { boundedString, list } from "./schema.ts";
+
+interface Rule {
+  readonly expected: string;
+  readonly accepts: (value: string) => boolean;
+}
+
+const matching = (pattern: RegExp, expected: string): Rule => ({ expected, accepts: (value) => pattern.test(value) });
+const oneOf = (choices: readonly string[]): Rule => ({
+  expected: `one of ${choices.join(", ")}`,
+  accepts: (value) => choices.includes(value),
+});
+const secretName = matching(/^[a-zA-Z0-9][\w.-]{0,63}$/, "the name of a secret");
+
+const rules: Readonly<Record<ScalarSetting, Rule>> = {
+  acmeDirectory: { expected: 'an HTTPS URL without credentials, or "staging"', accepts: isDirectoryUrl },
+  acmeEmail: matching(/^[\w.+'-]{1,64}@[a-zA-Z0-9-]{1,63}(\.[a-zA-Z0-9-]{1,63}){1,8}$/, "an email address"),
+  acmeCa: matching(
+    /^(-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----\s*)+$/,
+    "one or more certificates in PEM format, without a private key or other text",
+  ),
+  acmeEabKeyId: matching(/^[!-~]{1,256}$/, "the key ID from the CA"),
+  acmeEabSecret: secretName,
+  acmeChallenge: oneOf(challengeTypes),
+  dnsProvider: oneOf(dnsProviderNames),
+  dnsSecret: secretName,
+  dnsServer: {
+    expected: "HOST or HOST:PORT, such as ns1.example.com:53",
+    accepts: (value) => parseServerAddress(value) !== undefined,
+  },
+  dnsTsigKey: matching(/^(?=.{1,253}$)[\w-]{1,63}(\.[\w-]{1,63})*\.?$/, "the name of a TSIG key"),
+  dnsTsigAlgorithm: oneOf(tsigAlgorithms),
+  dnsResolver: {
+    expected: "IP or IP:PORT, such as 192.0.2.53:53",
+    accepts: (value) => isIpAddress(parseServerAddress(value)?.host ?? ""),
+  },
+};
+
+// The cast is safe because `rules` has exactly these keys.
+const settingNames = Object.keys(rules) as readonly ScalarSetting[];
+const directoryAliases: ReadonlyMap<string, string> = new Map([
+  ["staging", stagingAcmeDirectory],
+  [defaultAcmeDirectory, ""],
+]);
+const valueField = boundedString(64 * 1024);
+const proxiesField = list(boundedString(64), 1000);
+
+/** Parses the body of POST /skein/v1/ingress. Keys are case-insensitive, and unknown keys are rejected. */
+export function parseIngressUpdate(body: unknown): IngressUpdate {
+  if (typeof body !== "object" || body === null || Array.isArray(body)) throw invalid("the body must be a JSON object");
+  const values: Partial<Record<ScalarSetting, string>> = {};
+  let [addedProxies, removedProxies]: [readonly string[], readonly string[]] = [[], []];
+  for (const [key, value] of Object.entries(body).filter(([, given]) => given !== null)) {
+    const lowercase = key.toLowerCase();
+    const name = settingNames.find((candidate) => candidate.toLowerCase() === lowercase);
+    if (name !== undefined) values[name] = parseValue(name, valueField.read(value, key) ?? "");
+    else if (lowercase === "trustedproxiesadd") addedProxies = parseProxies(key, value);
+    else if (lowercase === "trustedproxiesremove") removedProxies = parseProxies(key, value);
+    else {
+      const known = [...settingNames.map(capitalize), "TrustedProxiesAdd", "TrustedProxiesRemove"];
+      throw invalid(`unknown ingress setting ${JSON.stringify(key.slice(0, 64))}: use ${known.join(", ")}`);
+    }
+  }
+  return { values, addedProxies, removedProxies };
+}
+
+function parseValue(name: ScalarSetting, given: string): string {
+  const value = (name === "acmeDirectory" ? directoryAliases.get(given) : undefined) ?? given.trim();
+  if (value === "" || rules[name].accepts(value)) return value;
+  // The value is not quoted, because it may be a credential that was passed by mistake.
+  throw invalid(`${describeSetting(name)} must be ${rules[name].expected}`);
+}
+
+function parseProxies(key: string, value: unknown): readonly string[] {
+  const blocks = proxiesField.read(value, key) ?? [];
+  const wrong = blocks.find((block) => !isIpv4Block(block) && !isIpv6Block(block));
+  if (wrong === undefined) return blocks;
+  throw invalid(`${key}: ${JSON.stringify(wrong)} is not an address or a subnet such as 203.0.113.0/24`);
+}
+
+function isDirectoryUrl(value: string): boolean {
+  const url = /^[!-~]{1,2048}$/.test(value) ? URL.parse(value) : null;
+  return url?.protocol === "https:" && url.username === "" && url.password === "";
+}
