@@ -52,7 +52,7 @@ export function createProxy(): ProxyHarness {
   const warnings: string[] = [];
   const isRoot = process.getuid?.() === 0;
   const options: ProxyOptions = {
-    binary: "haproxy",
+    binary: process.env["SKEIN_TEST_HAPROXY"] ?? "haproxy",
     directory: `${parent}/ingress`,
     addresses: [address],
     httpPort: isRoot ? 80 : 8080,

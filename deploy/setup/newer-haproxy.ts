@@ -1,0 +1,22 @@
+import { cpSync, globSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { unpackFromSuite } from "./debian-suite.ts";
+
+/**
+ * Copies HAProxy from Debian 13 or unstable into `directory`, and returns the path of a script that runs it with the
+ * suite's own libraries. It is copied because HAProxy runs as a user who may not be able to read the cache.
+ */
+export async function copyNewerHaproxy(suite: "trixie" | "sid", directory: string): Promise<string> {
+  const root = await unpackFromSuite(suite, ["haproxy"], { withDependencies: true });
+  const [loader] = globSync("usr/lib/*/ld-linux*", { cwd: root });
+  if (loader === undefined) throw new Error(`failed to find the dynamic loader in ${root}: delete that directory`);
+  for (const path of [dirname(loader), "usr/sbin/haproxy"])
+    cpSync(`${root}/${path}`, `${directory}/${path}`, { recursive: true, verbatimSymlinks: true });
+  const script = `${directory}/haproxy`;
+  // HAProxy reloads by executing its argv[0], which must therefore be this script.
+  const flags = `--argv0 "$0" --library-path ${directory}/${dirname(loader)}`;
+  writeFileSync(script, `#!/bin/sh\nexec ${directory}/${loader} ${flags} ${directory}/usr/sbin/haproxy "$@"\n`, {
+    mode: 0o755,
+  });
+  return script;
+}
