@@ -64,6 +64,15 @@ export function parseRoutes(labels: Labels): readonly HttpRoute[] {
   return [...names].sort().map((name) => parseRoute(name, labels));
 }
 
+/** Like `parseRoutes`, but returns no routes for invalid labels, which another version may have stored. */
+export function parseStoredRoutes(labels: Labels): readonly HttpRoute[] {
+  try {
+    return parseRoutes(labels);
+  } catch {
+    return [];
+  }
+}
+
 export function isHttpLabel(label: string): boolean {
   return label.startsWith(httpLabelPrefix);
 }

@@ -2,6 +2,7 @@ import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
 import { limits, times } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
 import { affinityLabels } from "./affinity.ts";
 import { autoscaleLabels } from "./autoscale.ts";
 import { isValidPublishOn, publishIpv6Label, publishOnLabel, stickyLabel } from "./load-balancing.ts";
@@ -70,7 +71,7 @@ export const takePortsLabel = "skein.take-ports";
 
 /** Returns whether the label is a Skein service label. */
 export function isServiceLabel(label: string): boolean {
-  return rules.has(label) || labelsValidatedElsewhere.includes(label);
+  return rules.has(label) || labelsValidatedElsewhere.includes(label) || isHttpLabel(label);
 }
 
 /** Throws INVALID for a `skein.*` label with an unknown name or an invalid value. */
@@ -79,10 +80,11 @@ export function validateServiceLabels(labels: Labels): void {
     const rule = rules.get(label);
     if (label.startsWith(skeinLabelPrefix)) validateLabelLength(`label ${label}`, value, rule?.lengthMax);
     if (rule !== undefined && !rule.accepts(value)) throw invalid(`label ${label}: "${value}" is not ${rule.expected}`);
-    if (rule !== undefined || !label.startsWith(skeinLabelPrefix) || labelsValidatedElsewhere.includes(label)) continue;
-    const names = [...rules.keys(), ...labelsValidatedElsewhere].sort();
+    if (!label.startsWith(skeinLabelPrefix) || isServiceLabel(label)) continue;
+    const names = [...rules.keys(), ...labelsValidatedElsewhere, `${httpLabelPrefix}*`].sort();
     throw invalid(`label ${label} is unknown; valid labels are ${names.join(", ")}`);
   }
+  parseRoutes(labels);
   const onLost = labels[labelNames.onLost];
   if (labels[labelNames.lostAfter] !== undefined && (onLost === "keep" || onLost === "fence")) {
     throw invalid(`label ${labelNames.lostAfter} cannot be combined with ${labelNames.onLost}=${onLost}`);

@@ -1,3 +1,4 @@
+import { type HttpRoute, parseStoredRoutes } from "../http/route.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { type Affinity, parseAffinity } from "./affinity.ts";
 import { type Autoscale, parseAutoscale } from "./autoscale.ts";
@@ -68,6 +69,10 @@ class ServiceSettings {
   /** The node addresses on which the service's ports are published, or undefined for all nodes. */
   get publishOn(): readonly string[] | undefined {
     return this.#memoize("publishOn", parsePublishOn(this.#spec.Labels));
+  }
+  /** The service's HTTP routes. Never throws: a service with invalid route labels has no routes. */
+  get routes(): readonly HttpRoute[] {
+    return this.#memoize("routes", parseStoredRoutes(this.#spec.Labels));
   }
   get schedule(): Schedule | undefined {
     return this.#memoize("schedule", parseSchedule(this.#spec.Labels));

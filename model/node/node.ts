@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Labels, Meta } from "../cluster/meta.ts";
+import type { ProxyHealth } from "../http/node-status.ts";
 import type { NodeEncryption } from "../network/encryption.ts";
 import type { GenericResource } from "../service/spec.ts";
 
@@ -144,6 +145,8 @@ export interface NodeDescription {
   readonly tls?: TlsDescription;
   /** Whether the node switches to the new root CA automatically during a CA rotation. Older versions do not. */
   readonly followsRoot?: boolean;
+  /** Absent in versions without HTTP routes. Empty if the proxy has no problem, or is not needed. */
+  readonly proxy?: ProxyHealth;
 }
 
 /** The `pathMtu` value that a node reports until it has measured a lower limit. */

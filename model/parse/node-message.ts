@@ -3,6 +3,7 @@ import { isHostAddress, isIpv4, isIpv4Block } from "../../base/ip/address.ts";
 import { limits } from "../../base/limit.ts";
 import { toPrintable } from "../../base/printable.ts";
 import type { Labels } from "../cluster/meta.ts";
+import type { ProxyHealth, Rejection } from "../http/node-status.ts";
 import { isWireguardKey, type NodeEncryption } from "../network/encryption.ts";
 import type { NodeDescription } from "../node/node.ts";
 import { meshReachabilities } from "../node/reachability.ts";
@@ -140,6 +141,11 @@ const ipv4Address: Field<string> = {
   },
 };
 
+const rejection: Field<Rejection> = objectSchema<Rejection>(
+  { kind: choice("route", "certificate"), id: freeText, reason: freeText },
+  { defaults: { kind: "route", id: "", reason: "" } },
+);
+
 const description: Field<NodeDescription> = objectSchema<NodeDescription>(
   {
     hostname: freeText,
@@ -177,6 +183,7 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
       { defaults: { trustRoot: "", issuerSubject: "", issuerPublicKey: "" } },
     ),
     followsRoot: flag,
+    proxy: keepZero(objectSchema<ProxyHealth>({ error: freeText, rejections: list(rejection) }, { defaults: {} })),
   },
   {
     defaults: {
