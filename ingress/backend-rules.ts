@@ -26,6 +26,9 @@ export function getBackendRules(route: ProxyRoute): BackendRules {
   }
   if (stripPath === true && path !== "/") {
     const segments = path.split("/").length - 1;
+    // Routes match on the decoded path. With "/api%2fx/admin", stripping one segment would remove more than "/api".
+    const plainPrefix = `^(?:/+(?:[^/%;\\x5c]|%(?!2f|3b|5c))+){${segments}}(?:/|$)`;
+    lines.push(`http-request return status 400 unless { path_reg -i '${plainPrefix}' }`);
     lines.push(`http-request set-header X-Forwarded-Prefix ${path}`);
     lines.push(`http-request replace-path ^(?:/+[^/]+){${segments}}/?(.*) /\\1`);
   }

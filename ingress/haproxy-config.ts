@@ -20,7 +20,7 @@ export const routeMapFile = "routes.map";
 export const certificateListFile = "certificates.list";
 export const accessLogRing = "access";
 
-/** The limit on connections that a node accepts. HAProxy lowers it if the file descriptor limit requires that. */
+/** The limit on connections that a node accepts. A lower file descriptor limit only causes a warning. */
 const maxConnections = 30_000;
 
 /** Renders every section that does not depend on the routes. If this text changes, HAProxy has to be reloaded. */
@@ -36,6 +36,8 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       `stats socket ${runtimeSocket} mode 600 level admin expose-fd listeners`,
       `maxconn ${maxConnections}`,
       "no strict-limits",
+      // Otherwise, the kernel would silently split connections between this proxy and another HAProxy of the same user.
+      "noreuseport",
       ...(threads === undefined ? [] : [`nbthread ${threads}`]),
       // After a reload, the old worker keeps running for its open connections, such as WebSockets.
       "hard-stop-after 24h",
@@ -102,8 +104,8 @@ function renderClientRules(trustedProxies: readonly string[]): readonly string[]
     "http-request set-var(txn.client) src",
     "http-request set-var(txn.scheme) ssl_fc,iif(https,http)",
     ...(hasProxies ? fromProxy : []),
-    "http-request del-header x-forwarded- -m beg",
-    "http-request del-header forwarded",
+    // CGI and WSGI applications cannot distinguish an underscore in a header name from a hyphen.
+    "http-request del-header '^(x[-_]forwarded[-_]|x[-_]real[-_]ip$|forwarded$)' -m reg",
     "http-request set-header X-Forwarded-For %[var(txn.client)]",
     "http-request set-header X-Real-IP %[var(txn.client)]",
     "http-request set-header X-Forwarded-Proto %[var(txn.scheme)]",
@@ -116,15 +118,20 @@ function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): re
   const lookup = `concat(,txn.path,/),map_beg(${mapFile})`;
   return [
     "http-request set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
-    "http-request set-var(txn.path) path",
     "http-request set-var(txn.url) base",
-    // Applications decode and normalize paths. Routes match on the same form, or "/public/../admin" and "//admin"
-    // would bypass the allow list and authentication of "/admin".
-    "acl needs_normalizing path_sub % // /. ; '\\'",
-    "http-request set-var(txn.path) 'path,url_dec,regsub([/\\x5c]+,/,g),regsub(;[^/]*,,g)' if needs_normalizing",
+    // Applications decode and normalize paths, and many ignore their case. Routes match on the same form, or
+    // "/public/../admin", "//admin" and "/Admin" would bypass the allow list and authentication of "/admin".
+    "http-request set-var(txn.path) path,lower",
+    "acl needs_normalizing path_sub % // /. ; '\\' '#'",
+    "http-request set-var(txn.path) 'path,url_dec,lower,regsub(;[^/]*,,g),regsub([/\\x5c]+,/,g)' if needs_normalizing",
     "http-request deny deny_status 400 if needs_normalizing { var(txn.path) -m reg /[.][.]?(/|$) }",
     "http-request deny deny_status 400 if needs_normalizing !{ path,url_dec -m found }",
+    // Applications disagree about where such a path, or its segment parameter, ends.
+    "http-request deny deny_status 400 if needs_normalizing { path_reg -i '#|%00|;[^/]*(%2f|%5c|\\x5c)' }",
+    "http-request deny deny_status 400 unless { var(txn.path) -m found }",
     "http-request deny deny_status 400 if { var(txn.host) -m sub / }",
+    // After an upgrade to HTTP/2, the connection would be a tunnel to every path of the task.
+    "http-request del-header upgrade if { req.hdr(upgrade) -i -m beg h2 }",
     // A request that may have changed something is only retried if it was never sent.
     "http-request disable-l7-retry unless { method GET HEAD OPTIONS PUT DELETE }",
     ...(acmeThumbprint === undefined

@@ -13,7 +13,7 @@ export interface ProxyRoute {
   readonly id: string;
   /** Lowercase host names. "*.example.com" matches exactly one additional label. */
   readonly hosts: readonly string[];
-  /** "/" or a prefix without a trailing slash, such as "/api". It matches whole path segments. */
+  /** "/" or a prefix without a trailing slash, such as "/api". It matches whole path segments, in any case. */
   readonly path: string;
   /** If true, the route is served over HTTPS, and plain HTTP requests are redirected. */
   readonly isHttps: boolean;

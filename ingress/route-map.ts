@@ -15,7 +15,7 @@ export function createRouteMap(routes: readonly ProxyRoute[], layout: Layout): R
     const backend = backends.get(id);
     if (backend === undefined) continue;
     for (const host of hosts) {
-      const url = `${host}${path === "/" ? "" : path}/`;
+      const url = `${host}${path === "/" ? "" : path.toLowerCase()}/`;
       // A route without TLS needs an HTTPS entry too. Otherwise, HTTPS requests for its path would match a shorter
       // prefix of the same host, and bypass its allow list and authentication.
       map[`https://${url}`] ??= backend;

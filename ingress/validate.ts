@@ -10,6 +10,11 @@ import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts"
 const hostPattern = /^(?=.{1,253}$)(\*\.)?[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*$/;
 const pathPattern = /^(?=.{1,256}$)(\/|(\/[\w.~@+=-]+)+)$/;
 const userPattern = /^[\w.@+-]{1,64}:\$[\w$./=]{1,255}$/;
+/**
+ * The hashes that crypt(3) supports, at a bounded cost. HAProxy hashes the password of every request in its event loop,
+ * and aborts if that takes seconds, which would interrupt all routes.
+ */
+const hashPattern = /:\$(2[aby]\$(0[4-9]|1[0-2])\$|[56]\$(rounds=\d{1,5}\$|(?!rounds=))|1\$|y\$j9T\$)/;
 const pemBlock = /-----BEGIN [A-Z ]+-----[A-Za-z0-9+/=\s]+?-----END [A-Z ]+-----/g;
 /** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
 const maxPageBytes = 14_000;
@@ -46,6 +51,8 @@ function findRouteError(route: ProxyRoute): string | undefined {
   if (!allow.every(isBlock)) return "invalid address in the allow list";
   if (!users.every((user) => userPattern.test(user)))
     return 'the basic authentication secret must contain "user:hash" lines';
+  if (!users.every((user) => hashPattern.test(user)))
+    return "the basic authentication secret contains an unsupported or too expensive hash: create it with `openssl passwd -6` or `htpasswd -nB`";
   if (!endpoints.every(({ address, port }) => isIpv4(address) && isPort(port))) return "invalid task address";
   if (new TextEncoder().encode(maintenancePage).length > maxPageBytes) {
     return `the maintenance page is larger than ${maxPageBytes} bytes`;

@@ -20,6 +20,7 @@ const forAll = [
   tcpdump,
   requirements.age,
   requirements.pebble,
+  requirements.knot,
 ];
 const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild } = requirements;
 const forLong = process.argv.includes("long") ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild] : [];

@@ -15,7 +15,14 @@ const lockTimeoutArgs = ["-o", "DPkg::Lock::Timeout=120"];
 const policy = "/usr/sbin/policy-rc.d";
 const savedPolicy = `${policy}.before-skein`;
 const policyText = "#!/bin/sh\n# Put here by skein while it installs packages; removed right after.\nexit 101\n";
-const units = ["docker.service", "docker.socket", "containerd.service", "prometheus.service", "haproxy.service"];
+const units = [
+  "docker.service",
+  "docker.socket",
+  "containerd.service",
+  "prometheus.service",
+  "haproxy.service",
+  "knot.service",
+];
 
 /** Installs Debian packages, but starts and enables none of their services. Fails if an installed package would have to be removed. */
 export async function installPackages(names: readonly string[]): Promise<void> {

@@ -1,6 +1,8 @@
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { getErrorMessage } from "../../base/error.ts";
 import { sendCommand } from "./runtime-api.ts";
 
 export interface HaproxyProcessOptions {
@@ -15,6 +17,12 @@ export interface HaproxyProcessOptions {
 
 const pollMs = 10;
 const transitionTimeoutMs = 30_000;
+/** The environment of skeind is not passed on, because it can contain credentials. */
+const spawnOptions = {
+  env: { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" },
+  cwd: "/",
+  maxBuffer: 2 ** 26,
+};
 
 /**
  * Controls an HAProxy daemon in master-worker mode. The daemon is not a child process, so it keeps serving while
@@ -46,19 +54,43 @@ export class HaproxyProcess {
     return this.#run(["-c"]);
   }
 
-  /** Starts HAProxy, or reloads it without closing connections. Resolves when the new worker accepts requests. */
-  async startOrReload(): Promise<void> {
-    const master = await this.findMaster();
-    const previous = master === undefined ? undefined : await this.findWorker();
+  /** Throws an error that names the fix if HAProxy is missing or too old. */
+  async checkVersion(): Promise<void> {
+    const { stdout } = await promisify(execFile)(this.#options.binary, ["-v"], spawnOptions).catch((error: unknown) => {
+      throw new Error(`failed to run HAProxy: ${getErrorMessage(error)}; install the package haproxy`);
+    });
+    const [, version] = /version ([01]\.\d+|2\.[0-3])\b/.exec(stdout) ?? [];
+    if (version !== undefined)
+      throw new Error(`failed to run HAProxy: version ${version} is too old; install 2.4 or later`);
+  }
+
+  /**
+   * Waits for a reload or an exit that is in progress, and returns the master's PID if HAProxy is still running. The
+   * master ignores signals until it has finished a reload, which is when its socket responds.
+   */
+  async waitUntilSettled(): Promise<number | undefined> {
+    await waitUntil(
+      "respond",
+      async () => (await this.findMaster()) === undefined || (await this.#listWorkers().catch(() => [])).length > 0,
+    );
+    return await this.findMaster();
+  }
+
+  /** Starts HAProxy, or reloads it without closing connections. Returns the new worker's PID once it accepts requests. */
+  async startOrReload(): Promise<number> {
+    const master = await this.waitUntilSettled();
+    // The runtime socket may still lead to any of these workers.
+    const previous = master === undefined ? [] : await this.#listWorkers();
     if (master === undefined) {
       const failure = await this.#run(["-W", "-D", "-p", this.#pidFile, "-S", `${this.#masterSocket},mode,600`]);
       if (failure !== undefined) throw new Error(`failed to start HAProxy: ${failure}`);
     } else {
-      // The master ignores signals until it has finished its previous reload, which is when its socket responds.
-      await waitUntil("respond", async () => (await this.#listWorkers().catch(() => [])).length > 0);
-      process.kill(master, "SIGUSR2");
+      signal(master, "SIGUSR2");
     }
-    await waitUntil("load its configuration", async () => ![undefined, previous].includes(await this.findWorker()));
+    return await waitUntil("load its configuration", async () => {
+      const worker = await this.findWorker();
+      return worker !== undefined && !previous.includes(worker) && worker;
+    });
   }
 
   /** Returns the PID of the worker that accepts new connections. */
@@ -79,7 +111,7 @@ export class HaproxyProcess {
     if (master === undefined) return;
     await waitUntil("stop", async () => {
       if ((await this.findMaster()) === undefined) return true;
-      process.kill(master, "SIGTERM"); // Repeated, because the master ignores signals during a reload.
+      signal(master, "SIGTERM"); // Repeated, because the master ignores signals during a reload.
       return false;
     });
   }
@@ -104,24 +136,32 @@ export class HaproxyProcess {
       `--bounding-set=${capability}`,
     ];
     const [command = binary, ...args] = [...(dropPrivileges ?? []), binary, "-f", configFile, ...flags];
-    // The environment of skeind can contain credentials.
-    const options = {
-      env: { PATH: "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin" },
-      cwd: "/",
-      maxBuffer: 2 ** 26,
-    };
     return new Promise((resolve) => {
-      execFile(command, args, options, (error, _stdout, stderr) => {
-        const alerts = [...stderr.matchAll(/^\[ALERT\][^:]*: (.*)$/gm)].map(([, alert]) => alert);
+      execFile(command, args, spawnOptions, (error, _stdout, stderr) => {
+        // An alert continues on indented lines.
+        const alerts = [...stderr.replace(/\s*\n[ \t]+/g, " ").matchAll(/^\[ALERT\][^:]*: (.*)$/gm)].map(
+          ([, alert]) => alert,
+        );
         resolve(error === null ? undefined : alerts.slice(0, 2).join(" ") || stderr.trim() || error.message);
       });
     });
   }
 }
 
-async function waitUntil(action: string, isDone: () => Promise<boolean>): Promise<void> {
+/** Sends a signal, unless the process has exited since it was found. */
+function signal(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name);
+  } catch (error) {
+    if (!(error instanceof Error && "code" in error && error.code === "ESRCH")) throw error;
+  }
+}
+
+async function waitUntil<Result>(action: string, probe: () => Promise<Result | false>): Promise<Result> {
   const deadline = performance.now() + transitionTimeoutMs;
-  while (!(await isDone())) {
+  for (;;) {
+    const result = await probe();
+    if (result !== false) return result;
     if (performance.now() > deadline)
       throw new Error(`HAProxy did not ${action} within ${transitionTimeoutMs / 1_000} seconds`);
     await sleep(pollMs);

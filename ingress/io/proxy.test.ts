@@ -1,6 +1,7 @@
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
+import { dirname } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { IngressProxy } from "./proxy.ts";
@@ -154,6 +155,49 @@ test("counts requests across reloads and logs them by route", async () => {
         taskAddress: task.address,
       },
     ]);
+});
+
+test("keeps its counters when HAProxy is killed", async () => {
+  const { apply, get, getWorkerPid, proxy } = createProxy();
+  const routes = [createRoute("shop.test", [await startTask("shop")])];
+  const countRequests = async () => (await proxy.getStatistics()).get("shop.test").requests;
+  await apply(routes);
+  await get("http://shop.test/");
+  await expect.poll(countRequests).toBe(1);
+  process.kill(getWorkerPid(), "SIGKILL");
+  await apply(routes);
+  await get("http://shop.test/");
+  await expect.poll(countRequests).toBe(2);
+});
+
+test("serves the new state when skeind was killed during a reload", async () => {
+  const { apply, get, options, proxy } = createProxy();
+  const [a, b] = [createRoute("a.test", [await startTask("a")]), createRoute("b.test", [await startTask("b")])];
+  await apply([a, b]);
+  await proxy.waitUntilDrained(new Set(), AbortSignal.timeout(30_000)); // Returns when the master handles signals.
+  rmSync(`${options.directory}/applied.json`);
+  process.kill(Number(readFileSync(`${options.directory}/run/haproxy.pid`, "utf8")), "SIGUSR2");
+  const restarted = new IngressProxy(options);
+  await restarted.apply({ ...empty, routes: [b] });
+  expect([(await get("http://a.test/")).status, (await get("http://b.test/")).body]).toEqual([404, "b /"]);
+  expect(await restarted.isHealthy()).toBe(true);
+});
+
+test("names the fix when HAProxy is missing or too old", async () => {
+  const { options } = createProxy();
+  const binary = `${dirname(options.directory)}/haproxy`;
+  const apply = () => new IngressProxy({ ...options, binary }).apply({ ...empty, routes: [createRoute("a.test", [])] });
+  await expect(apply()).rejects.toThrow("install the package haproxy");
+  writeFileSync(binary, '#!/bin/sh\n[ "$1" = -v ] && echo "HA-Proxy version 2.2.9-2"\n', { mode: 0o755 });
+  await expect(apply()).rejects.toThrow("version 2.2 is too old; install 2.4 or later");
+});
+
+test("does not share its ports with another HAProxy of the same user", async () => {
+  const [first, second] = [createProxy(), createProxy()];
+  const routes = [createRoute("shop.test", [])];
+  await first.apply(routes);
+  const rival = new IngressProxy({ ...second.options, addresses: [first.address] });
+  await expect(rival.apply({ ...empty, routes })).rejects.toThrow("Address already in use");
 });
 
 test("reports a port that is in use, and starts once it is free", async () => {

@@ -40,6 +40,8 @@ export class IngressProxy {
   #refused = new Map<string, string>();
   /** The counters of workers that a reload has replaced, by route. */
   #earlierCounters: ReadonlyMap<string, RouteCounters> = new Map();
+  /** The counters as last read. They become the earlier counters, also if the worker has died. */
+  #latestCounters: ReadonlyMap<string, RouteCounters> = new Map();
 
   constructor(options: ProxyOptions) {
     this.#options = options;
@@ -94,7 +96,8 @@ export class IngressProxy {
       /^(?=# pxname)/m,
     );
     // After a reload, the same backend names belong to other routes.
-    if (!info.includes(`\nPid: ${applied.workerPid}\n`)) throw new Error("HAProxy is reloading");
+    if (!info.includes(`\nPid: ${applied.workerPid}\n`) || this.#applied?.workerPid !== applied.workerPid)
+      throw new Error("HAProxy is reloading");
     const backends = parseBackendStatistics(csv);
     const result = new Map<string, RouteStatistics>();
     for (const { name, routeId, isRetired } of applied.layout) {
@@ -108,6 +111,7 @@ export class IngressProxy {
         latencyMs: current.latencyMs,
       });
     }
+    this.#latestCounters = result;
     return result;
   }
 
@@ -131,6 +135,7 @@ export class IngressProxy {
     this.#files.remove();
     this.#applied = undefined;
     this.#earlierCounters = new Map();
+    this.#latestCounters = new Map();
   }
 
   /** Returns false if the change requires a reload. */
@@ -193,12 +198,15 @@ export class IngressProxy {
     );
     this.#refused = new Map([...this.#refused].filter(([fingerprint]) => current.has(fingerprint)));
     this.#files.saveApplied(undefined);
+    await this.getStatistics().catch(() => undefined); // Fails if the worker has died.
     // Until the reload succeeds, the running worker may have only part of an update, so no PID counts as healthy.
-    const counters = await this.getStatistics().catch(() => this.#earlierCounters);
     if (this.#applied !== undefined) this.#applied = { ...this.#applied, workerPid: -1 };
-    this.#earlierCounters = counters;
+    this.#earlierCounters = this.#latestCounters;
+    // A reload that a killed skeind has started must not read a mixture of old and new files.
+    await this.#process.waitUntilSettled();
     let accepted = this.#withoutRefused(state);
     if ((await this.#check(accepted)) !== undefined) {
+      await this.#process.checkVersion();
       const failure = await this.#check({ ...state, routes: [], certificates: [] });
       if (failure !== undefined) throw new Error(`failed to run HAProxy: ${failure}`);
       await this.#findRefusedItems(state, [...accepted.routes, ...accepted.certificates]);
@@ -206,8 +214,7 @@ export class IngressProxy {
     }
     const snapshot = this.#createSnapshot(accepted, createLayout(accepted.routes));
     this.#files.write(snapshot, accepted.certificates);
-    await this.#process.startOrReload();
-    this.#setApplied({ ...snapshot, workerPid: (await this.#process.findWorker()) ?? -1 });
+    this.#setApplied({ ...snapshot, workerPid: await this.#process.startOrReload() });
   }
 
   /** Bisects the items until each one that HAProxy refuses is isolated. */

@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { connect, createServer } from "node:http2";
+import { createConnection } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { createCertificate, createProxy, createRoute, nextLoopbackAddress, startTask } from "./test/harness.ts";
@@ -63,6 +64,8 @@ test("replaces forwarding headers unless the peer is a trusted proxy", async () 
     "x-forwarded-for": "6.6.6.6, 203.0.113.9, 198.51.100.1",
     "x-forwarded-proto": "https",
     "x-forwarded-prefix": "/forged",
+    x_forwarded_for: "6.6.6.6",
+    "X-Real_IP": "6.6.6.6",
     forwarded: "for=6.6.6.6",
   };
   const received = async () => JSON.parse((await get("http://shop.test/", { headers })).body);
@@ -96,6 +99,12 @@ test("enforces allow lists and basic authentication, however the path is spelled
     "/%2fadmin": 401,
     "/\\admin": 401,
     "/admin;x": 401,
+    "/ADMIN": 401,
+    "/%41dmin": 401,
+    "/;x/admin": 401,
+    "/;%2fx/admin": 400,
+    "/admin#x": 400,
+    "/admin%00": 400,
     "/x/../admin": 400,
     "/x/%2e%2e/admin": 400,
     "/x/..;/admin": 400,
@@ -115,6 +124,53 @@ test("enforces allow lists and basic authentication, however the path is spelled
   const login = (password) =>
     get("http://shop.test/admin", { headers: { authorization: `Basic ${btoa(`ops:${password}`)}` } });
   expect([(await login("secret")).status, (await login("wrong")).status]).toEqual([200, 401]);
+});
+
+test("strips only the prefix that the route matched", async () => {
+  const { apply, get } = createProxy();
+  const tasks = [await startTask("task")];
+  await apply([
+    createRoute("shop.test", tasks, { path: "/Api", stripPath: true }),
+    createRoute("shop.test", tasks, { path: "/api/admin", allow: [] }),
+  ]);
+  for (const path of ["/api%2Fx/admin", "/api\\x/admin", "/api%5cx/admin", "/;/api/x"])
+    expect((await get(`http://shop.test${path}`)).status, path).toBe(400);
+  expect((await get("http://shop.test//%61pi/a%2Fb")).body).toBe("task /a%2Fb");
+});
+
+test("forwards no request that hides a protected path in its target, framing or upgrade", async () => {
+  const { apply, address, options } = createProxy();
+  const received = [];
+  const task = await startTask("", (request, response) => {
+    received.push(`${request.url} ${request.headers.upgrade ?? ""}`.trim());
+    response.end();
+  });
+  await apply([createRoute("a.test", [task]), createRoute("a.test", [task], { path: "/admin", allow: [] })]);
+  const send = async (line, headers = "", body = "") => {
+    const socket = createConnection(options.httpPort, address);
+    socket.write(`${line} HTTP/1.1\r\nHost: a.test\r\n${headers}\r\n${body}`);
+    const [response] = await once(socket, "data");
+    socket.destroy();
+    return Number(String(response).split(" ")[1]);
+  };
+  expect(await send("GET http://a.test/admin")).toBe(403);
+  expect(await send("GET http://b.test/admin")).toBe(400);
+  expect(await send("GET admin")).toBe(400);
+  expect(await send("CONNECT a.test")).toBe(400);
+  expect(await send("GET /admin", "Host: b.test\r\n")).toBe(400);
+  const hidden = "0\r\n\r\nGET /admin HTTP/1.1\r\nHost: a.test\r\n\r\n";
+  await send("POST /chunked", `Content-Length: ${hidden.length}\r\nTransfer-Encoding: chunked\r\n`, hidden);
+  // After an upgrade to HTTP/2, the client could send any request through the tunnel.
+  await send("GET /upgrade", "Connection: upgrade\r\nUpgrade: h2c\r\n");
+  expect(received).toEqual(["/chunked", "/upgrade"]);
+});
+
+test("rejects password hashes that are unsupported or would stall the proxy", async () => {
+  const { apply } = createProxy();
+  const rejected = ["$apr1$salt$hash", "$2y$31$salt", "$6$rounds=999999999$salt$hash"];
+  const accepted = [`$2y$05$${"a".repeat(53)}`, "$6$rounds=5000$salt$hash", "$5$salt$hash"];
+  const routes = [...rejected, ...accepted].map((id) => createRoute("a.test", [], { id, users: [`ops:${id}`] }));
+  expect((await apply(routes)).map(({ id }) => id)).toEqual(rejected);
 });
 
 test("keeps a browser on one task, whichever node it connects to", async () => {
