@@ -5,6 +5,7 @@ import { encodeFilters } from "../api/filters.ts";
 import { pinImage } from "../api/image.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Context } from "../command.ts";
+import type { RouteReference } from "../compose/convert/route-references.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
 import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
@@ -100,7 +101,8 @@ async function buildSpecs(api: Api, deployment: Deployment): Promise<ReadonlyMap
       "config",
       withNewestVersions(requested.configs, deployment.configs),
     );
-    specs.set(key, toServiceSpec(stack, key, compose, { secrets, configs }));
+    const getNewestName = ({ kind, name }: RouteReference) => deployment[`${kind}s`].renamed.get(name);
+    specs.set(key, toServiceSpec(stack, key, compose, { secrets, configs, getNewestName }));
   }
   return specs;
 }

@@ -2,6 +2,7 @@ import type { Service } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Context } from "../command.ts";
+import type { RouteReference } from "../compose/convert/route-references.ts";
 import { diffService, type ServiceChange } from "../compose/convert/service-diff.ts";
 import { getRequestedFiles, toServiceSpec } from "../compose/convert/service-spec.ts";
 import { type NetworkRequest, namespaceLabel } from "../compose/convert/stack-plan.ts";
@@ -146,6 +147,7 @@ async function previewReferences(
   });
   const [secrets, configs] = [split(requested.secrets, files.secret), split(requested.configs, files.config)];
   return {
+    getNewestName: ({ kind, name }: RouteReference) => files[kind].get(name)?.name,
     secrets: [
       ...(await resolveFileReferences(api, "secret", secrets.external)),
       ...secrets.own.map(({ reference, name, id }) => ({ ...reference, SecretID: id, SecretName: name })),

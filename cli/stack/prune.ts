@@ -1,6 +1,7 @@
 import type { Service } from "../../model/api/responses.ts";
 import { type Api, ApiError } from "../api/client.ts";
 import type { Context } from "../command.ts";
+import { listRouteReferences, toRouteKeys } from "../compose/convert/route-references.ts";
 import { getObjectName } from "../compose/convert/stack-plan.ts";
 import { CliError } from "../error.ts";
 import { indentContinuationLines } from "../text/escape.ts";
@@ -32,8 +33,12 @@ export async function findUnusedObjects(
   );
   if (candidates.length === 0) return [];
   const users = (await api.get<readonly Service[]>("/services")).filter(isUser);
-  const used = new Set(users.flatMap(getActiveSpecs).flatMap(getReferencedIds));
-  return candidates.filter(({ id }) => !used.has(id));
+  const specs = users.flatMap(getActiveSpecs);
+  const used = new Set(specs.flatMap(getReferencedIds));
+  const usedByRoutes = specs.flatMap(({ Labels }) => listRouteReferences(toRouteKeys(Labels)));
+  return candidates.filter(
+    ({ id, kind, name }) => !used.has(id) && !usedByRoutes.some((other) => other.kind === kind && other.name === name),
+  );
 }
 
 /**

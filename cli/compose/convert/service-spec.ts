@@ -25,11 +25,14 @@ import type { FileObject } from "../schema/secret-config.ts";
 import { toSkeinLabels } from "../schema/skein-keys.ts";
 import { getAllVolumes } from "../schema/tmpfs.ts";
 import { toMounts } from "./mounts.ts";
+import { type RouteReference, renameRouteReferences } from "./route-references.ts";
 import { getObjectName, imageLabel, withStackLabel } from "./stack-plan.ts";
 
 export interface References {
   readonly secrets: readonly SecretReference[];
   readonly configs: readonly ConfigReference[];
+  /** Returns the name of the newest version of a secret or config that a route uses, if the stack stores versions. */
+  readonly getNewestName?: (reference: RouteReference) => string | undefined;
 }
 
 /** Returns the secrets and configs that a service references, by their swarm names. */
@@ -48,12 +51,17 @@ export function toServiceSpec(stack: string, key: string, compose: Compose, refe
   const service = compose.services?.[key] ?? {};
   const deploy = service.deploy ?? {};
   const { image = "" } = service;
+  const skeinKeys = renameRouteReferences(service["x-skein"] ?? {}, (reference) => {
+    const { kind } = reference;
+    const name = getObjectName(stack, reference.name, compose[`${kind}s`]?.[reference.name]);
+    return references.getNewestName?.({ kind, name }) ?? name;
+  });
   return {
     Name: `${stack}_${key}`,
     Labels: {
       ...toPullLabels(service.pull_policy),
       ...getAddressLabels(service.ports),
-      ...toSkeinLabels(service["x-skein"]),
+      ...toSkeinLabels(skeinKeys),
       ...withStackLabel(stack, deploy.labels),
       [imageLabel]: image,
     },

@@ -9,6 +9,7 @@ import { getAllVolumes } from "../schema/tmpfs.ts";
 import { addError, attempt, fail, findLocation, type Path, type SourceLocation } from "../source-location.ts";
 import { getRequestedFiles, toServiceSpec } from "./service-spec.ts";
 import { getObjectName, planStack, type StackPlan } from "./stack-plan.ts";
+import { checkRoutes } from "./validate-routes.ts";
 import { findSpecError } from "./validate-spec.ts";
 
 /*
@@ -85,6 +86,7 @@ function checkService(key: string, stack: Stack): void {
   checkPorts(service, reportError);
   checkMode(service, reportError);
   checkHostResources(service, reportError);
+  checkRoutes(service, stack.compose, locate);
 }
 
 /** Runs the managers' validators on the remaining fields, such as images, templates and labels. */

@@ -1,3 +1,4 @@
+import { isHttpLabel } from "../../../model/http/route.ts";
 import { getMode } from "../../../model/service/service.ts";
 import type {
   ContainerSpec,
@@ -18,6 +19,7 @@ import { withTag } from "../../text/image.ts";
 import { cut } from "../../text/strings.ts";
 import { imageLabel, namespaceLabel } from "../convert/stack-plan.ts";
 import { serializeSecurityOptions } from "../schema/security.ts";
+import { exportRoutes } from "./routes.ts";
 
 /** Collects the top-level declarations that an exported service needs. */
 export interface Declarations {
@@ -62,6 +64,7 @@ export function exportService(spec: ServiceSpec, key: string, file: Declarations
     memswap_limit: swap === undefined || swap < 0 ? swap : exportSize(swap + (Limits?.MemoryBytes ?? 0)),
     mem_swappiness: Resources.MemorySwappiness,
     deploy: exportDeploy(spec, file),
+    "x-skein": { http: exportRoutes(Labels, ({ kind, name }) => file.declare(`${kind}s`, name)) },
   };
 }
 
@@ -207,7 +210,9 @@ function exportDeploy(spec: ServiceSpec, file: Declarations): object {
     mode: omitDefault(mode.kind, "replicated"),
     replicas: mode.kind === "replicated-job" ? omitDefault(mode.completions, 1) : spec.Mode.Replicated?.Replicas,
     endpoint_mode: omitDefault(spec.EndpointSpec?.Mode, "vip"),
-    labels: withoutStackLabels(spec.Labels),
+    labels: withoutStackLabels(
+      Object.fromEntries(Object.entries(spec.Labels).filter(([label]) => !isHttpLabel(label))),
+    ),
     placement: {
       constraints: Placement.Constraints,
       preferences: Placement.Preferences?.map(({ Spread }) => ({ spread: Spread?.SpreadDescriptor })),

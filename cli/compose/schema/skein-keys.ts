@@ -1,8 +1,23 @@
-import { childLocation, fail, type SourceLocation } from "../source-location.ts";
+import { routeKeys } from "../../../model/http/route.ts";
+import { findClosestWord } from "../../text/strings.ts";
+import { attempt, childLocation, fail, type SourceLocation } from "../source-location.ts";
 import { isMapping } from "../tree.ts";
 import type { Parser } from "./parsers.ts";
 
 type Labels = Readonly<Record<string, string>>;
+type Entries = readonly (readonly [key: string, value: string])[];
+
+/** The keys of an HTTP route that accept a list. The label contains the items separated by commas. */
+export const routeListKeys: readonly string[] = ["host", "redirect-from", "allow"];
+
+const booleans = ["true", "false"];
+const routeValueCompletions: ReadonlyMap<string, readonly string[]> = new Map([
+  ["tls", ["auto", "internal", "off"]],
+  ["protocol", ["http", "http2", "grpc"]],
+  ["strip-path", booleans],
+  ["sticky", booleans],
+  ["maintenance", booleans],
+]);
 
 /**
  * Flattens a service's `x-skein` to dotted keys: {restart: {max-delay: 2m}} becomes "restart.max-delay". The managers
@@ -10,6 +25,7 @@ type Labels = Readonly<Record<string, string>>;
  */
 export const skeinKeys: Parser<Labels> = (value, location) => {
   if (!isMapping(value)) return fail(location, "must be a mapping such as {restart: {max-delay: 2m}}");
+  location.source.onChoice?.(location.path, "key", ["http"]);
   return Object.fromEntries(flattenKeys(value, "", location));
 };
 
@@ -18,16 +34,49 @@ export function toSkeinLabels(keys: Labels | undefined): Labels {
   return Object.fromEntries(Object.entries(keys ?? {}).map(([key, value]) => [`skein.${key}`, value]));
 }
 
-function flattenKeys(
-  mapping: object,
-  prefix: string,
-  location: SourceLocation,
-): readonly (readonly [string, string])[] {
+/** Splits a flattened key such as "http.api.host". Returns undefined for a key that is not part of an HTTP route. */
+export function splitRouteKey(key: string): { readonly name: string; readonly setting: string } | undefined {
+  const [, name = "", setting] = /^http\.(?:(.+)\.)?([^.]*)$/s.exec(key) ?? [];
+  return setting === undefined ? undefined : { name, setting };
+}
+
+function flattenKeys(mapping: object, prefix: string, location: SourceLocation): Entries {
   return Object.entries(mapping).flatMap(([key, value]: [string, unknown]) => {
     const keyLocation = childLocation(location, key);
-    if (isMapping(value)) return flattenKeys(value, `${prefix}${key}.`, keyLocation);
-    if (!["string", "number", "boolean"].includes(typeof value))
-      return fail(keyLocation, "must be a string, a number or a mapping");
-    return [[`${prefix}${key}`, String(value)] as const];
+    return attempt(keyLocation, () => flattenValue(value, `${prefix}${key}`, keyLocation)) ?? [];
   });
+}
+
+function flattenValue(value: unknown, key: string, location: SourceLocation): Entries {
+  const setting = splitRouteKey(key)?.setting;
+  if (key === "http" || (setting !== undefined && isMapping(value))) return flattenRoute(value, key, location);
+  if (setting !== undefined) return [[key, parseRouteValue(value, setting, location)]];
+  if (isMapping(value)) return flattenKeys(value, `${key}.`, location);
+  return isScalar(value) ? [[key, String(value)]] : fail(location, "must be a string, a number or a mapping");
+}
+
+function flattenRoute(value: unknown, key: string, location: SourceLocation): Entries {
+  location.source.onChoice?.(location.path, "key", routeKeys);
+  if (isMapping(value) && Object.keys(value).length > 0) return flattenKeys(value, `${key}.`, location);
+  const hint = Array.isArray(value) ? ". To add more routes, name them: {api: {host: …, port: …}}" : "";
+  return fail(location, `must be a mapping such as {host: shop.example.com, port: 3000}${hint}`);
+}
+
+function parseRouteValue(value: unknown, setting: string, location: SourceLocation): string {
+  if (!routeKeys.some((known) => known === setting)) {
+    const closest = findClosestWord(setting, routeKeys);
+    fail(
+      location,
+      `unknown key${closest === undefined ? `: use ${routeKeys.join(", ")}` : `; did you mean ${closest}?`}`,
+    );
+  }
+  location.source.onChoice?.(location.path, "value", routeValueCompletions.get(setting) ?? []);
+  if (isScalar(value)) return String(value);
+  if (!routeListKeys.includes(setting)) return fail(location, "must be a single value");
+  if (Array.isArray(value) && value.every(isScalar)) return value.join(",");
+  return fail(location, "must be a string or a list of strings");
+}
+
+function isScalar(value: unknown): boolean {
+  return ["string", "number", "boolean"].includes(typeof value);
 }

@@ -1,0 +1,44 @@
+import { splitRouteKey } from "../schema/skein-keys.ts";
+
+type Labels = Readonly<Record<string, string>>;
+
+/** A secret or config that an HTTP route uses. No container has to mount it. */
+export interface RouteReference {
+  readonly kind: "secret" | "config";
+  readonly name: string;
+}
+
+const referenceKinds: ReadonlyMap<string, RouteReference["kind"]> = new Map([
+  ["tls", "secret"],
+  ["auth", "secret"],
+  ["maintenance", "config"],
+]);
+
+/** Parses a value such as "secret:NAME". `key` is a flattened `x-skein` key, such as "http.tls". */
+export function parseRouteReference(key: string, value: string): RouteReference | undefined {
+  const kind = referenceKinds.get(splitRouteKey(key)?.setting ?? "");
+  return kind !== undefined && value.startsWith(`${kind}:`) ? { kind, name: value.slice(kind.length + 1) } : undefined;
+}
+
+/** Replaces the name of every secret and config in flattened `x-skein` keys. */
+export function renameRouteReferences(keys: Labels, getName: (reference: RouteReference) => string): Labels {
+  return Object.fromEntries(
+    Object.entries(keys).map(([key, value]) => {
+      const reference = parseRouteReference(key, value);
+      return [key, reference === undefined ? value : `${reference.kind}:${getName(reference)}`];
+    }),
+  );
+}
+
+/** Returns the labels of a service's HTTP routes as flattened `x-skein` keys. */
+export function toRouteKeys(labels: Labels): Labels {
+  return Object.fromEntries(
+    Object.entries(labels).flatMap(([label, value]) =>
+      label.startsWith("skein.http.") ? [[label.slice("skein.".length), value]] : [],
+    ),
+  );
+}
+
+export function listRouteReferences(keys: Labels): readonly RouteReference[] {
+  return Object.entries(keys).flatMap(([key, value]) => parseRouteReference(key, value) ?? []);
+}

@@ -1,0 +1,27 @@
+import { routeKeys } from "../../../model/http/route.ts";
+import { type RouteReference, renameRouteReferences, toRouteKeys } from "../convert/route-references.ts";
+import { routeListKeys, splitRouteKey } from "../schema/skein-keys.ts";
+
+/** Converts a service's `skein.http.*` labels to the value of `x-skein.http`. `declare` returns the top-level key. */
+export function exportRoutes(
+  labels: Readonly<Record<string, string>>,
+  declare: (reference: RouteReference) => string,
+): object {
+  const settings = Object.entries(renameRouteReferences(toRouteKeys(labels), declare)).map(([key, value]) => {
+    const { name = "", setting = "" } = splitRouteKey(key) ?? {};
+    return { name, setting, value: exportValue(setting, value) };
+  });
+  const entries = [...Map.groupBy(settings, ({ name }) => name)].flatMap(([name, route]) => {
+    // A route that is named like a key, such as "auth", would collide with that key of the unnamed route.
+    const prefix = routeKeys.some((key) => key === name) ? `${name}.` : "";
+    const fields = route.map(({ setting, value }): [string, unknown] => [`${prefix}${setting}`, value]);
+    return name === "" || prefix !== "" ? fields : [[name, Object.fromEntries(fields)]];
+  });
+  return Object.fromEntries(entries);
+}
+
+function exportValue(setting: string, value: string): unknown {
+  if (routeListKeys.includes(setting)) return /^[^,\s]+(,[^,\s]+)+$/.test(value) ? value.split(",") : value;
+  if (setting === "port") return Number(value);
+  return value === "true" ? true : value;
+}
