@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { SkeinError } from "../../base/error.ts";
-import { renderUnit } from "./unit-file.ts";
+import { renderUnit, systemPath } from "./unit-file.ts";
 
 const unitDirectory = "/etc/systemd/system";
 const sysctlFile = "/etc/sysctl.d/30-skein.conf";
@@ -32,6 +32,10 @@ export function installSystemdUnits(root: string, print: (line: string) => void)
   }
   if ([program, process.execPath].some((path) => statSync(path).uid !== 0)) {
     print(`Warning: skeind runs as root, but another user owns ${program} or ${process.execPath}.`);
+  }
+  run(`${root}/bin/create-proxy-user`);
+  if (spawnSync("haproxy", ["-v"], { env: { PATH: systemPath } }).status !== 0) {
+    print("HAProxy is not installed. To use HTTP routes, install the package haproxy (2.4 or later).");
   }
   run("systemctl", "enable", "--quiet", "skeind.service", "skeind-stopped.socket");
   if (!existsSync("/run/systemd/system")) {

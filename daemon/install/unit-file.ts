@@ -8,7 +8,7 @@ export interface Installation {
 }
 
 const packagedProgram = "/usr/bin/skeind";
-const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+export const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const header = '# Written by "skeind --install-systemd", which overwrites changes. Use "systemctl edit" instead.\n';
 
 /** Adapts a unit file from deploy/systemd to an installation outside /usr/bin. */

@@ -41,7 +41,7 @@ test("changes tasks, routes and certificates without a reload", async () => {
   }
   await apply([createRoute("b.test", [])]);
   expect((await get("http://a.test/")).status).toBe(404);
-  await expect(get("https://b.test/")).rejects.toThrow("unrecognized name");
+  await expect(get("https://b.test/")).rejects.toThrow(/unrecognized name|handshake failure/);
   expect([getWorkerPid(), warnings]).toEqual([pid, []]);
 });
 

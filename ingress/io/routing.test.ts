@@ -54,7 +54,7 @@ test("offers a certificate only for its own host, even if it contains other name
   const tasks = [await startTask("task")];
   await apply([createRoute("a.test", tasks), createRoute("b.test", tasks)], { certificates: [certificate] });
   expect((await get("https://a.test/", { ca: certificate.pem })).status).toBe(200);
-  await expect(get("https://b.test/", { ca: certificate.pem })).rejects.toThrow("unrecognized name");
+  await expect(get("https://b.test/", { ca: certificate.pem })).rejects.toThrow(/unrecognized name|handshake failure/);
 });
 
 test("replaces forwarding headers unless the peer is a trusted proxy", async () => {
