@@ -90,17 +90,16 @@ test("keeps WebSockets open and fails no request while other routes force reload
 test.each([
   ["without a reload", {}],
   ["across a reload", { isSticky: true }],
-])("reports a task as drained only after its last request has finished, %s", async (_, change) => {
+])("reports a removed task as busy until its last request has finished, %s", async (_, change) => {
   const { apply, get, proxy } = createProxy();
   const { task, arrived } = await startSlowTask();
   await apply([createRoute("shop.test", [task])]);
   const response = get("http://shop.test/");
   const release = await arrived;
   await apply([createRoute("shop.test", [await startTask("new")], change)]);
-  const addresses = new Set([task.address]);
-  await expect(proxy.waitUntilDrained(addresses, AbortSignal.timeout(300))).rejects.toThrow();
+  await expect.poll(() => proxy.listBusyAddresses()).toEqual(new Set([task.address]));
   release();
-  await proxy.waitUntilDrained(addresses, AbortSignal.timeout(30_000));
+  await expect.poll(() => proxy.listBusyAddresses()).toEqual(new Set());
   expect((await response).body).toBe("slow");
 });
 
@@ -174,7 +173,7 @@ test("serves the new state when skeind was killed during a reload", async () => 
   const { apply, get, options, proxy } = createProxy();
   const [a, b] = [createRoute("a.test", [await startTask("a")]), createRoute("b.test", [await startTask("b")])];
   await apply([a, b]);
-  await proxy.waitUntilDrained(new Set(), AbortSignal.timeout(30_000)); // Returns when the master handles signals.
+  await expect.poll(() => proxy.listBusyAddresses()).toEqual(new Set()); // Succeeds once the master handles signals.
   rmSync(`${options.directory}/applied.json`);
   process.kill(Number(readFileSync(`${options.directory}/run/haproxy.pid`, "utf8")), "SIGUSR2");
   const restarted = new IngressProxy(options);

@@ -1,6 +1,5 @@
 import { hash } from "node:crypto";
 import { getErrorMessage } from "../../base/error.ts";
-import { wait } from "../../base/io/wait.ts";
 import type { AccessLogEntry, Rejection, RouteCounters, RouteStatistics } from "../../model/http/node-status.ts";
 import {
   accessLogRing,
@@ -27,8 +26,6 @@ export interface ProxyOptions
 }
 
 type Item = ProxyRoute | ProxyCertificate;
-
-const drainPollMs = 50;
 
 /** The HAProxy instance of one node. Calls of `apply` and `remove` must not overlap. */
 export class IngressProxy {
@@ -78,14 +75,12 @@ export class IngressProxy {
     return this.#applied !== undefined && (await this.#process.findWorker()) === this.#applied.workerPid;
   }
 
-  /** Resolves when no request to any of the task addresses is in progress. Apply a state without them first. */
-  async waitUntilDrained(addresses: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
-    while ((await this.#process.findMaster()) !== undefined) {
-      // The master does not respond during a reload. Requests may still be in progress then.
-      const outputs = await this.#process.sendToAllWorkers("show servers conn").catch(() => []);
-      if (outputs.length > 0 && !outputs.flatMap(parseBusySlots).some(({ address }) => addresses.has(address))) return;
-      await wait(drainPollMs, signal);
-    }
+  /** Returns the task addresses with a request in progress. Throws during a reload, when the master does not respond. */
+  async listBusyAddresses(): Promise<ReadonlySet<string>> {
+    if ((await this.#process.findMaster()) === undefined) return new Set();
+    const outputs = await this.#process.sendToAllWorkers("show servers conn");
+    if (outputs.length === 0) throw new Error("HAProxy is reloading");
+    return new Set(outputs.flatMap(parseBusySlots).map(({ address }) => address));
   }
 
   /** Returns the statistics of each route, by route ID. */
