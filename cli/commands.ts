@@ -191,6 +191,13 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
       whoami: entry("Show the current user and permissions", async () => (await import("./access/whoami.ts")).whoami),
     },
   },
+  route: {
+    summary: "Inspect HTTP routes",
+    commands: {
+      logs: entry("Fetch the access log of a service's routes", async () => (await import("./route/logs.ts")).logs),
+      ls: entry("List HTTP routes", async () => (await import("./route/list.ts")).list, ["list"]),
+    },
+  },
   ingress: {
     summary: "Manage the HTTPS ingress",
     commands: {

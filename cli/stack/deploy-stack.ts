@@ -1,6 +1,8 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
+import { toServiceSpec } from "../compose/convert/service-spec.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
+import { formatRouteUrls } from "../route/urls.ts";
 import { reportKeptImages } from "../service/kept-images.ts";
 import { waitForServices } from "../service/wait.ts";
 import { applyStack, type DeployRequest } from "./apply.ts";
@@ -38,7 +40,15 @@ export async function deployStack(context: Context, request: StackRequest): Prom
   // Prune only after a successful deploy, because a rollback after a failure may need the objects of the previous
   // compose file.
   if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
+  if (exitCode === 0) for (const line of listRouteUrls(request)) terminal.printLine(line);
   return exitCode;
+}
+
+function listRouteUrls({ stack, compose }: StackRequest): readonly string[] {
+  return Object.keys(compose.services ?? {}).flatMap((key) => {
+    const { Name, Labels } = toServiceSpec(stack, key, compose, { secrets: [], configs: [] });
+    return formatRouteUrls(Name, Labels);
+  });
 }
 
 /**

@@ -41,6 +41,7 @@ import { alertRoutes } from "./routes/skein/alert.ts";
 import { auditRoutes } from "./routes/skein/audit.ts";
 import { clusterVolumeRoutes } from "./routes/skein/cluster-volume.ts";
 import { explainRoutes } from "./routes/skein/explain.ts";
+import { httpRouteRoutes } from "./routes/skein/http-route.ts";
 import { ingressRoutes } from "./routes/skein/ingress.ts";
 import { liveRoutes } from "./routes/skein/live.ts";
 import { metricsRoutes } from "./routes/skein/metrics.ts";
@@ -177,6 +178,7 @@ export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions,
     ...accessRoutes(),
     ...alertRoutes(),
     ...ingressRoutes(),
+    ...httpRouteRoutes(),
   ];
 }
 

@@ -9,6 +9,7 @@ import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { Service as StoredService } from "../service/service.ts";
 import type { EndpointSpec, GenericResource, PortConfig, ServiceSpec, TaskSpec } from "../service/spec.ts";
 import type { DesiredState, TaskState } from "../task/task.ts";
+import type { RouteSummary } from "./route-responses.ts";
 
 /*
  * JSON response types of the API. The managers (manager/api) and the CLI (cli) share them, so the compiler catches any
@@ -327,6 +328,8 @@ export interface Explanation {
   readonly ServiceID: string;
   readonly ServiceName: string;
   readonly Nodes: readonly NodeEligibility[];
+  /** Absent if the service has no HTTP routes. */
+  readonly Routes?: readonly RouteSummary[];
 }
 
 export interface NodeEligibility {

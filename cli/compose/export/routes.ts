@@ -11,7 +11,7 @@ export function exportRoutes(
     const { name = "", setting = "" } = splitRouteKey(key) ?? {};
     return { name, setting, value: exportValue(setting, value) };
   });
-  const entries = [...Map.groupBy(settings, ({ name }) => name)].flatMap(([name, route]) => {
+  const entries = [...Map.groupBy(settings, ({ name }) => name)].flatMap(([name, route]): [string, unknown][] => {
     // A route that is named like a key, such as "auth", would collide with that key of the unnamed route.
     const prefix = routeKeys.some((key) => key === name) ? `${name}.` : "";
     const fields = route.map(({ setting, value }): [string, unknown] => [`${prefix}${setting}`, value]);

@@ -67,7 +67,7 @@ function parseRouteValue(value: unknown, setting: string, location: SourceLocati
     const closest = findClosestWord(setting, routeKeys);
     fail(
       location,
-      `unknown key${closest === undefined ? `: use ${routeKeys.join(", ")}` : `; did you mean ${closest}?`}`,
+      `unknown key${closest === undefined ? `: use ${routeKeys.join(", ")}` : ` (did you mean ${closest}?)`}`,
     );
   }
   location.source.onChoice?.(location.path, "value", routeValueCompletions.get(setting) ?? []);

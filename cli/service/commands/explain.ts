@@ -1,7 +1,11 @@
 import type { Explanation } from "../../../model/api/responses.ts";
+import type { RouteSummary } from "../../../model/api/route-responses.ts";
 import { command } from "../../command.ts";
 import { stringFlag } from "../../flag.ts";
+import { buildRouteListing, listRouteProblems } from "../../route/listing.ts";
 import { type Listing, printList } from "../../template/list.ts";
+import type { Terminal } from "../../terminal.ts";
+import { escapeLine } from "../../text/escape.ts";
 import { compareNatural } from "../../text/strings.ts";
 
 export const explain = command({
@@ -9,7 +13,8 @@ export const explain = command({
   summary: "Explain which nodes can run a service's next task",
   about:
     "Show whether each node can run another task of the service, how many tasks the node already has, and every reason " +
-    "why the node is not eligible. Pending tasks are scheduled automatically as soon as a node becomes eligible.",
+    "why the node is not eligible. Pending tasks are scheduled automatically as soon as a node becomes eligible. " +
+    "For a service with HTTP routes, also show their status, and why a certificate or proxy has failed.",
   examples: [
     ["skein service explain web", "Find out why a task of web is pending"],
     ["skein service explain --format '{{.Hostname}} {{.Reasons}}' web", "Show only hostnames and reasons"],
@@ -24,9 +29,23 @@ export const explain = command({
   run: async ({ api, terminal }, values, [name = ""]) => {
     const response = await api.get<Explanation>(`/skein/v1/services/${encodeURIComponent(name)}/explain`);
     printList(terminal, buildExplanationListing(response), values);
+    if ((values.format ?? "table") === "table" && response.Routes !== undefined) printRoutes(terminal, response.Routes);
     return 0;
   },
 });
+
+function printRoutes(terminal: Terminal, routes: readonly RouteSummary[]): void {
+  terminal.printLine("");
+  printList(terminal, buildRouteListing(routes), {});
+  const retries = routes
+    .flatMap(({ Certificates }) => Certificates)
+    .flatMap(({ Name, Failure }) =>
+      Failure?.RetryAt === undefined ? [] : [`Next attempt for ${Name}: ${Failure.RetryAt}`],
+    );
+  const lines = [...listRouteProblems(routes), ...new Set(retries)];
+  if (lines.length > 0) terminal.printLine("");
+  for (const line of lines) terminal.printLine(escapeLine(line));
+}
 
 function buildExplanationListing({ Nodes }: Explanation): Listing {
   return {

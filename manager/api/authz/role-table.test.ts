@@ -30,6 +30,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/ingress/ca
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
+    GET /skein/v1/routes   GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log
     GET /skein/v1/services/{}/explain              GET /skein/v1/services/{}/rebalance`,
   deploy: `
     POST /auth                      GET /distribution/{}/json

@@ -11,6 +11,7 @@ import type { ManagerBackend, NodeBackend } from "../backend.ts";
 import { parseLenientBoolean } from "../http/query.ts";
 import { countRunning } from "../overview/task-problem.ts";
 import { listVisibleServices } from "../rows.ts";
+import { renderRouteMetrics } from "./routes.ts";
 import { renderUsageMetrics } from "./usage.ts";
 
 const hourMs = 3_600_000;
@@ -61,7 +62,7 @@ export class Metrics {
 
   /**
    * Renders the metrics in the text format of https://prometheus.io/docs/instrumenting/exposition_formats/. With
-   * `usage=1`, the leader adds the resource usage of all nodes and tasks.
+   * `usage=1`, the leader adds the resource usage of all nodes and tasks, and the traffic of all routes.
    */
   async text(query = new URLSearchParams()): Promise<string> {
     const { build: _, ...current } = this.#gauges;
@@ -78,9 +79,13 @@ export class Metrics {
     countStates(current.tasks, Object.keys(taskStates), view?.tasks() ?? []);
     if (leader !== undefined && view !== undefined) this.#readCluster(leader.manager, view);
     const own = await this.#registry.metrics();
-    return leader !== undefined && parseLenientBoolean(query, "usage")
-      ? own + (await renderUsageMetrics(leader.manager))
-      : own;
+    if (leader === undefined) return own;
+    const queriesNodes = parseLenientBoolean(query, "usage");
+    const parts = await Promise.all([
+      queriesNodes ? renderUsageMetrics(leader.manager) : "",
+      renderRouteMetrics(leader.manager, queriesNodes),
+    ]);
+    return own + parts.join("");
   }
 
   /**

@@ -4,9 +4,8 @@ import { formatTaskName } from "../../../model/service/service.ts";
 import { getEnforcedMemoryLimit } from "../../../model/service/unsupported-limits.ts";
 import type { MachineUsage, TaskUsage } from "../../../model/usage/usage.ts";
 import type { ManagerBackend } from "../backend.ts";
+import { formatLabel, type Labelled, type MetricFamily, renderFamilies } from "./text-format.ts";
 
-type MetricFamily<Of> = readonly [name: string, help: string, value: (sample: Of) => number];
-type Labelled = { readonly labels: string };
 type HostSample = MachineUsage & Labelled & { readonly cores: number; readonly memorySize: number };
 type TaskSample = TaskUsage & Labelled & { readonly memoryLimit: number };
 
@@ -31,10 +30,7 @@ const taskFamilies: readonly MetricFamily<TaskSample>[] = [
   ["oom_kills_total", "Number of processes killed by the OOM killer", ({ oomKills }) => oomKills],
 ];
 
-/**
- * Collects resource usage from all nodes and renders it as metrics. The text is built directly, because a registry
- * would keep an object in the leader's memory for each of tens of thousands of lines.
- */
+/** Collects resource usage from all nodes and renders it as metrics. */
 export async function renderUsageMetrics(manager: ManagerBackend): Promise<string> {
   const replies = await manager.usage.current([...manager.view().nodes()].map(({ id }) => id));
   const view = manager.view();
@@ -60,21 +56,4 @@ export async function renderUsageMetrics(manager: ManagerBackend): Promise<strin
     }
   }
   return renderFamilies("skein_machine", hostFamilies, machines) + renderFamilies("skein_task", taskFamilies, tasks);
-}
-
-function renderFamilies<Of extends Labelled>(
-  prefix: string,
-  families: readonly MetricFamily<Of>[],
-  all: readonly Of[],
-): string {
-  const parts = families.map(([suffix, help, value]) => {
-    const name = `${prefix}_${suffix}`;
-    const lines = all.map((sample) => `${name}{${sample.labels}} ${value(sample)}\n`);
-    return `# HELP ${name} ${help}\n# TYPE ${name} ${name.endsWith("_total") ? "counter" : "gauge"}\n${lines.join("")}`;
-  });
-  return parts.join("");
-}
-
-function formatLabel(name: string, value: string): string {
-  return `${name}="${value.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
 }

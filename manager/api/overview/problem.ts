@@ -12,6 +12,7 @@ import { findCertificateProblems } from "./certificate-problem.ts";
 import { findJobProblems } from "./job-problem.ts";
 import { findControllerProblems, findDiskProblems } from "./node-problem.ts";
 import { findPreviousEntryProblems } from "./previous-entry.ts";
+import { findProxyProblems, findSiteCertificateProblems } from "./route-problem.ts";
 import { findTaskProblems } from "./task-problem.ts";
 
 /** Returns the problems in the given view, most severe first. */
@@ -34,6 +35,7 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
     ...checkQuorum(nodes, now),
     ...checkVersions(nodes),
     ...findCertificateProblems(view, now),
+    ...findProxyProblems(view),
     ...checkRestore(view),
   ];
 }
@@ -116,8 +118,13 @@ function checkVersions(nodes: readonly Node[]): readonly Problem[] {
 
 /** Returns no problems for hidden or stopped services. */
 export function findServiceProblems(view: View, service: Service, now: Instant): readonly Problem[] {
-  const { id, spec, updateStatus, runs, removedAt, attachedTo } = service;
+  const { spec, removedAt, attachedTo } = service;
   if (removedAt !== undefined || attachedTo !== undefined || isStopped(spec)) return [];
+  return [...findWorkloadProblems(view, service, now), ...findSiteCertificateProblems(view, service, now)];
+}
+
+function findWorkloadProblems(view: View, service: Service, now: Instant): readonly Problem[] {
+  const { id, spec, updateStatus, runs } = service;
   const name = spec.Name;
   const about = { kind: "service", id, name } as const;
   const update = updateStatus?.state;

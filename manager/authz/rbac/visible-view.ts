@@ -15,6 +15,7 @@ import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { toPublicCertificate, toPublicIngress, withOnlyCertificate } from "./redact-ingress.ts";
 import { redactService, redactTask, withoutContent, withoutLogOptions, withoutUnlockKeys } from "./redact-values.ts";
 import { getOwner, isNamedAfter, listStacks } from "./stack-owner.ts";
 
@@ -111,10 +112,13 @@ export class VisibleView implements View {
     if (this.#permissions.role === "admin") yield* this.#all.alerts();
   }
   ingress(): Ingress | undefined {
-    return this.#permissions.role === "admin" ? this.#all.ingress() : undefined;
+    const row = this.#all.ingress();
+    return row === undefined || this.#permissions.role === "admin" ? row : toPublicIngress(row);
   }
+  /** Callers find certificates through their own routes. Only admins can list all certificates. */
   certificate(id: string): SiteCertificate | undefined {
-    return this.#permissions.role === "admin" ? this.#all.certificate(id) : undefined;
+    const row = this.#all.certificate(id);
+    return row === undefined || this.#permissions.role === "admin" ? row : toPublicCertificate(row);
   }
   *certificates(): Generator<SiteCertificate> {
     if (this.#permissions.role === "admin") yield* this.#all.certificates();
@@ -165,7 +169,11 @@ export class VisibleView implements View {
 
   #secretOrConfig<Row extends Secret | Config>(table: "secret" | "config", row: Row | undefined): Row | undefined {
     if (row === undefined || !isVisible(this.#permissions, table, row)) return undefined;
-    return this.#permissions.role === "view" ? withoutContent(row) : row;
+    return this.#permissions.role === "view"
+      ? table === "secret"
+        ? withOnlyCertificate(row)
+        : withoutContent(row)
+      : row;
   }
 }
 

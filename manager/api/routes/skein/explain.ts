@@ -2,11 +2,12 @@ import type * as answer from "../../../../model/api/responses.ts";
 import type { NodeFit } from "../../../../model/node/fit.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
+import { summarizeRoutes } from "../../ingress/summary.ts";
 import { findService } from "../../rows.ts";
 
 /**
  * `GET /skein/v1/services/{id}/explain`: reports which nodes could run the service's next task, and why other nodes
- * cannot.
+ * cannot. It also reports the state of the service's HTTP routes.
  */
 export function explainRoutes(): readonly ClusterRoute[] {
   return [{ method: "GET", path: "/skein/v1/services/:id/explain", handle: explainService }];
@@ -15,7 +16,13 @@ export function explainRoutes(): readonly ClusterRoute[] {
 async function explainService(manager: ManagerBackend, { params }: Call): Promise<ApiResponse> {
   const service = findService(manager.view(), params["id"] ?? "");
   const Nodes = manager.explain(service).map(convertNodeResult);
-  const explanation: answer.Explanation = { ServiceID: service.id, ServiceName: service.spec.Name, Nodes };
+  const Routes = summarizeRoutes(manager.view(), [service], manager.now());
+  const explanation: answer.Explanation = {
+    ServiceID: service.id,
+    ServiceName: service.spec.Name,
+    Nodes,
+    ...(Routes.length > 0 && { Routes }),
+  };
   return json(200, explanation);
 }
 

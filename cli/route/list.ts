@@ -1,0 +1,37 @@
+import type { RouteSummary } from "../../model/api/route-responses.ts";
+import { encodeFilters } from "../api/filters.ts";
+import { command } from "../command.ts";
+import { boolFlag, stringFlag, stringListFlag } from "../flag.ts";
+import { printList } from "../template/list.ts";
+import { indentContinuationLines } from "../text/escape.ts";
+import { buildRouteListing, listRouteProblems } from "./listing.ts";
+
+export const list = command({
+  usage: "route ls [OPTIONS]",
+  summary: "List HTTP routes",
+  about:
+    "List the URL of every route with its service, its ready and desired backends, its certificate's expiry date and its status. " +
+    "Failures of certificates and proxies follow the table, on standard error.",
+  examples: [
+    ["skein route ls", "List all routes"],
+    ["skein route ls --filter stack=shop --format '{{.URL}} {{.Status}}'", "Show the status of a stack's routes"],
+  ],
+  next: "run 'skein route logs SERVICE' to view a service's requests",
+  flags: {
+    filter: stringListFlag("Filter output by host, service, stack, status or tls (KEY=VALUE)", {
+      short: "f",
+      placeholder: "filter",
+    }),
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.URL}} {{.Problems}}'"),
+    quiet: boolFlag("Only display URLs", "q"),
+  },
+  arguments: { min: 0, max: 0 },
+  run: async ({ api, terminal }, { filter, format, quiet }) => {
+    const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", { filters: encodeFilters(filter) });
+    const selected = format ?? (quiet === true ? "{{.URL}}" : "table");
+    printList(terminal, buildRouteListing(routes), { format: selected });
+    if (selected !== "table") return 0;
+    for (const problem of listRouteProblems(routes)) terminal.warn(`warning: ${indentContinuationLines(problem)}\n`);
+    return 0;
+  },
+});

@@ -1,0 +1,84 @@
+import { setTimeout } from "node:timers/promises";
+import type { AccessLogLine, AccessLogResponse } from "../../model/api/route-responses.ts";
+import { UnavailableError } from "../api/outage.ts";
+import { type Context, command } from "../command.ts";
+import { CliError } from "../error.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
+import { printList } from "../template/list.ts";
+import { escapeLine } from "../text/escape.ts";
+import { parseSinceFlag } from "../text/since.ts";
+import { AccessLogCursor } from "./log-cursor.ts";
+
+const pollIntervalMs = 1_000;
+/** The number of entries that each poll requests. */
+const pollSize = 1_000;
+
+export const logs = command({
+  usage: "route logs [OPTIONS] SERVICE",
+  summary: "Fetch the access log of a service's routes",
+  about:
+    "Fetch a service's recent HTTP requests from all ingress nodes. Each line shows the time, node, client, method, URL, status, " +
+    "size, duration and backend. Each node keeps its newest requests in memory, and query strings are not logged.",
+  examples: [
+    ["skein route logs -f --tail 20 web", "Show the last 20 requests and follow new requests"],
+    ["skein route logs --since 5m --format '{{.Status}} {{.URL}}' web", "Show the requests of the last five minutes"],
+  ],
+  next: "run 'skein service logs SERVICE' to view the application's logs",
+  flags: {
+    follow: boolFlag("Follow new requests, across node failures and leader changes", "f"),
+    format: stringFlag("Format output: 'json' or a Go template such as '{{.Client}} {{.Status}} {{.URL}}'"),
+    since: stringFlag('Show requests since a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "42m")'),
+    tail: stringFlag('Number of requests to show from the end of the log, at most 5000 (default "all")', "n"),
+  },
+  arguments: { min: 1, max: 1 },
+  run: async (context, { follow, format, since, tail = "all" }, [service = ""]) => {
+    if (format?.startsWith("table") === true) throw new CliError("--format must be json or a Go template, not a table");
+    const path = `/skein/v1/services/${encodeURIComponent(service)}/access-log`;
+    const query = { since: since === undefined ? undefined : parseSinceFlag(since, context.now()) };
+    const print = createPrinter(context, format);
+    // A follower needs at least one full poll as its starting point, even if it prints fewer entries.
+    const isShort = follow === true && /^\d+$/.test(tail) && Number(tail) < pollSize;
+    const first = await context.api.get<AccessLogResponse>(path, { ...query, tail: isShort ? String(pollSize) : tail });
+    const skipped = isShort ? Math.max(0, first.Entries.length - Number(tail)) : 0;
+    print({ ...first, Entries: first.Entries.slice(skipped) });
+    if (follow !== true) return 0;
+    const cursor = new AccessLogCursor();
+    cursor.advance(first.Entries);
+    for (;;) {
+      await setTimeout(pollIntervalMs, undefined, { signal: context.signal });
+      const { Entries, Warnings } = await poll(context, path, { ...query, tail: String(pollSize) });
+      const added = cursor.advance(Entries);
+      const gap = added.length < pollSize ? [] : [`more than ${pollSize} requests per poll: some are not shown`];
+      print({ Entries: added, Warnings: [...Warnings, ...gap] });
+    }
+  },
+});
+
+async function poll(
+  { api, signal }: Context,
+  path: string,
+  query: Readonly<Record<string, string | undefined>>,
+): Promise<AccessLogResponse> {
+  try {
+    return await api.poll<AccessLogResponse>(path, query, signal);
+  } catch (error) {
+    if (!(error instanceof UnavailableError)) throw error;
+    return { Entries: [], Warnings: ["the managers are unavailable; retrying"] };
+  }
+}
+
+/** A warning is printed once for as long as consecutive responses repeat it. */
+function createPrinter({ terminal }: Context, format: string | undefined): (response: AccessLogResponse) => void {
+  let previous: readonly string[] = [];
+  return ({ Entries, Warnings }) => {
+    for (const warning of Warnings) if (!previous.includes(warning)) terminal.warn(`warning: ${escapeLine(warning)}\n`);
+    previous = Warnings;
+    if (format === undefined) for (const entry of Entries) terminal.printLine(escapeLine(formatEntry(entry)));
+    else printList(terminal, { titles: {}, table: "", rows: Entries.map((entry) => ({ ...entry })) }, { format });
+  };
+}
+
+function formatEntry({ Time, Node, Client, Method, URL, Status, Bytes, DurationMs, Backend }: AccessLogLine): string {
+  const status = Status < 0 ? "-" : Status;
+  return `${Time} ${Node} ${Client} ${Method} ${URL} ${status} ${Bytes}B ${DurationMs}ms ${Backend || "-"}`;
+}

@@ -1,0 +1,38 @@
+import type { AccessLogLine, AccessLogResponse } from "../../../model/api/route-responses.ts";
+import { type AccessLogEntry, type AccessLogRequest, accessLogTopic } from "../../../model/http/node-status.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { parseAccessLog } from "../../../model/parse/proxy-message.ts";
+import type { ManagerBackend } from "../backend.ts";
+import { queryIngressNodes } from "./query-nodes.ts";
+
+/** Merges the newest entries of all ingress nodes. A proxy logs a request when it finishes, so that time orders them. */
+export async function fetchAccessLog(manager: ManagerBackend, request: AccessLogRequest): Promise<AccessLogResponse> {
+  const { replies, warnings } = await queryIngressNodes(manager, async (client, signal) =>
+    parseAccessLog(await client.ask(accessLogTopic, request, signal)),
+  );
+  const prefix = `${request.serviceId}/`;
+  const getEnd = ({ entry }: { readonly entry: AccessLogEntry }): number => entry.time + entry.durationMs;
+  const merged = replies
+    .flatMap(({ node, reply }) => reply.map((entry) => ({ node, entry })))
+    .filter(({ entry }) => entry.routeId.startsWith(prefix) && entry.time >= request.since)
+    .sort((left, right) => getEnd(left) - getEnd(right));
+  const newest = merged.slice(Math.max(0, merged.length - request.limit));
+  return { Entries: newest.map(({ node, entry }) => convertEntry(node, entry, prefix)), Warnings: warnings };
+}
+
+function convertEntry(node: Node, entry: AccessLogEntry, routeIdPrefix: string): AccessLogLine {
+  return {
+    Time: new Date(entry.time).toISOString(),
+    NodeID: node.id,
+    Node: getHostname(node),
+    Route: entry.routeId.slice(routeIdPrefix.length),
+    Client: entry.client,
+    Method: entry.method,
+    URL: entry.url,
+    Status: entry.status,
+    Bytes: entry.bytes,
+    DurationMs: Math.max(0, entry.durationMs),
+    Backend: entry.taskAddress ?? "",
+  };
+}

@@ -1,0 +1,34 @@
+import type { View } from "../../../model/cluster/view.ts";
+import { listIngressNodes } from "../../../model/http/ingress-node.ts";
+import type { Rejection } from "../../../model/http/node-status.ts";
+import { getAllHosts, getRouteId, type HttpRoute } from "../../../model/http/route.ts";
+import { isDownOrLocked, type Node } from "../../../model/node/node.ts";
+
+export interface NodeRejection extends Rejection {
+  readonly node: Node;
+}
+
+/** The health that the ingress nodes have reported. Nodes that are down are ignored, because their reports are stale. */
+export class ProxyReports {
+  readonly nodes: readonly Node[];
+  /** The nodes on which the proxy does not run. */
+  readonly failedNodes: readonly Node[];
+  readonly #rejections: ReadonlyMap<string, readonly NodeRejection[]>;
+
+  constructor(view: View) {
+    this.nodes = listIngressNodes(view).filter((node) => !isDownOrLocked(node));
+    this.failedNodes = this.nodes.filter((node) => node.description?.proxy?.error !== undefined);
+    const rejections = this.nodes.flatMap((node) =>
+      (node.description?.proxy?.rejections ?? []).map((rejection) => ({ ...rejection, node })),
+    );
+    this.#rejections = Map.groupBy(rejections, ({ kind, id }) => `${kind}/${id}`);
+  }
+
+  /** Returns the rejections of a route and of the certificates for its hosts. */
+  listRejections(serviceId: string, route: HttpRoute): readonly NodeRejection[] {
+    if (this.#rejections.size === 0) return [];
+    const hosts = route.tls.kind === "off" ? [] : getAllHosts(route);
+    const keys = [`route/${getRouteId(serviceId, route)}`, ...hosts.map((host) => `certificate/${host}`)];
+    return keys.flatMap((key) => this.#rejections.get(key) ?? []);
+  }
+}

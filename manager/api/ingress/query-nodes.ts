@@ -1,0 +1,37 @@
+import { getErrorMessage } from "../../../base/error.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { ManagerBackend, NodeClient } from "../backend.ts";
+import { ProxyReports } from "./proxies.ts";
+
+const replyTimeoutMs = 3_000;
+
+export interface NodeReplies<Reply> {
+  readonly replies: readonly { readonly node: Node; readonly reply: Reply }[];
+  /** One message for each node whose reply is missing or invalid. */
+  readonly warnings: readonly string[];
+}
+
+/** Queries all ingress nodes that are up, in parallel. A slow or faulty node does not hide the other replies. */
+export async function queryIngressNodes<Reply>(
+  manager: ManagerBackend,
+  query: (client: NodeClient, signal: AbortSignal) => Promise<Reply>,
+): Promise<NodeReplies<Reply>> {
+  const results = await Promise.all(
+    new ProxyReports(manager.view()).nodes.map(async (node) => {
+      const fail = (cause: string) => ({ warning: `failed to query the proxy on ${getHostname(node)}: ${cause}` });
+      const client = manager.questionsOf(node.id);
+      if (client === undefined) return fail("the node is not connected to the leader");
+      const signal = AbortSignal.timeout(replyTimeoutMs);
+      try {
+        return { node, reply: await query(client, signal) };
+      } catch (error) {
+        return fail(signal.aborted ? `no reply within ${replyTimeoutMs / 1_000} seconds` : getErrorMessage(error));
+      }
+    }),
+  );
+  return {
+    replies: results.flatMap((result) => ("warning" in result ? [] : [result])),
+    warnings: results.flatMap((result) => ("warning" in result ? [result.warning] : [])),
+  };
+}

@@ -1,0 +1,88 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { RouteCertificate, RouteStatus, RouteSummary } from "../../../model/api/route-responses.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getRouteId, type HttpRoute } from "../../../model/http/route.ts";
+import { getRouteUrls } from "../../../model/http/route-url.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isDesiredAlive } from "../../../model/task/task.ts";
+import { getStack } from "../overview/problem.ts";
+import { checkCertificate, checkProxies, checkRejections } from "../overview/route-problem.ts";
+import { countRunning } from "../overview/task-problem.ts";
+import { type CertificateState, listRouteCertificates } from "./certificates.ts";
+import { ProxyReports } from "./proxies.ts";
+
+/** Limits the size of a response when the proxy fails on many nodes, because every route repeats these problems. */
+const proxyProblemsMax = 5;
+
+/** Describes the routes of these services. */
+export function summarizeRoutes(view: View, services: readonly Service[], now: Instant): readonly RouteSummary[] {
+  const routed = services.filter(({ spec }) => getServiceSettings(spec).routes.length > 0);
+  if (routed.length === 0) return [];
+  const reports = new ProxyReports(view);
+  const proxyProblems = checkProxies(reports, now).slice(0, proxyProblemsMax);
+  return routed.flatMap((service) => {
+    const { routes } = getServiceSettings(service.spec);
+    const backends = countBackends(view, service);
+    return routes.map((route): RouteSummary => {
+      const certificates = listRouteCertificates(view, routes, route);
+      const certificateProblems = certificates.flatMap((state) => checkCertificate(service, state, now));
+      const problems = [...certificateProblems, ...checkRejections(reports, service, route), ...proxyProblems];
+      const rejectingNodes = reports.listRejections(service.id, route).map(({ node }) => node);
+      const isServed = new Set([...reports.failedNodes, ...rejectingNodes]).size < reports.nodes.length;
+      return {
+        ID: getRouteId(service.id, route),
+        Name: route.name,
+        ServiceID: service.id,
+        ServiceName: service.spec.Name,
+        Stack: getStack(service.spec.Labels),
+        URLs: getRouteUrls(route),
+        RedirectFrom: route.redirectFrom,
+        Port: route.port,
+        TLS: route.tls.kind,
+        ...backends,
+        Certificates: certificates.map(convertCertificate),
+        Status: getStatus(route, {
+          hasFailed: !isServed || certificateProblems.some(({ level }) => level === "error"),
+          isPending: certificates.some(({ validity }) => validity === undefined),
+          hasBackends: backends.ReadyBackends > 0,
+          hasProblems: problems.length > 0,
+        }),
+        Problems: problems.map(({ title, cause }) => `${title}: ${cause}`),
+      };
+    });
+  });
+}
+
+function countBackends(view: View, service: Service): Pick<RouteSummary, "ReadyBackends" | "DesiredBackends"> {
+  const tasks = [...view.tasksOfService(service.id)];
+  const ready = tasks.filter((task) => task.status.state === "running" && isDesiredAlive(task) && !task.away);
+  const desired = isStopped(service.spec) ? 0 : countRunning(view, service, tasks).desired;
+  return { ReadyBackends: ready.length, DesiredBackends: desired };
+}
+
+function getStatus(
+  { maintenance }: HttpRoute,
+  state: Readonly<Record<"hasFailed" | "isPending" | "hasBackends" | "hasProblems", boolean>>,
+): RouteStatus {
+  if (state.hasFailed) return "failed";
+  if (state.isPending) return "pending";
+  if (maintenance !== undefined) return "maintenance";
+  if (!state.hasBackends) return "no-backends";
+  return state.hasProblems ? "degraded" : "ready";
+}
+
+function convertCertificate({ name, validity, failure }: CertificateState): RouteCertificate {
+  return {
+    Name: name,
+    ...(validity && { NotAfter: new Date(validity.notAfter).toISOString() }),
+    ...(failure && {
+      Failure: {
+        Code: failure.code,
+        Message: failure.message,
+        ...(failure.retryAt > failure.at && { RetryAt: new Date(failure.retryAt).toISOString() }),
+      },
+    }),
+  };
+}

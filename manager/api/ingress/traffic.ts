@@ -1,0 +1,84 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { RouteTraffic, TrafficResponse } from "../../../model/api/route-responses.ts";
+import { proxyStatusTopic, type RouteCounters, type RouteStatistics } from "../../../model/http/node-status.ts";
+import { parseRouteStatistics } from "../../../model/parse/proxy-message.ts";
+import type { ManagerBackend, NodeClient } from "../backend.ts";
+import { queryIngressNodes } from "./query-nodes.ts";
+
+/** A sample is reused for this long, so that the load on the nodes does not grow with the number of clients. */
+const reuseMs = 2_000;
+/** An older sample gives no rate, because the average would not describe the current traffic. */
+const intervalMaxMs = 60_000;
+
+interface Sample {
+  readonly at: Instant;
+  readonly routes: ReadonlyMap<string, RouteStatistics>;
+}
+
+interface Samples {
+  readonly latest: Sample;
+  readonly previous: Sample | undefined;
+}
+
+export async function fetchRouteStatistics(client: NodeClient, signal: AbortSignal): Promise<Sample["routes"]> {
+  return parseRouteStatistics(await client.ask(proxyStatusTopic, undefined, signal));
+}
+
+/** Computes rates from the counters of consecutive requests. It never polls the nodes by itself. */
+export class TrafficSampler {
+  /** A node's samples are discarded together with its session. */
+  readonly #samples = new WeakMap<NodeClient, Samples>();
+
+  async read(manager: ManagerBackend, routeIds: readonly string[]): Promise<TrafficResponse> {
+    if (routeIds.length === 0) return { Routes: [], Warnings: [] };
+    const { replies, warnings } = await queryIngressNodes(manager, (client, signal) =>
+      this.#sample(client, () => manager.now(), signal),
+    );
+    const samples = replies.map(({ reply }) => reply);
+    return { Routes: routeIds.flatMap((id) => sumTraffic(id, samples) ?? []), Warnings: warnings };
+  }
+
+  async #sample(client: NodeClient, now: () => Instant, signal: AbortSignal): Promise<Samples> {
+    const getRecent = (): Samples | undefined => {
+      const known = this.#samples.get(client);
+      return known !== undefined && Math.abs(now() - known.latest.at) < reuseMs ? known : undefined;
+    };
+    const recent = getRecent();
+    if (recent !== undefined) return recent;
+    const routes = await fetchRouteStatistics(client, signal);
+    // A concurrent request may have stored a sample in the meantime.
+    const samples = getRecent() ?? { latest: { at: now(), routes }, previous: this.#samples.get(client)?.latest };
+    this.#samples.set(client, samples);
+    return samples;
+  }
+}
+
+function sumTraffic(id: string, samples: readonly Samples[]): RouteTraffic | undefined {
+  const rates = samples.flatMap((item) => getRates(id, item) ?? []);
+  if (rates.length === 0) return undefined;
+  const sum = (read: (rate: RouteStatistics) => number): number => rates.reduce((total, rate) => total + read(rate), 0);
+  const requests = sum((rate) => rate.requests);
+  return {
+    ID: id,
+    RequestsPerSecond: requests,
+    Responses4xxPerSecond: sum((rate) => rate.responses4xx),
+    Responses5xxPerSecond: sum((rate) => rate.responses5xx),
+    ...(requests > 0 && { LatencyMs: sum((rate) => rate.latencyMs * rate.requests) / requests }),
+  };
+}
+
+/** Returns one node's counters per second. */
+function getRates(id: string, { latest, previous }: Samples): RouteStatistics | undefined {
+  const [after, before] = [latest.routes.get(id), previous?.routes.get(id)];
+  const intervalMs = latest.at - (previous?.at ?? latest.at);
+  if (after === undefined || before === undefined || intervalMs <= 0 || intervalMs > intervalMaxMs) return undefined;
+  const wasReset = after.requests < before.requests;
+  const getRate = (key: keyof RouteCounters): number =>
+    (Math.max(0, after[key] - (wasReset ? 0 : before[key])) * 1_000) / intervalMs;
+  return {
+    requests: getRate("requests"),
+    responses4xx: getRate("responses4xx"),
+    responses5xx: getRate("responses5xx"),
+    latencyMs: after.latencyMs,
+  };
+}

@@ -1,0 +1,24 @@
+/*
+ * Builds the Prometheus text format directly, because a registry would keep an object in the leader's memory for each
+ * of tens of thousands of lines.
+ */
+
+export type MetricFamily<Of> = readonly [name: string, help: string, value: (sample: Of) => number];
+export type Labelled = { readonly labels: string };
+
+export function renderFamilies<Of extends Labelled>(
+  prefix: string,
+  families: readonly MetricFamily<Of>[],
+  all: readonly Of[],
+): string {
+  const parts = families.map(([suffix, help, value]) => {
+    const name = `${prefix}_${suffix}`;
+    const lines = all.map((sample) => `${name}{${sample.labels}} ${value(sample)}\n`);
+    return `# HELP ${name} ${help}\n# TYPE ${name} ${name.endsWith("_total") ? "counter" : "gauge"}\n${lines.join("")}`;
+  });
+  return parts.join("");
+}
+
+export function formatLabel(name: string, value: string): string {
+  return `${name}="${value.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
+}

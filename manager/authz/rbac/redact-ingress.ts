@@ -1,0 +1,43 @@
+import type { SiteCertificate } from "../../../model/http/certificate.ts";
+import type { Ingress } from "../../../model/http/ingress.ts";
+import { findLeafCertificate } from "../../../model/http/leaf-certificate.ts";
+import type { Config, Secret } from "../../../model/service/secret.ts";
+import { withoutContent } from "./redact-values.ts";
+
+/* These projections list the public fields, so that a new field with a key stays hidden. */
+
+export function toPublicIngress({ id, meta, settings: { dnsProvider }, internalCa }: Ingress): Ingress {
+  return {
+    id,
+    meta,
+    settings: dnsProvider === undefined ? {} : { dnsProvider },
+    ...(internalCa && { internalCa: { certificate: internalCa.certificate, key: "" } }),
+  };
+}
+
+export function toPublicCertificate({ id, meta, host, issuer, issued, failure }: SiteCertificate): SiteCertificate {
+  return {
+    id,
+    meta,
+    host,
+    issuer,
+    ...(issued && { issued: { chain: issued.chain, key: "", notBefore: issued.notBefore, notAfter: issued.notAfter } }),
+    ...(failure && { failure }),
+  };
+}
+
+const redactedSecrets = new WeakMap<object, Secret | Config>();
+
+/**
+ * Removes a secret's content except for its first X.509 certificate, from which a route's expiry date is read. The API
+ * never returns a secret's content.
+ */
+export function withOnlyCertificate<Row extends Secret | Config>(row: Row): Row {
+  const known = redactedSecrets.get(row);
+  if (known !== undefined) return known as Row; // Each value is a copy of its key.
+  const certificate = findLeafCertificate(row.spec.Data);
+  const empty = withoutContent(row);
+  const redacted = certificate === undefined ? empty : { ...empty, spec: { ...empty.spec, Data: btoa(certificate) } };
+  redactedSecrets.set(row, redacted);
+  return redacted;
+}

@@ -1,0 +1,83 @@
+import type { CertificateFailure } from "../http/certificate.ts";
+
+export const routeStatuses = ["ready", "degraded", "maintenance", "no-backends", "pending", "failed"] as const;
+export type RouteStatus = (typeof routeStatuses)[number];
+
+/** An item of `GET /skein/v1/routes`. */
+export interface RouteSummary {
+  /** "SERVICE_ID/NAME". */
+  readonly ID: string;
+  /** "" for the unnamed route. */
+  readonly Name: string;
+  readonly ServiceID: string;
+  readonly ServiceName: string;
+  readonly Stack: string;
+  /** One URL per host. */
+  readonly URLs: readonly string[];
+  readonly RedirectFrom: readonly string[];
+  readonly Port: number;
+  readonly TLS: "auto" | "internal" | "off" | "secret";
+  readonly ReadyBackends: number;
+  readonly DesiredBackends: number;
+  readonly Certificates: readonly RouteCertificate[];
+  readonly Status: RouteStatus;
+  /** Failures of certificates and proxies that affect the route, each with its cause. */
+  readonly Problems: readonly string[];
+}
+
+export interface RouteCertificate {
+  /** The host or wildcard that the certificate is issued for, or the name of the secret that contains it. */
+  readonly Name: string;
+  /** In RFC 3339 format. Absent until the certificate is issued. */
+  readonly NotAfter?: string;
+  /** Present if the most recent order failed. `RetryAt` is absent if the user must change something first. */
+  readonly Failure?: { readonly Code: CertificateFailure["code"]; readonly Message: string; readonly RetryAt?: string };
+}
+
+/** The response of `GET /skein/v1/routes/traffic`. */
+export interface TrafficResponse {
+  /** Routes are omitted until a node has been sampled twice. */
+  readonly Routes: readonly RouteTraffic[];
+  /** One message for each ingress node that did not reply. */
+  readonly Warnings: readonly string[];
+}
+
+/** The sum over all ingress nodes. */
+export interface RouteTraffic {
+  readonly ID: string;
+  readonly RequestsPerSecond: number;
+  readonly Responses4xxPerSecond: number;
+  readonly Responses5xxPerSecond: number;
+  /** Absent if there were no requests. */
+  readonly LatencyMs?: number;
+}
+
+/** The response of `GET /skein/v1/services/{id}/access-log`. */
+export interface AccessLogResponse {
+  /** In the order in which the requests finished. */
+  readonly Entries: readonly AccessLogLine[];
+  /** One message for each ingress node that did not reply. */
+  readonly Warnings: readonly string[];
+}
+
+export interface AccessLogLine {
+  /** The start of the request, in RFC 3339 format. */
+  readonly Time: string;
+  readonly NodeID: string;
+  readonly Node: string;
+  /** The route's name. */
+  readonly Route: string;
+  readonly Client: string;
+  readonly Method: string;
+  /** The host and path, without the query string. */
+  readonly URL: string;
+  /** -1 if the client disconnected before the response. */
+  readonly Status: number;
+  readonly Bytes: number;
+  readonly DurationMs: number;
+  /** The task's mesh address, or "" if the proxy responded itself. */
+  readonly Backend: string;
+}
+
+/** The largest `tail` of an access log request. */
+export const accessLogTailMax = 5_000;
