@@ -64,6 +64,7 @@ export interface LiveService {
     | undefined;
   /** Formatted like "8080→80/tcp". */
   readonly ports: readonly string[];
+  readonly hasRoutes?: true;
   readonly networks: readonly string[];
   readonly secrets: readonly string[];
   readonly configs: readonly string[];

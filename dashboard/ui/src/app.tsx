@@ -15,6 +15,7 @@ import { NodePage } from "./pages/node.tsx";
 import { NodesPage } from "./pages/nodes.tsx";
 import { OverviewPage } from "./pages/overview.tsx";
 import { ResourcePage, ResourcesPage } from "./pages/resources.tsx";
+import { RoutesPage } from "./pages/routes.tsx";
 import { ServicePage } from "./pages/service.tsx";
 import { ServicesPage } from "./pages/services.tsx";
 import { SignInPage } from "./pages/sign-in.tsx";
@@ -93,6 +94,7 @@ function Routes(): ReactNode {
       <Route path="/deploy">
         <DeployPage />
       </Route>
+      <Route path="/routes" component={RoutesPage} />
       <Route path="/jobs" component={JobsPage} />
       <Route path="/nodes" component={NodesPage} />
       <Route path="/nodes/:id">{({ id }) => <NodePage id={id} />}</Route>

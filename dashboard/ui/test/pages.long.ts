@@ -11,6 +11,7 @@ import { edgeCaseCluster } from "./edge-case-cluster.ts";
 import { largeCluster } from "./large-cluster.ts";
 import { buildUi, MemoryCluster, put } from "./memory-cluster.ts";
 import { PlannedCluster, shopFile } from "./planned-cluster.ts";
+import { addRoutes } from "./route-fixtures.ts";
 import { DashboardUser } from "./user.ts";
 
 /* Tests the dashboard in a real browser, with clusters that are larger or harder to display than any lab. */
@@ -222,6 +223,50 @@ test("shows neither a healthy status nor a leader when the cluster has no leader
     /The cluster has no leader.*Too few managers.*m1readymanager ·/,
   );
   expect(await page.getByText("No problems detected.").count()).toBe(0);
+});
+
+describe("routes", () => {
+  test("explains the next step, and then shows certificates, traffic and the access log", async () => {
+    await open("/routes");
+    await user.waitForText("x-skein: { http:");
+    addRoutes(cluster);
+    expect(await link("https://shop.example.com").getAttribute("href")).toBe("https://shop.example.com");
+    await user.waitForText("the A record points to 203.0.113.9");
+    await user.waitForText("12 ms");
+    await user.waitForText("2.5 %");
+    await user.open("shop_web");
+    await user.waitForText("GET shop.example.com/orders/503/<img src=x>");
+  });
+
+  test("fits a phone and passes axe in both themes", async () => {
+    addRoutes(cluster);
+    await open();
+    await page.setViewportSize({ width: 390, height: 844 });
+    for (const colorScheme of ["light", "dark"] as const) {
+      await page.emulateMedia({ colorScheme });
+      for (const path of ["/routes", "/services/web/requests"]) {
+        await user.visit(path);
+        expect(await user.findAxeViolations()).toEqual([]);
+        expect(await page.evaluate("document.documentElement.scrollWidth"), path).toBe(390);
+      }
+    }
+  });
+
+  test("polls only while routes are shown", async () => {
+    addRoutes(cluster);
+    await page.clock.install();
+    await open("/services/web/requests");
+    await user.waitForText("/orders/503");
+    await user.open("Secrets");
+    await page.getByRole("heading", { name: "Secrets" }).waitFor();
+    const paths = [];
+    page.on("request", (request) => paths.push(new URL(request.url()).pathname));
+    await page.clock.runFor(12_000);
+    const response = page.waitForResponse("**/skein/v1/routes/traffic");
+    await user.open("Routes");
+    await response;
+    expect(paths.filter((path) => /access-log|traffic/.test(path))).toEqual(["/api/skein/v1/routes/traffic"]);
+  });
 });
 
 describe("logs", () => {

@@ -72,7 +72,18 @@ export class PlannedCluster {
   /** Returns the paths of all pages for the shop stack, by name. */
   pages(): Readonly<Record<string, string>> {
     const web = this.pathOf("shop_web");
-    const lists = ["services", "jobs", "nodes", "networks", "secrets", "configs", "activity", "access", "deploy"];
+    const lists = [
+      "services",
+      "routes",
+      "jobs",
+      "nodes",
+      "networks",
+      "secrets",
+      "configs",
+      "activity",
+      "access",
+      "deploy",
+    ];
     return {
       overview: "/",
       ...Object.fromEntries(lists.map((name) => [name, `/${name}`])),

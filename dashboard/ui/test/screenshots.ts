@@ -5,6 +5,7 @@ import { startBrowser } from "./browser.ts";
 import { edgeCaseCluster } from "./edge-case-cluster.ts";
 import { buildUi, MemoryCluster } from "./memory-cluster.ts";
 import { PlannedCluster, shopFile } from "./planned-cluster.ts";
+import { addRoutes } from "./route-fixtures.ts";
 import { DashboardUser } from "./user.ts";
 
 /*
@@ -56,6 +57,7 @@ async function captureInMemory(): Promise<void> {
   const cluster = await MemoryCluster.start(built);
   const { endpoint } = cluster;
   try {
+    await captureRoutes(built);
     await captureShop(built);
     const empty = await cluster.open();
     await page.goto(empty.link);
@@ -106,6 +108,23 @@ async function captureInMemory(): Promise<void> {
   } finally {
     await cluster.stop();
     rmSync(built, { recursive: true });
+  }
+}
+
+async function captureRoutes(built: string): Promise<void> {
+  const cluster = await MemoryCluster.start(built);
+  try {
+    const { link: address } = await cluster.open();
+    await page.goto(address);
+    await capturePages(address, { "routes-empty": "/routes" });
+    addRoutes(cluster);
+    await capturePages(address, {
+      "routes-failed": "/services/api",
+      routes: "/routes",
+      requests: "/services/web/requests",
+    });
+  } finally {
+    await cluster.stop();
   }
 }
 

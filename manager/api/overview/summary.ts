@@ -18,6 +18,7 @@ import type {
 } from "../../../model/api/live.ts";
 import type { TableName, View } from "../../../model/cluster/view.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import type { Network } from "../../../model/network/network.ts";
 import { getHostname } from "../../../model/node/description.ts";
@@ -153,6 +154,7 @@ function summarizeService(service: Service): LiveService | undefined {
     ports: endpoint.ports.map(
       ({ PublishedPort, TargetPort, Protocol }) => `${PublishedPort}→${TargetPort}/${Protocol}`,
     ),
+    ...(getServiceSettings(spec).routes.length > 0 && { hasRoutes: true }),
     networks: (spec.TaskTemplate.Networks ?? spec.Networks ?? []).map(({ Target }) => Target),
     secrets: (ContainerSpec.Secrets ?? []).map(({ SecretID }) => SecretID),
     configs: (ContainerSpec.Configs ?? []).map(({ ConfigID }) => ConfigID),

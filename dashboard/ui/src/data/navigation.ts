@@ -5,6 +5,7 @@ import { useClusterSelector } from "./live.ts";
 export const navigationLinks = [
   ["/", "Overview"],
   ["/services", "Services"],
+  ["/routes", "Routes"],
   ["/jobs", "Jobs"],
   ["/nodes", "Nodes"],
   ["/networks", "Networks"],

@@ -2,10 +2,14 @@ import { useEffect, useState } from "react";
 import { type FetchState, useFetch } from "./use-fetch.ts";
 
 /** Nodes sample usage once a minute. */
-const pollIntervalMs = 20_000;
+const usageIntervalMs = 20_000;
 
 /** Like `useFetch`, but also refetches periodically while the page is visible. */
-export function usePolling<ResponseBody>(path: string, version = ""): FetchState<ResponseBody> {
+export function usePolling<ResponseBody>(
+  path: string,
+  version = "",
+  pollIntervalMs = usageIntervalMs,
+): FetchState<ResponseBody> {
   const [round, setRound] = useState(0);
   useEffect(() => {
     const next = (): void => {
@@ -17,6 +21,6 @@ export function usePolling<ResponseBody>(path: string, version = ""): FetchState
       clearInterval(timer);
       document.removeEventListener("visibilitychange", next);
     };
-  }, []);
+  }, [pollIntervalMs]);
   return useFetch(path, `${round} ${version}`);
 }

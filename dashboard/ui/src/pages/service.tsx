@@ -4,6 +4,7 @@ import type { LiveService } from "../../../../model/api/live.ts";
 import { Action } from "../components/action.tsx";
 import { LazyBoundary } from "../components/boundary.tsx";
 import { Heading, NotFound, RelativeTime, StackLink } from "../components/common.tsx";
+import { AccessLog, RouteTable } from "../components/route/lazy.ts";
 import { PlacementExplanation } from "../components/service/explain.tsx";
 import { History } from "../components/service/history.tsx";
 import { RunNow, Runs } from "../components/service/runs.tsx";
@@ -64,9 +65,19 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
       {service.update?.state === "rollback_completed" && (
         <p className="error warning">The last update was rolled back.</p>
       )}
-      <Tabs base={`/services/${id}`} current={tab} names={service.isScheduled ? { ...tabs, runs: "Runs" } : tabs} />
+      {service.hasRoutes && (
+        <LazyBoundary>
+          <RouteTable serviceId={id} />
+        </LazyBoundary>
+      )}
+      <Tabs base={`/services/${id}`} current={tab} names={getTabs(service)} />
       {tab === "tasks" && <TaskTable filters={{ service: id }} version={getTasksVersion(row.tasks)} />}
       {tab === "logs" && <Logs path={`/services/${id}`} />}
+      {tab === "requests" && (
+        <LazyBoundary>
+          <AccessLog serviceId={id} />
+        </LazyBoundary>
+      )}
       {tab === "use" && <Usage subject="services" id={id} />}
       {tab === "history" && <History service={service} />}
       {tab === "runs" && <Runs id={id} version={service.updatedAt} />}
@@ -78,6 +89,10 @@ export function ServicePage({ id, tab }: { readonly id: string; readonly tab: st
       {tab === "settings" && <SpecView service={service} />}
     </>
   );
+}
+
+function getTabs({ isScheduled, hasRoutes }: LiveService): Readonly<Record<string, string>> {
+  return { ...tabs, ...(isScheduled && { runs: "Runs" }), ...(hasRoutes && { requests: "Access log" }) };
 }
 
 function Actions({ row: { service } }: { readonly row: ServiceRow }): ReactNode {

@@ -1,0 +1,113 @@
+import type { ReactNode } from "react";
+import { Link } from "wouter";
+import type {
+  RouteStatus,
+  RouteSummary,
+  RouteTraffic,
+  TrafficResponse,
+} from "../../../../../model/api/route-responses.ts";
+import { usePolling } from "../../data/use-polling.ts";
+import { Badge, LoadingOrError, type Tone } from "../common.tsx";
+import { formatPercent } from "../format.ts";
+import { Table } from "../table.tsx";
+import "./route.css";
+
+const pollIntervalMs = 5_000;
+const tones: Readonly<Record<RouteStatus, Tone>> = {
+  ready: "good",
+  degraded: "busy",
+  pending: "busy",
+  maintenance: "off",
+  "no-backends": "bad",
+  failed: "bad",
+};
+const columns = {
+  URL: "minmax(10rem, 4fr)",
+  Service: "minmax(6rem, 2fr)",
+  Status: "8.5rem",
+  Backends: "5.5rem",
+  Certificate: "minmax(7rem, 3fr)",
+  Requests: "5.75rem",
+  Latency: "5.5rem",
+  "5xx": "4.75rem",
+};
+
+/** Shows the routes of one service, or of all services. */
+export function RouteTable({ serviceId }: { readonly serviceId?: string }): ReactNode {
+  const filters = serviceId === undefined ? "" : `?filters=${encodeURIComponent(`{"service":["${serviceId}"]}`)}`;
+  const routes = usePolling<readonly RouteSummary[]>(`/skein/v1/routes${filters}`, "", pollIntervalMs);
+  const traffic = usePolling<TrafficResponse>("/skein/v1/routes/traffic", "", pollIntervalMs);
+  if (routes.data === undefined) return <LoadingOrError error={routes.error} />;
+  const trafficById = new Map(traffic.error === "" ? traffic.data?.Routes.map((item) => [item.ID, item]) : []);
+  const warnings = new Set([routes.error, traffic.error, ...(traffic.data?.Warnings ?? [])].filter(Boolean));
+  return (
+    <div className="routes">
+      <Table
+        columns={columns}
+        rows={routes.data.toSorted((left, right) => getAddress(left).localeCompare(getAddress(right)))}
+        renderRow={(route) => <RouteRow key={route.ID} route={route} traffic={trafficById.get(route.ID)} />}
+        empty="No routes."
+      />
+      {warnings.size > 0 && <p className="said error warning">{[...warnings].join("\n")}</p>}
+    </div>
+  );
+}
+
+function getAddress({ URLs }: RouteSummary): string {
+  return URLs[0]?.replace(/^https?:/, "") ?? "";
+}
+
+interface RouteRowProps {
+  readonly route: RouteSummary;
+  readonly traffic: RouteTraffic | undefined;
+}
+
+function RouteRow({ route, traffic }: RouteRowProps): ReactNode {
+  const { RequestsPerSecond: rate, LatencyMs: latency, Responses5xxPerSecond: errors = 0 } = traffic ?? {};
+  return (
+    <tr>
+      <th scope="row">
+        {route.URLs.map((url) => (
+          <div key={url}>
+            {url.includes("*") ? (
+              url
+            ) : (
+              <a href={url} target="_blank" rel="noreferrer">
+                {url}
+              </a>
+            )}
+          </div>
+        ))}
+      </th>
+      <td>
+        <Link href={`/services/${route.ServiceID}/requests`}>{route.ServiceName}</Link>
+      </td>
+      <td>
+        <Badge tone={tones[route.Status]}>{route.Status.replace("-", " ")}</Badge>
+      </td>
+      <td data-unit="backends">
+        {route.ReadyBackends}/{route.DesiredBackends}
+      </td>
+      <td>{describeCertificates(route)}</td>
+      <td>{rate !== undefined && `${Number(rate.toFixed(rate < 10 ? 1 : 0))}/s`}</td>
+      <td>{latency !== undefined && `${Math.round(latency)} ms`}</td>
+      <td data-unit="5xx">{rate !== undefined && rate > 0 && formatPercent(Math.min(1, errors / rate))}</td>
+      {route.Problems.length > 0 && (
+        <td className="route-problems said" colSpan={Object.keys(columns).length}>
+          {route.Problems.join("\n")}
+        </td>
+      )}
+    </tr>
+  );
+}
+
+function describeCertificates({ TLS, Certificates }: RouteSummary): ReactNode {
+  if (TLS === "off") return <span className="soft">no TLS</span>;
+  const expiries = Certificates.flatMap(({ NotAfter }) => NotAfter ?? []).sort();
+  const state = expiries.length < Certificates.length ? "not issued" : `until ${expiries[0]?.slice(0, 10)}`;
+  return (
+    <>
+      {state} <span className="soft">{TLS}</span>
+    </>
+  );
+}

@@ -1,0 +1,61 @@
+import { asId } from "../../../base/id.ts";
+import { sample } from "../../../manager/api/test/fake-manager.ts";
+import { proxyStatusTopic } from "../../../model/http/node-status.ts";
+import { type MemoryCluster, put } from "./memory-cluster.ts";
+
+const dayMs = 86_400_000;
+
+/** Adds an ingress node and routes in several states. */
+export function addRoutes(cluster: MemoryCluster): void {
+  const { manager } = cluster.endpoint;
+  const node = sample.node("n1", "w1");
+  const routes = {
+    web: { host: "shop.example.com,*.preview.example.com" },
+    api: { host: "a-rather-long-host-name.eu-central.example.com", path: "/v1/orders" },
+    blog: { host: "blog.example.com", tls: "off", maintenance: "true" },
+  };
+  const services = Object.entries(routes).map(([name, keys]) => {
+    const labels = Object.entries({ ...keys, port: "80" }).map(([key, value]) => [`skein.http.${key}`, value] as const);
+    const spec = sample.spec(`shop_${name}`, {
+      Labels: Object.fromEntries(labels),
+      Mode: { Replicated: { Replicas: 1 } },
+    });
+    return sample.service(name, spec);
+  });
+  const certificate = (host: string) => ({ id: `acme/${host}`, meta: node.meta, host, issuer: "acme" }) as const;
+  const issued = { chain: "", key: "", notBefore: sample.at - dayMs, notAfter: sample.at + 89 * dayMs };
+  const message = "the A record points to 203.0.113.9, which is not a node of this cluster: correct the record";
+  const failure = { code: "wrong-a-record", message, at: sample.at, retryAt: sample.at + 60_000 } as const;
+  cluster.write([
+    put("node", { ...node, ...(node.description && { description: { ...node.description, proxy: {} } }) }),
+    ...services.flatMap((service) => [
+      put("service", service),
+      put("task", sample.task(`${service.id}1`, service, { nodeId: asId("n1") })),
+    ]),
+    ...routes.web.host.split(",").map((host) => put("certificate", { ...certificate(host), issued })),
+    put("certificate", { ...certificate(routes.api.host), failure }),
+  ]);
+  let elapsedSeconds = 0;
+  // Each call advances the clock, so that the leader never reuses a sample.
+  manager.now = () => sample.at + 1_000 * (elapsedSeconds += 2);
+  const ask = async (topic: string): Promise<unknown> => {
+    if (topic !== proxyStatusTopic) return [200, 404, 503].map(createEntry);
+    const seconds = elapsedSeconds;
+    return { routes: { "web/": { requests: 40 * seconds, responses4xx: 0, responses5xx: seconds, latencyMs: 12 } } };
+  };
+  manager.questions.set("n1", { knows: () => true, ask });
+}
+
+function createEntry(status: number): object {
+  const url = `shop.example.com/orders/${status}/<img src=x>`;
+  return {
+    routeId: "web/",
+    time: sample.at,
+    client: "2001:db8::7",
+    status,
+    bytes: 5_120,
+    durationMs: 9,
+    method: "GET",
+    url,
+  };
+}
