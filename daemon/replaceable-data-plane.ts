@@ -29,6 +29,8 @@ export class ReplaceableDataPlane {
     onEncryption: (listener: (state: NodeEncryption) => void): void => this.#dataplane.encryption.onState(listener),
     onPathMtu: (listener: (mtu: number) => void): void => this.#dataplane.underlay.onOwnMtu(listener),
     onMeshReach: (listener: (reach: MeshReachability) => void): void => this.#dataplane.meshReach.onChange(listener),
+    onUnresponsiveBackends: (listener: (addresses: ReadonlySet<string>) => void): void =>
+      this.#dataplane.onUnresponsiveBackends(listener),
     onApplied: (listener: () => void): void => this.#dataplane.onApplied(listener),
     onCutOff: (listener: (reason: string | undefined) => void): void => this.#dataplane.onCutOff(listener),
   };

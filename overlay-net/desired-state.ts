@@ -27,7 +27,9 @@ export interface DesiredDataPlane {
   readonly networks: ReadonlyMap<NetworkId, DesiredNetwork>;
   readonly ports: readonly PortItem[];
   readonly tasks: readonly LocalTask[];
-  /** The host port on which the DNS resolver listens. The data plane sets this field once the socket is bound. */
+  /** The mesh addresses to which this node's proxy sends requests. Absent if there are none. */
+  readonly proxyBackends?: readonly string[];
+  /** The port on which the resolver listens on the host. The data plane adds it once the socket is bound. */
   readonly resolverPort?: number;
 }
 
@@ -85,11 +87,13 @@ export function computeDesiredState(
   const networkItems = filterByKind(items, "network").filter((item) => item.vni !== 0);
   const endpoints = getEndpoints(items).filter((item) => item.nodeId !== self.nodeId);
   const services = filterByKind(items, "service");
-  const innerMtu = getInnerMtu(underlayMtu, self);
-  const networks = networkItems.map(
-    (item) => [item.id, toDesiredNetwork(item, innerMtu, endpoints, services)] as const,
+  const inner = getInnerMtu(underlayMtu, self);
+  const networks = networkItems.map((item) => [item.id, toDesiredNetwork(item, inner, endpoints, services)] as const);
+  const proxyBackends = filterByKind(items, "routes").flatMap(({ routes }) =>
+    routes.flatMap(({ backends }) => backends.map(({ address }) => address)),
   );
   return {
+    ...(proxyBackends.length > 0 && { proxyBackends }),
     self,
     peers: filterByKind(items, "peer").filter((item) => item.nodeId !== self.nodeId),
     networks: new Map(networks),

@@ -87,6 +87,9 @@ function checkItem(item: AssignmentItem): void {
     case "task":
       token.subnet(item.gatewayAddress);
       return;
+    case "routes":
+    case "proxyFile":
+    case "proxySettings":
     case "secret":
     case "config":
   }
@@ -113,6 +116,11 @@ function withValidParts(item: AssignmentItem, isValid: IsValid): AssignmentItem 
           address !== "" && isValid("a task of ", () => [token.address(address), token.port(port)]),
       );
       return { ...item, backends, ...(addresses !== undefined && { on: addresses }) };
+    }
+    case "routes": {
+      const isUsable = ({ address }: { readonly address: string }): boolean =>
+        isValid("a task of ", () => token.address(address));
+      return { ...item, routes: item.routes.map((route) => ({ ...route, backends: route.backends.filter(isUsable) })) };
     }
     default:
       return item;

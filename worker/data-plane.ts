@@ -29,6 +29,8 @@ export interface DataPlane {
   onPathMtu?(listener: (mtu: number) => void): void;
   /** Calls the listener when other nodes start or stop responding on the routing mesh. */
   onMeshReach?(listener: (reach: MeshReachability) => void): void;
+  /** Calls the listener with the mesh addresses of the proxy's backends on unresponsive nodes, whenever they may have changed. */
+  onUnresponsiveBackends?(listener: (addresses: ReadonlySet<string>) => void): void;
 }
 
 /** A no-op data plane for tests and simulations that need no network. */

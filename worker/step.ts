@@ -2,7 +2,7 @@ import { assertPresent } from "../base/assert.ts";
 import { type MonotonicTime, nanosPerMs, never } from "../base/clock.ts";
 import { times } from "../base/limit.ts";
 import type { TaskItem, TaskReport } from "../model/task/assignment.ts";
-import { drainTimeoutMs } from "../model/task/drain.ts";
+import { drainTimeoutMs, proxyDrainTimeoutMs } from "../model/task/drain.ts";
 import { type TaskState, taskStates } from "../model/task/task.ts";
 import { type AwaitedPorts, getAwaitedPorts } from "./awaited-ports.ts";
 import type { ContainerStatus } from "./container.ts";
@@ -79,6 +79,7 @@ const dataPlaneStopWaitMs = 3_000;
  * timeout matters only when there is no leader.
  */
 export const drainWaitMs = drainTimeoutMs + 1_000;
+const proxyDrainWaitMs = proxyDrainTimeoutMs + 1_000;
 const killAgainMs = 10_000;
 /** How long to wait for a standalone container to be created after its address was assigned. */
 const standaloneCreateTimeoutMs = 30_000;
@@ -229,7 +230,8 @@ function stepStop(context: TaskContext, now: MonotonicTime, because: StopProgres
 function drain(context: TaskContext, stop: StopProgress, now: MonotonicTime): Step {
   const isServing = stop.because === "wanted" && getReportedState(context) === "running";
   const isStillBalanced = isServing && !context.isUnassigned && context.item?.isDraining === true;
-  const deadline = stop.since + (isStillBalanced ? drainWaitMs : dataPlaneStopWaitMs);
+  const leaderWaitMs = context.item?.isProxyDraining === true ? proxyDrainWaitMs : drainWaitMs;
+  const deadline = stop.since + (isStillBalanced ? leaderWaitMs : dataPlaneStopWaitMs);
   if ((isStillBalanced || !context.path.ready) && now < deadline) return { do: "wait", until: deadline };
   return { do: "note", stop: { ...stop, signalAt: now + (isServing ? times.drainMs : 0) } };
 }

@@ -1,3 +1,4 @@
+import { hasRoutePort } from "../model/http/route-ports.ts";
 import type { ContainerNetworking, EngineAttachment, SandboxState } from "../model/network/container-networking.ts";
 import { localDrivers } from "../model/network/local.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
@@ -79,7 +80,7 @@ export function findInterfaceFault(
 }
 
 /**
- * Returns this node's tasks that have no overlay network and whose service publishes a port. If such a task started
+ * Returns this node's tasks that have no overlay network and whose service publishes a port or has a route. If such a task started
  * before the port was published, its container is not connected to the gateway network yet.
  */
 export function findPublishedTasksWithoutOverlay(assignments: Assignments): readonly TaskItem[] {
@@ -91,6 +92,8 @@ export function findPublishedTasksWithoutOverlay(assignments: Assignments): read
   return items
     .filter((item) => item.kind === "task")
     .filter(
-      ({ id, attachments }) => attachments.every(({ networkId }) => engineNetworks.has(networkId)) && served.has(id),
+      (task) =>
+        task.attachments.every(({ networkId }) => engineNetworks.has(networkId)) &&
+        (served.has(task.id) || hasRoutePort(task)),
     );
 }

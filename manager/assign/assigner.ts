@@ -1,4 +1,5 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import { isIngressNode } from "../../model/http/ingress-node.ts";
 import { isMeshEncrypted } from "../../model/network/encryption.ts";
 import type { Service } from "../../model/service/service.ts";
 import {
@@ -7,6 +8,7 @@ import {
   getItemKey,
   type PortItem,
   type ServiceItem,
+  type TaskItem,
 } from "../../model/task/assignment.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
 import { indexes } from "../store/index.ts";
@@ -16,6 +18,7 @@ import { AssignmentChanges } from "./assignment-changes.ts";
 import { type Drain, findNewlyStopping, isStopping, planDrains } from "./drain.ts";
 import { FaultGuard } from "./fault-guard.ts";
 import { assignedTasks, buildNodeItems, ItemCache } from "./node-items.ts";
+import { ProxyPart } from "./proxy-part.ts";
 import { endpointItem, ingressItems, networkItem, peerItem, serviceItem } from "./shared-items.ts";
 import { SharedPart } from "./shared-part.ts";
 
@@ -70,6 +73,8 @@ export class Assigner {
   readonly #stale = new Set<NodeId>();
   readonly #networks = new Map<NetworkId, NetworkPart>();
   readonly #draining = new Set<TaskId>();
+  readonly #proxyDraining = new Set<TaskId>();
+  #proxy: ProxyPart;
   #peers = new SharedPart();
   #ingress = new SharedPart();
 
@@ -80,6 +85,7 @@ export class Assigner {
   constructor(view: () => IndexedView, onInternalError: (error: Error) => void = () => undefined) {
     this.#view = view;
     this.#guard = new FaultGuard(onInternalError);
+    this.#proxy = new ProxyPart(this.#guard);
   }
 
   /** Returns undefined if the node is not in the cluster. */
@@ -92,7 +98,14 @@ export class Assigner {
     // A node that was downgraded to a version without encryption would send routing mesh traffic in plaintext.
     const isExcludedFromMesh =
       isMeshEncrypted(view.cluster()) && view.node(nodeId)?.description?.encryption === undefined;
-    return { own: own.items, shared: [this.#peers, ...(isExcludedFromMesh ? [] : [this.#ingress]), ...networks] };
+    const mesh = isExcludedFromMesh ? [] : [this.#ingress, ...(this.#runsProxy(nodeId) ? [this.#proxy.part] : [])];
+    return { own: own.items, shared: [this.#peers, ...mesh, ...networks] };
+  }
+
+  #runsProxy(id: NodeId): boolean {
+    const view = this.#view();
+    const node = this.#proxy.isEmpty ? undefined : view.node(id);
+    return node !== undefined && isIngressNode(node, view.has("node", "ingress", "selected"));
   }
 
   /** Call after every applied entry. Returns the nodes whose assignments may have changed. */
@@ -108,7 +121,8 @@ export class Assigner {
     const readers = this.#refreshNetworks(view, affected);
     for (const id of readers.urgent) nodes.add(id);
     const deferrable = new Set([...readers.patient].filter((id) => !nodes.has(id)));
-    const isUrgent = affected.isForAll || affected.hasNewKey || this.#ingress.version !== ingress;
+    const isProxyChanged = this.#refreshProxy(view, affected);
+    const isUrgent = isProxyChanged || affected.isForAll || affected.hasNewKey || this.#ingress.version !== ingress;
     return {
       nodes: new Set([...nodes, ...deferrable]),
       deferrable,
@@ -126,19 +140,38 @@ export class Assigner {
     const find = (): readonly Task[] =>
       changes === undefined ? [...view.tasks()].filter(isStopping) : findNewlyStopping(changes);
     const drains = this.#guard.make({ id: "stopping tasks" }, () => planDrains(view, find())) ?? [];
-    for (const { id, nodeId } of drains.flatMap(({ tasks }) => tasks)) {
-      this.#draining.add(id);
-      if (nodeId !== undefined) this.#stale.add(nodeId);
+    for (const drain of drains) {
+      for (const { id, nodeId } of drain.tasks) {
+        this.#getDrainingTasks(drain).add(id);
+        if (nodeId !== undefined) this.#stale.add(nodeId);
+      }
     }
     return drains;
   }
 
   /** Clears `isDraining`. Returns the nodes whose assignments have changed. */
-  endDrain({ tasks }: Drain): ReadonlySet<NodeId> {
-    for (const { id } of tasks) this.#draining.delete(id);
+  endDrain(drain: Drain): ReadonlySet<NodeId> {
+    const { tasks } = drain;
+    for (const { id } of tasks) this.#getDrainingTasks(drain).delete(id);
     const nodes = new Set(tasks.flatMap(({ nodeId }) => nodeId ?? []));
     for (const id of nodes) this.#stale.add(id);
     return nodes;
+  }
+
+  #getDrainingTasks({ isProxy }: Drain): Set<TaskId> {
+    return isProxy === true ? this.#proxyDraining : this.#draining;
+  }
+
+  #withDrainFlags(item: TaskItem): TaskItem {
+    if (this.#proxyDraining.has(item.id)) return { ...item, isDraining: true, isProxyDraining: true };
+    return this.#draining.has(item.id) ? { ...item, isDraining: true } : item;
+  }
+
+  /** Returns true if the assignments of the ingress nodes have changed, or the set of those nodes. */
+  #refreshProxy(view: IndexedView, affected: AssignmentChanges): boolean {
+    const { version } = this.#proxy.part;
+    this.#proxy.refresh(view, new Set([...affected.routes, ...affected.services.keys()]));
+    return this.#proxy.part.version !== version || (affected.hasNewIngressSelection && !this.#proxy.isEmpty);
   }
 
   /** Whether the node is down or removed, and therefore receives no assignments. */
@@ -162,6 +195,11 @@ export class Assigner {
     for (const service of view.find("service", "trait", "ingress")) {
       for (const item of this.#buildPortItems(view, service) ?? []) this.#ingress.put(item);
     }
+    this.#proxy = new ProxyPart(this.#guard);
+    this.#proxy.refresh(
+      view,
+      view.find("service", "trait", "routed").map(({ id }) => id),
+    );
     return true;
   }
 
@@ -196,7 +234,7 @@ export class Assigner {
       ),
     );
     const items = buildNodeItems(view, node, { memory: this.#cache, guard }).map((item) =>
-      item.kind === "task" && this.#draining.has(item.id) ? { ...item, isDraining: true as const } : item,
+      item.kind === "task" ? this.#withDrainFlags(item) : item,
     );
     return { items: new Map(items.map((item) => [getItemKey(item), item])), networks: [...networks] };
   }

@@ -2,14 +2,17 @@ import { asId, type NetworkId, type NodeId, type ServiceId, type TaskId } from "
 import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import type { Change } from "../../model/cluster/view.ts";
+import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getPathMtu, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
-import { getNetworks } from "../store/index.ts";
+import { getNetworks, referenceKey } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
+import { getRoutes } from "../store/routes.ts";
 import type { AppliedChange } from "../store/state.ts";
 import type { FaultGuard } from "./fault-guard.ts";
 import { hasSameAssignment } from "./node-items.ts";
@@ -33,6 +36,10 @@ export class AssignmentChanges {
   readonly services = new Map<ServiceId, Set<NetworkId>>();
   /** Keys of the ingress ports that changed services no longer publish. */
   readonly removedPorts = new Set<string>();
+  /** Services whose routes or certificates may have changed. A change of their backends is in `services`. */
+  readonly routes = new Set<ServiceId>();
+  /** True if a node has gained or lost the label that selects the ingress nodes. */
+  hasNewIngressSelection = false;
   readonly #view: IndexedView;
   readonly #guard: FaultGuard;
 
@@ -59,9 +66,11 @@ export class AssignmentChanges {
         if (pair.row && pair.before && underlayFingerprint(pair.row) !== underlayFingerprint(pair.before))
           this.peers.add(pair.row.id);
         this.#collectKeyChange(pair.row, pair.before);
+        if (isSelected(pair.row) !== isSelected(pair.before)) this.hasNewIngressSelection = true;
         return;
       case "service":
         this.#collectServiceChange(pair.row, pair.before);
+        this.#collectRouteChange(asId(pair.id), pair.row, pair.before);
         return;
       case "task":
         this.#collectTaskChange(pair.row, pair.before);
@@ -70,8 +79,41 @@ export class AssignmentChanges {
         this.networks.add(asId(pair.id));
         return;
       default:
-        return; // Secrets and configs need no handling, because their content never changes while a task uses them.
+        this.#collectProxyFileChange(pair);
     }
+  }
+
+  #collectProxyFileChange(pair: RowChange): void {
+    for (const { id } of this.#findFileUsers(pair)) this.routes.add(id);
+  }
+
+  #findFileUsers(pair: RowChange): readonly Service[] {
+    switch (pair.table) {
+      case "certificate": {
+        const isSameChain = pair.row?.issued?.chain === pair.before?.issued?.chain;
+        return isSameChain ? [] : this.#view.find("service", "host", (pair.row ?? pair.before)?.host ?? "");
+      }
+      case "ingress": {
+        // A DNS provider decides whether wildcard certificates replace the certificates of single hosts.
+        const isSameProvider = pair.row?.settings.dnsProvider === pair.before?.settings.dnsProvider;
+        return isSameProvider ? [] : this.#view.find("service", "trait", "routed");
+      }
+      case "secret":
+      case "config":
+        // The content never changes while a task or route uses it, but a missing secret or config can be created again.
+        return this.#view.find("service", "routeReference", referenceKey(pair.table, pair.row?.spec.Name ?? ""));
+      default:
+        return [];
+    }
+  }
+
+  #collectRouteChange(id: ServiceId, row: Service | undefined, before: Service | undefined): void {
+    if (getRoutes(row).length + getRoutes(before).length === 0) return;
+    this.routes.add(id);
+    // Task items contain the routes' ports.
+    if (row?.specVersion === before?.specVersion && routePortsFingerprint(row) === routePortsFingerprint(before))
+      return;
+    for (const { nodeId } of this.#view.tasksOfService(id)) if (nodeId !== undefined) this.own.add(nodeId);
   }
 
   #collectKeyChange(row: Node | undefined, before: Node | undefined): void {
@@ -171,6 +213,16 @@ function serviceFingerprint(service: Service | undefined): string {
     ingressPorts(service),
     getPublishOptions(service),
   ]);
+}
+
+function routePortsFingerprint(service: Service | undefined): string {
+  const specs = service === undefined ? [] : [service.spec, service.previousSpec ?? service.spec];
+  const ports = specs.map((spec) => getServiceSettings(spec).routes.map(({ name, port }) => [name, port]));
+  return JSON.stringify([ports, service?.previousSpecVersion]);
+}
+
+function isSelected(node: Node | undefined): boolean {
+  return node !== undefined && isSelectedForIngress(node);
 }
 
 function getIngressKeys(service: Service | undefined): readonly string[] {

@@ -1,6 +1,8 @@
 import type { NetworkId, NodeId } from "../../base/id.ts";
+import { listIngressNodes } from "../../model/http/ingress-node.ts";
 import { isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
+import { getRoutes } from "../store/routes.ts";
 import type { AppliedChange } from "../store/state.ts";
 import { ingressPorts, isBackend } from "./shared-items.ts";
 
@@ -8,6 +10,8 @@ import { ingressPorts, isBackend } from "./shared-items.ts";
 export interface Drain {
   readonly tasks: readonly Task[];
   readonly callers: ReadonlySet<NodeId>;
+  /** The callers are ingress nodes, whose proxies must also finish the requests in progress. */
+  readonly isProxy?: true;
 }
 
 /** The tasks that these changes remove from the load balancers in order to stop them. */
@@ -27,6 +31,17 @@ export function isStopping(task: Task): boolean {
  * nodes, and tasks of removed services, whose traffic has nowhere else to go.
  */
 export function planDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
+  return [...planLoadBalancerDrains(view, stopping), ...planProxyDrains(view, stopping)];
+}
+
+/** Returns one drain per task, so that a long request delays only its own task. */
+function planProxyDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
+  const routed = stopping.filter(({ serviceId }) => getRoutes(view.service(serviceId)).length > 0);
+  const callers = new Set(routed.length === 0 ? [] : listIngressNodes(view).map(({ id }) => id));
+  return callers.size === 0 ? [] : routed.map((task) => ({ tasks: [task], callers, isProxy: true }));
+}
+
+function planLoadBalancerDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
   const nodesByNetwork = new Map<NetworkId, readonly NodeId[]>();
   const getNetworkNodes = (id: NetworkId): readonly NodeId[] => {
     const nodes = nodesByNetwork.get(id) ?? findNodesOn(view, id);

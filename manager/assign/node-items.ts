@@ -1,5 +1,6 @@
 import { assertPresent } from "../../base/assert.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
+import { withRoutePorts } from "../../model/http/route-ports.ts";
 import { withoutSecret } from "../../model/network/encryption.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/node.ts";
@@ -64,7 +65,12 @@ export function buildNodeItems(
   const activeTasks = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
   return [
     selfItem(view, node, guard),
-    ...tasks.map((task) => memory.task(task, view.service(task.serviceId)?.registryAuth)),
+    ...tasks.map((task) => {
+      const service = view.service(task.serviceId);
+      const item = memory.task(task, service?.registryAuth);
+      const ports = guard.make(task, () => withRoutePorts(item.ports, service, task)) ?? item.ports;
+      return ports === item.ports ? item : { ...item, ports };
+    }),
     ...hostPortItems(view, activeTasks, guard),
     ...payloadItems(view, activeTasks, { memory, guard }),
   ];

@@ -175,6 +175,6 @@ export function toBackends(view: View, task: Task, port: number): PortItem["back
   return [{ taskId: id, address: gatewayAddress, port, ...(hasIpv6(view, task) && { hasIpv6: true }) }];
 }
 
-function byAddress(left: { readonly address: string }, right: { readonly address: string }): number {
+export function byAddress(left: { readonly address: string }, right: { readonly address: string }): number {
   return left.address < right.address ? -1 : 1;
 }

@@ -14,6 +14,7 @@ import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { resolveSpec } from "../store/references.ts";
+import { listRouteConflicts } from "../store/routes.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { TasksBySlot } from "./index/tasks-by-slot.ts";
 import { withAttachments } from "./place/allocate.ts";
@@ -208,13 +209,13 @@ function rollBack(
 }
 
 /**
- * Returns why the previous spec cannot be restored: another service may have taken its ports, or a user may have
+ * Returns why the previous spec cannot be restored: another service may have taken its ports or hosts, or a user may have
  * removed a secret, config or network.
  */
 function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: Service): string | undefined {
   try {
     resolveSpec(draft, spec, service);
-    return undefined;
+    return listRouteConflicts(draft, spec, service)[0];
   } catch (error) {
     if (error instanceof SkeinError) return error.message;
     throw error;

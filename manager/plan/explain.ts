@@ -1,5 +1,6 @@
 import { getErrorMessage } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
+import { withRoutePorts } from "../../model/http/route-ports.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { getNetworkRequirements } from "../../model/network/requirements.ts";
@@ -54,7 +55,7 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
       spec: getTaskSpec(service),
       specVersion: service.specVersion,
       ports: service.endpoint.ports,
-      networkNeeds: getNetworkRequirements(getTaskSpec(service), view, service.endpoint.ports),
+      networkNeeds: getNetworkRequirements(getTaskSpec(service), view, withRoutePorts(service.endpoint.ports, service)),
       ...(neighbours === undefined ? {} : { neighbours }),
       ...(predecessor === undefined ? {} : { predecessor }),
     },

@@ -1,5 +1,8 @@
 import type { NetworkId } from "../../base/id.ts";
 import type { Rows, TableName } from "../../model/cluster/view.ts";
+import { getCoveringWildcard, listRouteReferences } from "../../model/http/claims.ts";
+import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
+import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -15,6 +18,7 @@ export const indexes = {
     slice: (node: Node) => `${node.slice}`,
     /** Node indexes are grouped into blocks of 256. This key is the number of the node's block. */
     block: (node: Node) => `${node.slice >>> 8}`,
+    ingress: (node: Node) => (isSelectedForIngress(node) ? "selected" : undefined),
   },
   service: {
     name: (service: Service) => (service.removedAt === undefined ? nameKey(service.spec.Name) : undefined),
@@ -27,6 +31,15 @@ export const indexes = {
      */
     port: (service: Service) => (service.removedAt === undefined ? publishedPorts(service).map(portKey) : undefined),
     trait: getTraits,
+    /** The hosts and wildcards of the service's routes. */
+    host: indexByRoutes((routes) => routes.flatMap(getAllHosts)),
+    /** The wildcards that cover those hosts. */
+    coveringWildcard: indexByRoutes((routes) =>
+      routes.flatMap(getAllHosts).flatMap((host) => getCoveringWildcard(host) ?? []),
+    ),
+    routeReference: indexByRoutes((routes) =>
+      listRouteReferences(routes).map(({ kind, name }) => referenceKey(kind, name)),
+    ),
     volume: indexBySpec(getNodeVolumeSources),
     secret: indexBySpec(({ ContainerSpec }) => ContainerSpec.Secrets?.map(({ SecretID }) => SecretID)),
     config: indexBySpec(({ ContainerSpec }) => ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID)),
@@ -81,6 +94,11 @@ export function addressKey(networkId: NetworkId, address: string): string {
   return `${networkId}/${address.split("/")[0]}`;
 }
 
+/** The key of a secret or config that a route names. */
+export function referenceKey(kind: "secret" | "config", name: string): string {
+  return `${kind}/${nameKey(name)}`;
+}
+
 /** The key of a published port. */
 export function portKey(port: PortConfig): string {
   return `${port.Protocol}/${port.PublishedPort}`;
@@ -98,11 +116,8 @@ function publishedPorts(service: Service): readonly PortConfig[] {
   return [...requested, ...service.endpoint.ports].filter((port) => (port.PublishedPort ?? 0) > 0);
 }
 
-/**
- * Returns the index keys for service categories that need fast lookup: global services ("everywhere"), automatically
- * rebalanced services, services with ingress ports, and removed services.
- */
-function getTraits(service: Service): readonly ("everywhere" | "balanced" | "ingress" | "removed")[] {
+/** Service categories that must be found quickly when a node changes, or that affect every node. */
+function getTraits(service: Service): readonly ("everywhere" | "balanced" | "ingress" | "routed" | "removed")[] {
   if (service.removedAt !== undefined) return ["removed"];
   const { Global, GlobalJob } = service.spec.Mode;
   const published = service.endpoint.ports.some((port) => port.PublishMode === "ingress");
@@ -110,6 +125,7 @@ function getTraits(service: Service): readonly ("everywhere" | "balanced" | "ing
     ...(Global === undefined && GlobalJob === undefined ? [] : (["everywhere"] as const)),
     ...(getServiceSettings(service.spec).isRebalancedAlone ? (["balanced"] as const) : []),
     ...(published ? (["ingress"] as const) : []),
+    ...(getServiceSettings(service.spec).routes.length > 0 ? (["routed"] as const) : []),
   ];
 }
 
@@ -125,5 +141,12 @@ function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined):
     } catch {
       return undefined;
     }
+  };
+}
+
+function indexByRoutes(keysOf: (routes: readonly HttpRoute[]) => readonly string[]): Keys<Service> {
+  return ({ removedAt, spec }) => {
+    const { routes } = getServiceSettings(spec);
+    return removedAt === undefined && routes.length > 0 ? [...new Set(keysOf(routes))] : undefined;
   };
 }

@@ -1,6 +1,8 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
+import { proxyPorts } from "../../model/http/claims.ts";
 import { takePortsLabel } from "../../model/labels/service.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getEncryption } from "../../model/network/encryption.ts";
 import { getHostname, isListening } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -8,6 +10,7 @@ import type { Service } from "../../model/service/service.ts";
 import type { PortConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { portKey } from "./index.ts";
 import type { IndexedView } from "./reads.ts";
+import { getRoutes, hasRoutes } from "./routes.ts";
 
 /** Throws if a port that the spec publishes is used by another service, by the cluster itself or by a host process. */
 export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
@@ -18,6 +21,7 @@ export function requireFreePorts(view: IndexedView, spec: ServiceSpec, own: Serv
     });
   }
   const published = ports.filter((port) => (port.PublishedPort ?? 0) > 0);
+  reserveProxyPorts(view, spec, own);
   // Skip ports that the service already publishes, because the listener may be the service's own process.
   const held = new Set(own?.spec.EndpointSpec?.Ports?.map(portKey));
   const fresh = published.filter((port) => !held.has(portKey(port)));
@@ -43,6 +47,33 @@ export function isPortTaken(view: IndexedView, key: string): boolean {
 
 export function isTunnelPort(view: IndexedView, key: string): boolean {
   return getTunnelPorts(view.cluster()).some((port) => key === `udp/${port}`);
+}
+
+/** Whether a port such as "tcp/80" is reserved for the proxy, because a route exists. */
+export function isProxyPort(view: IndexedView, key: string): boolean {
+  return proxyPortKeys.includes(key) && hasRoutes(view);
+}
+
+const proxyPortKeys: readonly string[] = Object.values(proxyPorts).map((port) => `tcp/${port}`);
+
+/** A published port would intercept the proxy's connections, so routes and the proxy's ports exclude each other. */
+function reserveProxyPorts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
+  const isRouted = getServiceSettings(spec).routes.length > 0;
+  const isOwn = ({ id }: Service): boolean => id === own?.id;
+  const port = spec.EndpointSpec?.Ports?.find((candidate) => proxyPortKeys.includes(portKey(candidate)));
+  if (port !== undefined && (isRouted || view.has("service", "trait", "routed", isOwn))) {
+    throw invalid(
+      `port '${port.PublishedPort}' is reserved for HTTP routes (skein.http.* labels): use a route instead, publish a different port, or remove all routes`,
+    );
+  }
+  if (!isRouted || getRoutes(own).length > 0) return;
+  for (const number of Object.values(proxyPorts)) {
+    const other = view.find("service", "port", `tcp/${number}`).find((service) => !isOwn(service));
+    if (other === undefined) continue;
+    throw invalid(
+      `HTTP routes (skein.http.* labels) need port '${number}', which is already in use by service '${other.spec.Name}' (${other.id}): stop publishing that port first`,
+    );
+  }
 }
 
 function getTunnelPorts(cluster: Cluster | undefined): readonly (number | undefined)[] {

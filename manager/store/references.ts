@@ -5,14 +5,16 @@ import type { Service } from "../../model/service/service.ts";
 import type { NetworkAttachmentConfig, ServiceSpec } from "../../model/service/spec.ts";
 import { requireFreePorts } from "./published-ports.ts";
 import type { IndexedView } from "./reads.ts";
+import { requireUsableRoutes } from "./routes.ts";
 
 /**
  * Replaces network names in the spec with IDs. Throws Docker's error if a referenced secret, config or network does not
- * exist, or if a port is in use. `service` is the service being updated, if any.
+ * exist, or if a port or host name is in use. `service` is the service being updated, if any.
  */
 export function resolveSpec(view: IndexedView, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
   requireSecretsAndConfigs(view, spec);
   requireFreePorts(view, spec, service);
+  requireUsableRoutes(view, spec, service);
   const { Networks, TaskTemplate } = spec;
   return {
     ...spec,

@@ -1,4 +1,5 @@
 import { invalid, SkeinError } from "../../base/error.ts";
+import { ingressLabel } from "../http/ingress-node.ts";
 import {
   type Availability,
   drainLabel,
@@ -16,6 +17,9 @@ export function parseNodeSpec(json: unknown): NodeSpec {
   const drain = raw.Labels[drainLabel];
   if (drain !== undefined && drain !== "now")
     throw invalid(`label ${drainLabel}: invalid value "${drain}"; the only valid value is "now"`);
+  const ingress = raw.Labels[ingressLabel];
+  if (ingress !== undefined && ingress !== "true" && ingress !== "false")
+    throw invalid(`label ${ingressLabel}: "${ingress}" is not true or false`);
   const limit = raw.Labels[imageLimitLabel];
   if (limit !== undefined && parsePercentage(limit) === undefined) {
     throw invalid(`label ${imageLimitLabel}: "${limit}" is not a percentage such as 85%`);

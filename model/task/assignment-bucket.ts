@@ -44,6 +44,10 @@ function getBucketGroup(item: AssignmentItem): string | undefined {
     case "endpoint":
     case "service":
       return `network/${item.networkId}`;
+    case "routes":
+    case "proxyFile":
+    case "proxySettings":
+      return item.kind;
     case "self":
     case "task":
     case "secret":

@@ -1,5 +1,6 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { Labels } from "../cluster/meta.ts";
+import type { ProxyItem } from "../http/proxy-items.ts";
 import type { ExtraSubnets } from "../network/addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
@@ -19,7 +20,8 @@ export type AssignmentItem =
   | EndpointItem
   | ServiceItem
   | PortItem
-  | SecretOrConfigItem;
+  | SecretOrConfigItem
+  | ProxyItem;
 
 /** The node's own settings. Key "self". */
 export interface SelfItem {
@@ -62,7 +64,7 @@ export interface TaskItem {
   readonly desiredState: DesiredState;
   readonly attachments: readonly NetworkAttachment[];
   readonly gatewayAddress: string;
-  /** Host-mode ports, which only this node needs. Ingress ports are sent as PortItem. */
+  /** The task's ports, including those of its routes (see `withRoutePorts`). Only host-mode ports are published from here. */
   readonly ports: readonly PortConfig[];
   /** The generic resources assigned to the task. They are exposed to the container as environment variables. */
   readonly genericResources?: readonly GenericResource[];
@@ -75,6 +77,8 @@ export interface TaskItem {
    * this field.
    */
   readonly isDraining?: true;
+  /** Set with `isDraining` while proxies may have requests in progress, which takes longer. Older versions ignore this field. */
+  readonly isProxyDraining?: true;
 }
 
 /**
@@ -202,6 +206,7 @@ export function getItemKey(item: AssignmentItem): string {
     case "network":
     case "secret":
     case "config":
+    case "proxyFile":
       return `${item.kind}/${item.id}`;
     case "peer":
       return `peer/${item.nodeId}`;
@@ -211,6 +216,10 @@ export function getItemKey(item: AssignmentItem): string {
       return `service/${item.networkId}/${item.serviceId}`;
     case "port":
       return `port/${item.protocol}/${item.publishedPort}`;
+    case "routes":
+      return `routes/${item.serviceId}`;
+    case "proxySettings":
+      return "proxySettings";
   }
 }
 

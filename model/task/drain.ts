@@ -14,3 +14,14 @@ export interface DrainRequest {
 export const drainTimeoutMs = 5_000;
 /** The fixed time that the leader waits for nodes that run an older version, which do not confirm a drain. */
 export const drainOlderNodeMs = 2_000;
+
+/** The topic of a ProxyDrainRequest. The node replies with the IDs of the tasks that still have requests in progress. */
+export const proxyDrainTopic = "proxyDrain";
+
+export interface ProxyDrainRequest {
+  /** The stopping tasks, with their mesh addresses. */
+  readonly tasks: readonly { readonly id: TaskId; readonly address: string }[];
+}
+
+/** How long the leader waits for the requests that the proxies have sent to a stopping task. */
+export const proxyDrainTimeoutMs = 30_000;

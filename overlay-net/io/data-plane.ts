@@ -68,6 +68,7 @@ export interface DataPlane {
   readonly encryption: Pick<Encryption, "state" | "onState">;
   readonly underlay: Pick<Underlay, "ownMtu" | "onOwnMtu">;
   readonly meshReach: Pick<MeshReachabilityMonitor, "reach" | "onChange">;
+  onUnresponsiveBackends: Prober["onUnresponsiveBackends"];
   /** Starts the `skein` network and IPAM drivers. Must be called before the engine starts any container. */
   start(): Promise<void>;
   /**
@@ -251,6 +252,10 @@ class KernelDataPlane implements DataPlane {
 
   onCutOff(listener: (reason: string | undefined) => void): void {
     this.#drift.onCutOff(listener);
+  }
+
+  onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
+    this.#prober.onUnresponsiveBackends(listener);
   }
 
   async diagnose(step: DoctorStep): Promise<readonly ProbeResult[]> {

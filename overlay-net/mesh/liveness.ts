@@ -91,7 +91,7 @@ export function getProbeAddress(meshPool: string, slice: number): string {
   return formatAddress(parseAddress(getNodeGateway(meshPool, slice)) + 254);
 }
 
-/** Returns the indexes of the other nodes that host backends for this node's rules and DNS records. */
+/** Returns the indexes of the other nodes that host backends for this node's rules, proxy and DNS records. */
 export function getBackendNodeIndexes(desired: DesiredDataPlane): ReadonlySet<number> {
   const nodes = createNodeLookups(desired);
   const ports = desired.ports.flatMap(({ backends }) => backends.map(({ address }) => nodes.onMesh(address)));
@@ -99,7 +99,18 @@ export function getBackendNodeIndexes(desired: DesiredDataPlane): ReadonlySet<nu
     const getNodeIndex = nodes.onNetwork(network);
     return network.services.flatMap(({ backends }) => backends.map(({ address }) => getNodeIndex(address)));
   });
-  return new Set([...ports, ...services].filter((slice) => slice !== undefined));
+  const routes = (desired.proxyBackends ?? []).map(nodes.onMesh);
+  return new Set([...ports, ...services, ...routes].filter((slice) => slice !== undefined));
+}
+
+/** Returns the mesh addresses of the proxy's backends on unresponsive nodes. */
+export function findUnresponsiveProxyBackends(
+  desired: DesiredDataPlane,
+  silent: ReadonlySet<number>,
+): ReadonlySet<string> {
+  if (silent.size === 0) return new Set();
+  const { onMesh } = createNodeLookups(desired);
+  return new Set(desired.proxyBackends?.filter((address) => silent.has(onMesh(address) ?? 0)));
 }
 
 /**

@@ -10,7 +10,7 @@ import { dynamicPorts } from "../../../overlay-net/ipam/published-port.ts";
 import { getHostPorts } from "../../../scheduler/load.ts";
 import type { Draft } from "../../store/draft.ts";
 import { portKey } from "../../store/index.ts";
-import { isPortTaken, isTunnelPort } from "../../store/published-ports.ts";
+import { isPortTaken, isProxyPort, isTunnelPort } from "../../store/published-ports.ts";
 
 /**
  * Updates a standalone container's DNS records and published ports from its node's report. `before` is the task's row
@@ -70,7 +70,8 @@ function bindPorts(draft: Draft, task: Task, bindings: readonly PortBinding[]): 
     const { Protocol, TargetPort, PublishedPort, LastPublishedPort, HostIps } = binding;
     const isFree = (port: number): boolean => {
       const key = `${Protocol}/${port}`;
-      if (used.has(key) || isTunnelPort(draft, key) || isIngressPort(draft, key)) return false;
+      if (used.has(key) || isTunnelPort(draft, key) || isProxyPort(draft, key) || isIngressPort(draft, key))
+        return false;
       if (port === PublishedPort && LastPublishedPort === undefined) return true;
       const isHostProcess = Protocol === "tcp" && node !== undefined && isListening(node, port);
       return (port === PublishedPort || !fixed.has(key)) && !isHostProcess && !isPortTaken(draft, key);

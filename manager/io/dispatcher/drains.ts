@@ -5,6 +5,7 @@ import type { Drain } from "../../assign/drain.ts";
 import type { AppliedChange } from "../../store/state.ts";
 import { Broadcast } from "./broadcast.ts";
 import type { NodeQueryClient } from "./node-queries.ts";
+import { ProxyDrainCoordinator } from "./proxy-drains.ts";
 
 export interface DrainsOptions {
   readonly assigner: Pick<Assigner, "beginDrains" | "endDrain" | "isDown">;
@@ -35,6 +36,7 @@ export class DrainCoordinator {
   readonly #pending = new Set<PendingDrain>();
   readonly #inFlight = new Set<NodeId>();
   readonly #rounds: Broadcast;
+  readonly #proxies: ProxyDrainCoordinator;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: DrainsOptions) {
@@ -43,6 +45,11 @@ export class DrainCoordinator {
       () => [...new Set([...this.#pending].flatMap(({ unconfirmed }) => [...unconfirmed]))],
       (node) => this.#request(node),
     );
+    this.#proxies = new ProxyDrainCoordinator({
+      isDown: (node) => options.assigner.isDown(node),
+      queriesOf: (node) => options.questionsOf(node),
+      onEnd: (drain) => this.#release(drain),
+    });
     this.#begin(options.assigner.beginDrains()); // The previous leader may not have finished its drains.
   }
 
@@ -53,11 +60,14 @@ export class DrainCoordinator {
 
   close(): void {
     this.#pending.clear();
+    this.#proxies.close();
     this.#rounds.stop();
     clearInterval(this.#timer);
   }
 
-  #begin(drains: readonly Drain[]): void {
+  #begin(all: readonly Drain[]): void {
+    this.#proxies.begin(all.filter(({ isProxy }) => isProxy === true));
+    const drains = all.filter(({ isProxy }) => isProxy !== true);
     if (drains.length === 0) return;
     const startedAt = performance.now();
     for (const drain of drains) this.#pending.add({ drain, startedAt, unconfirmed: new Set(drain.callers) });
@@ -113,8 +123,11 @@ export class DrainCoordinator {
   }
 
   #end(pending: PendingDrain): void {
-    if (!this.#pending.delete(pending)) return;
-    for (const node of this.#options.assigner.endDrain(pending.drain)) this.#options.update(node);
+    if (this.#pending.delete(pending)) this.#release(pending.drain);
+  }
+
+  #release(drain: Drain): void {
+    for (const node of this.#options.assigner.endDrain(drain)) this.#options.update(node);
   }
 }
 

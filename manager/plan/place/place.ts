@@ -1,5 +1,6 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
+import { withRoutePorts } from "../../../model/http/route-ports.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
@@ -283,7 +284,8 @@ class Placer {
 
   /** Builds the placement requirements that all tasks in the group share. */
   #buildGroup(task: Task): Group {
-    const networkNeeds = getNetworkRequirements(task.spec, this.#draft, task.ports, () =>
+    const ports = withRoutePorts(task.ports, this.#draft.service(task.serviceId));
+    const networkNeeds = getNetworkRequirements(task.spec, this.#draft, ports, () =>
       this.#cycle.clusterIndex.fleet.nodes(),
     );
     const first = networkNeeds.length > 0 ? { ...task, networkNeeds } : task;

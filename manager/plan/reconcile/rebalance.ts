@@ -3,6 +3,7 @@ import { getMinimum } from "../../../base/collections.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { withRoutePorts } from "../../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { getRebalanceBlocker, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
@@ -169,7 +170,7 @@ function buildGroup(service: Service, { view, clusterIndex }: RebalanceContext):
     spec: getTaskSpec(service),
     specVersion: service.specVersion,
     ports: service.endpoint.ports,
-    networkNeeds: getNetworkRequirements(getTaskSpec(service), view, service.endpoint.ports),
+    networkNeeds: getNetworkRequirements(getTaskSpec(service), view, withRoutePorts(service.endpoint.ports, service)),
   };
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
   return neighbours === undefined ? group : { ...group, neighbours };

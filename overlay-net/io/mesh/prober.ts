@@ -3,7 +3,13 @@ import { realClock } from "../../../base/io/real.ts";
 import type { PeerItem } from "../../../model/task/assignment.ts";
 import type { DesiredDataPlane } from "../../desired-state.ts";
 import { getNodeGateway } from "../../ipam/node-index.ts";
-import { getBackendNodeIndexes, getProbeAddress, LivenessTracker, withoutUnresponsive } from "../../mesh/liveness.ts";
+import {
+  findUnresponsiveProxyBackends,
+  getBackendNodeIndexes,
+  getProbeAddress,
+  LivenessTracker,
+  withoutUnresponsive,
+} from "../../mesh/liveness.ts";
 
 export interface ProberOptions {
   readonly log: (message: string) => void;
@@ -27,6 +33,7 @@ export class Prober {
   #desired: DesiredDataPlane | undefined;
   #unresponsive: ReadonlySet<number> = new Set();
   #timer: NodeJS.Timeout | undefined;
+  #proxyListener: ((addresses: ReadonlySet<string>) => void) | undefined;
 
   constructor(options: ProberOptions) {
     this.#options = options;
@@ -38,7 +45,13 @@ export class Prober {
     this.#nodes.watch(getBackendNodeIndexes(desired), realClock.monotonic());
     this.#unresponsive = this.#nodes.silent;
     this.#schedule();
+    this.#proxyListener?.(findUnresponsiveProxyBackends(desired, this.#unresponsive));
     return withoutUnresponsive(desired, this.#unresponsive);
+  }
+
+  /** Sets the listener for the mesh addresses of the proxy's backends on unresponsive nodes. */
+  onUnresponsiveBackends(listener: (addresses: ReadonlySet<string>) => void): void {
+    this.#proxyListener = listener;
   }
 
   /** Probes one peer once. */

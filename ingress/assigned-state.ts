@@ -1,0 +1,120 @@
+import { listUserLines } from "../model/http/file-content.ts";
+import type { Rejection } from "../model/http/node-status.ts";
+import { type AssignedRoute, getProxyFileId, type RoutesItem } from "../model/http/proxy-items.ts";
+import { getRouteId } from "../model/http/route.ts";
+import type { Assignments } from "../model/task/assignment.ts";
+import type { ProxyCertificate, ProxyRoute, ProxyState } from "./proxy-state.ts";
+
+type ReadFile = (id: string) => string | undefined;
+
+/**
+ * Converts a node's assignments into the state of its proxy. Files are missing after a reboot, until a leader sends them
+ * again. Routes that need them admit no client, and are returned as rejections. `unresponsive` holds mesh addresses.
+ */
+export function buildProxyState(
+  assignments: Assignments,
+  unresponsive: ReadonlySet<string>,
+): { readonly state: ProxyState; readonly rejections: readonly Rejection[] } {
+  const read: ReadFile = (id) => {
+    const item = assignments.get(`proxyFile/${id}`);
+    return item?.kind === "proxyFile" ? item.content : undefined;
+  };
+  const services = [...assignments.values()].filter((item) => item.kind === "routes").sort(byAge);
+  const routes: ProxyRoute[] = [];
+  const rejections: Rejection[] = [];
+  const certificates = new Map<string, ProxyCertificate>();
+  const claimed = new Set<string>();
+  for (const service of services) {
+    for (const { host, fileId } of service.certificates) {
+      const pem = read(fileId);
+      if (pem !== undefined && !certificates.has(host)) certificates.set(host, { host, pem });
+    }
+    for (const route of service.routes) {
+      const id = getRouteId(service.serviceId, route);
+      const reason = findMissingFile(service, route, read);
+      if (reason !== undefined) rejections.push({ kind: "route", id, reason });
+      for (const converted of convertRoute(route, { id, replicas: service.replicas, read, unresponsive })) {
+        const hosts = claimHosts(converted, claimed);
+        if (hosts.length < converted.hosts.length) rejections.push({ kind: "route", id, reason: duplicateReason });
+        if (hosts.length > 0) routes.push({ ...converted, hosts });
+      }
+    }
+  }
+  const settings = assignments.get("proxySettings");
+  const { trustedProxies = [], acmeThumbprint } = settings?.kind === "proxySettings" ? settings : {};
+  return {
+    state: {
+      routes,
+      certificates: [...certificates.values()],
+      trustedProxies,
+      ...(acmeThumbprint !== undefined && { acmeThumbprint }),
+    },
+    rejections,
+  };
+}
+
+const duplicateReason =
+  "another service of the stack has a route with the same host and path; remove one of the routes";
+
+function byAge(left: RoutesItem, right: RoutesItem): number {
+  return left.createdAt - right.createdAt || (left.serviceId < right.serviceId ? -1 : 1);
+}
+
+/** Returns the route's hosts that no earlier route serves with the same path, and adds them to `claimed`. */
+function claimHosts({ hosts, path }: ProxyRoute, claimed: Set<string>): readonly string[] {
+  const free = hosts.filter((host) => !claimed.has(host + path.toLowerCase()));
+  for (const host of free) claimed.add(host + path.toLowerCase());
+  return free;
+}
+
+function findMissingFile(
+  { certificates }: RoutesItem,
+  { tls, authSecretName }: AssignedRoute,
+  read: ReadFile,
+): string | undefined {
+  const missing = [tls.kind === "secret" ? tls.secretName : undefined, authSecretName].find(
+    (name) => name !== undefined && read(getProxyFileId("secret", name)) === undefined,
+  );
+  if (missing !== undefined) return `secret ${missing} is not available on this node`;
+  const lacksCertificate = tls.kind !== "off" && certificates.some(({ fileId }) => read(fileId) === undefined);
+  return lacksCertificate ? "the certificate is not available on this node until it reaches a leader" : undefined;
+}
+
+interface RouteContext {
+  readonly id: string;
+  readonly replicas: number;
+  readonly read: ReadFile;
+  readonly unresponsive: ReadonlySet<string>;
+}
+
+function convertRoute(route: AssignedRoute, { id, replicas, read, unresponsive }: RouteContext): readonly ProxyRoute[] {
+  const { hosts, path, stripPath, isHttp2, isSticky, allow, authSecretName, maintenance, redirectFrom, backends } =
+    route;
+  const isHttps = route.tls.kind !== "off";
+  // If no other task is left, the fault may be on this node.
+  const responsive = backends.filter(({ address }) => !unresponsive.has(address));
+  const endpoints = (responsive.length > 0 ? responsive : backends).map(({ address, port }) => ({ address, port }));
+  const page =
+    maintenance?.configName === undefined ? undefined : read(getProxyFileId("config", maintenance.configName));
+  const forward: ProxyRoute = {
+    id,
+    hosts,
+    path,
+    isHttps,
+    endpoints,
+    replicas,
+    stripPath,
+    isHttp2,
+    isSticky,
+    ...(allow !== undefined && { allow }),
+    // Without its secret, the route has no users, which denies everyone.
+    ...(authSecretName !== undefined && { users: listUserLines(read(getProxyFileId("secret", authSecretName)) ?? "") }),
+    ...(maintenance !== undefined && { maintenancePage: page ?? "" }),
+  };
+  const [redirectTo] = hosts;
+  if (redirectFrom.length === 0 || redirectTo === undefined) return [forward];
+  return [
+    forward,
+    { id: `${id}/redirect`, hosts: redirectFrom, path, isHttps, endpoints: [], replicas: 0, redirectTo },
+  ];
+}

@@ -1,0 +1,114 @@
+import type { ServiceId } from "../../base/id.ts";
+import { listRouteReferences } from "../../model/http/claims.ts";
+import { decodeContent } from "../../model/http/file-content.ts";
+import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../model/http/proxy-items.ts";
+import { listRequiredCertificates } from "../../model/http/required-certificates.ts";
+import { getTaskPort } from "../../model/http/route-ports.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { IndexedView } from "../store/reads.ts";
+import { findReferenced, getRoutes } from "../store/routes.ts";
+import type { FaultGuard } from "./fault-guard.ts";
+import { byAddress, isBackend, toBackends } from "./shared-items.ts";
+import { SharedPart } from "./shared-part.ts";
+
+/** The assignments that all ingress nodes share: routes, the files that they use, and the settings. */
+export class ProxyPart {
+  readonly part = new SharedPart();
+  readonly #guard: FaultGuard;
+  /** The IDs of the files that each service with routes uses. */
+  readonly #filesOf = new Map<ServiceId, readonly string[]>();
+  /** The number of services that use each file. */
+  readonly #useCounts = new Map<string, number>();
+
+  constructor(guard: FaultGuard) {
+    this.#guard = guard;
+  }
+
+  get isEmpty(): boolean {
+    return this.#filesOf.size === 0;
+  }
+
+  /** Rebuilds the items of these services, and the settings. */
+  refresh(view: IndexedView, ids: Iterable<ServiceId>): void {
+    for (const id of ids) {
+      const service = view.service(id);
+      if (service === undefined || getRoutes(service).length === 0) this.#drop(id);
+      else this.#guard.make(service, () => this.#put(view, service));
+    }
+    if (this.isEmpty) {
+      this.part.drop("proxySettings");
+      return;
+    }
+    const { settings, acmeAccount } = view.ingress() ?? {};
+    this.part.put({
+      kind: "proxySettings",
+      trustedProxies: settings?.trustedProxies ?? [],
+      ...(acmeAccount !== undefined && { acmeThumbprint: acmeAccount.thumbprint }),
+    });
+  }
+
+  #put(view: IndexedView, service: Service): void {
+    const files = new Map<string, ProxyFileItem>();
+    const certificates: RoutesItem["certificates"][number][] = [];
+    const routes = getRoutes(service);
+    for (const { id, host } of listRequiredCertificates(view, routes)) {
+      const issued = view.certificate(id)?.issued;
+      if (issued === undefined) continue;
+      const fileId = getProxyFileId("certificate", id);
+      files.set(fileId, { kind: "proxyFile", id: fileId, content: `${issued.chain}\n${issued.key}` });
+      certificates.push({ host, fileId });
+    }
+    for (const reference of listRouteReferences(routes)) {
+      const row = findReferenced(view, reference);
+      if (row === undefined) continue; // A leader of an older version may have removed it.
+      const fileId = getProxyFileId(reference.kind, reference.name);
+      files.set(fileId, { kind: "proxyFile", id: fileId, content: decodeContent(row.spec) });
+      if (reference.use === "tls") certificates.push(...reference.hosts.map((host) => ({ host, fileId })));
+    }
+    this.part.put({ ...buildRoutes(view, service), certificates });
+    for (const file of files.values()) {
+      this.part.put(file);
+      this.#useCounts.set(file.id, (this.#useCounts.get(file.id) ?? 0) + 1);
+    }
+    this.#releaseFiles(service.id);
+    this.#filesOf.set(service.id, [...files.keys()]);
+  }
+
+  #drop(id: ServiceId): void {
+    this.#releaseFiles(id);
+    if (this.#filesOf.delete(id)) this.part.drop(`routes/${id}`);
+  }
+
+  #releaseFiles(id: ServiceId): void {
+    for (const fileId of this.#filesOf.get(id) ?? []) {
+      const count = (this.#useCounts.get(fileId) ?? 0) - 1;
+      if (count > 0) this.#useCounts.set(fileId, count);
+      else {
+        this.#useCounts.delete(fileId);
+        this.part.drop(`proxyFile/${fileId}`);
+      }
+    }
+  }
+}
+
+function buildRoutes(view: IndexedView, service: Service): Omit<RoutesItem, "certificates"> {
+  const { id, meta, spec } = service;
+  const tasks = [...view.tasksOfService(id)].filter(isBackend);
+  const routes = getRoutes(service).map((route) => ({
+    ...route,
+    backends: tasks
+      .flatMap((task) => toBackends(view, task, getTaskPort(service, route, task)))
+      .map(({ taskId, address, port }) => ({ taskId, address, port }))
+      .sort(byAddress),
+  }));
+  const replicas =
+    spec.Mode.Replicated === undefined ? Math.max(1, tasks.length) : (spec.Mode.Replicated.Replicas ?? 1);
+  return {
+    kind: "routes",
+    serviceId: id,
+    createdAt: meta.createdAt,
+    replicas: getServiceSettings(spec).isStopped ? 0 : replicas,
+    routes,
+  };
+}

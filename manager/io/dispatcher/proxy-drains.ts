@@ -1,0 +1,117 @@
+import type { NodeId } from "../../../base/id.ts";
+import {
+  drainTimeoutMs,
+  type ProxyDrainRequest,
+  proxyDrainTimeoutMs,
+  proxyDrainTopic,
+} from "../../../model/task/drain.ts";
+import type { Drain } from "../../assign/drain.ts";
+import { Broadcast } from "./broadcast.ts";
+import type { NodeQueryClient } from "./node-queries.ts";
+
+export interface ProxyDrainOptions {
+  isDown(node: NodeId): boolean;
+  /** Returns undefined while the node has no session. */
+  queriesOf(node: NodeId): Pick<NodeQueryClient, "ask"> | undefined;
+  onEnd(drain: Drain): void;
+}
+
+interface PendingDrain {
+  readonly drain: Drain;
+  readonly startedAt: number;
+  /** The nodes that have not confirmed, each with the time of its last reply, or else the start of the drain. */
+  readonly unconfirmed: Map<NodeId, number>;
+}
+
+const pollMs = 250;
+const tasksPerRequest = 2_000;
+
+/**
+ * Polls the ingress nodes until their proxies have no request in progress to a stopping task. Only a node that keeps
+ * replying can extend a drain beyond the timeout of the load balancers, so a failed node causes no additional delay.
+ */
+export class ProxyDrainCoordinator {
+  readonly #options: ProxyDrainOptions;
+  readonly #pending = new Set<PendingDrain>();
+  readonly #inFlight = new Set<NodeId>();
+  readonly #rounds = new Broadcast(
+    () => [...new Set([...this.#pending].flatMap(({ unconfirmed }) => [...unconfirmed.keys()]))],
+    (node) => void this.#poll(node),
+  );
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(options: ProxyDrainOptions) {
+    this.#options = options;
+  }
+
+  begin(drains: readonly Drain[]): void {
+    if (drains.length === 0) return;
+    const startedAt = performance.now();
+    for (const drain of drains)
+      this.#pending.add({
+        drain,
+        startedAt,
+        unconfirmed: new Map([...drain.callers].map((node) => [node, startedAt])),
+      });
+    this.#rounds.request("soon");
+    this.#timer ??= setInterval(() => this.#checkTimeouts(), pollMs);
+  }
+
+  close(): void {
+    this.#pending.clear();
+    this.#rounds.stop();
+    clearInterval(this.#timer);
+  }
+
+  #checkTimeouts(): void {
+    const now = performance.now();
+    for (const pending of this.#pending) {
+      const isOverdue = now - pending.startedAt >= proxyDrainTimeoutMs;
+      for (const [node, repliedAt] of pending.unconfirmed)
+        if (isOverdue || now - repliedAt >= drainTimeoutMs) this.#confirm(node, pending);
+    }
+    if (this.#pending.size > 0) this.#rounds.request("soon");
+    else {
+      clearInterval(this.#timer);
+      this.#timer = undefined;
+    }
+  }
+
+  async #poll(node: NodeId): Promise<void> {
+    const waiting = [...this.#pending].filter(({ unconfirmed }) => unconfirmed.has(node));
+    if (this.#options.isDown(node)) {
+      for (const pending of waiting) this.#confirm(node, pending);
+      return;
+    }
+    const batch = waiting.slice(0, tasksPerRequest);
+    const busy = batch.length === 0 ? undefined : await this.#queryBusyTasks(node, batch);
+    if (busy === undefined) return;
+    for (const pending of waiting) if (pending.unconfirmed.has(node)) pending.unconfirmed.set(node, performance.now());
+    for (const pending of batch) if (!pending.drain.tasks.some(({ id }) => busy.has(id))) this.#confirm(node, pending);
+  }
+
+  /** Returns undefined if there is no valid reply. The next round repeats the query. */
+  async #queryBusyTasks(node: NodeId, batch: readonly PendingDrain[]): Promise<ReadonlySet<unknown> | undefined> {
+    const queries = this.#options.queriesOf(node);
+    if (queries === undefined || this.#inFlight.has(node)) return undefined;
+    const request: ProxyDrainRequest = {
+      tasks: batch.flatMap(({ drain }) =>
+        drain.tasks.map(({ id, gatewayAddress = "" }) => ({ id, address: gatewayAddress })),
+      ),
+    };
+    this.#inFlight.add(node);
+    try {
+      const reply = await queries.ask(proxyDrainTopic, request, AbortSignal.timeout(drainTimeoutMs));
+      return Array.isArray(reply) ? new Set(reply) : undefined;
+    } catch {
+      return undefined;
+    } finally {
+      this.#inFlight.delete(node);
+    }
+  }
+
+  #confirm(node: NodeId, pending: PendingDrain): void {
+    pending.unconfirmed.delete(node);
+    if (pending.unconfirmed.size === 0 && this.#pending.delete(pending)) this.#options.onEnd(pending.drain);
+  }
+}

@@ -1,0 +1,91 @@
+import { invalid } from "../../base/error.ts";
+import {
+  findClaimConflict,
+  getCoveringWildcard,
+  type HostClaim,
+  listClaims,
+  listNewReferences,
+  type RouteReference,
+} from "../../model/http/claims.ts";
+import { findContentProblem } from "../../model/http/file-content.ts";
+import type { HttpRoute } from "../../model/http/route.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import type { Config, Secret } from "../../model/service/secret.ts";
+import type { Service } from "../../model/service/service.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { nameKey } from "./index.ts";
+import type { IndexedView } from "./reads.ts";
+
+/** Throws if a host belongs to another stack, or if a secret or config that a route names is missing or unsuitable. */
+export function requireUsableRoutes(view: IndexedView, spec: ServiceSpec, own: Service | undefined): void {
+  for (const claim of listNewClaims(spec, own)) requireOwnHost(view, claim, { spec, own });
+  for (const reference of listNewReferences(getServiceSettings(spec).routes, getRoutes(own))) {
+    const { kind, name, label, use } = reference;
+    const row = findReferenced(view, reference);
+    if (row === undefined) throw invalid(`label ${label}: ${kind} not found: ${name}; create the ${kind} first`);
+    const problem = findContentProblem(use, row.spec);
+    if (problem !== undefined) throw invalid(`label ${label}: ${kind} ${name} ${problem}`);
+  }
+}
+
+/** Returns the conflicts with other services of the same stack: the same host and path, or another `tls` value. */
+export function listRouteConflicts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): readonly string[] {
+  const claimsOf = new Map<Service, ReadonlyMap<string, readonly HostClaim[]>>();
+  return listNewClaims(spec, own).flatMap((claim) =>
+    view.find("service", "host", claim.host).flatMap((other) => {
+      if (other.id === own?.id) return [];
+      const byHost = claimsOf.get(other) ?? Map.groupBy(listClaims(getRoutes(other)), ({ host }) => host);
+      claimsOf.set(other, byHost);
+      const holder = `service ${other.spec.Name}`;
+      return (byHost.get(claim.host) ?? []).flatMap((held) => findClaimConflict(claim, held, holder) ?? []);
+    }),
+  );
+}
+
+export function findReferenced(
+  view: IndexedView,
+  { kind, name }: Pick<RouteReference, "kind" | "name">,
+): Secret | Config | undefined {
+  return view.find(kind, "name", nameKey(name)).find(({ spec }) => spec.Name === name);
+}
+
+/** Whether any service has a route. */
+export function hasRoutes(view: IndexedView): boolean {
+  return view.has("service", "trait", "routed");
+}
+
+/** Returns no routes for a removed service. */
+export function getRoutes(service: Service | undefined): readonly HttpRoute[] {
+  return service === undefined || service.removedAt !== undefined ? [] : getServiceSettings(service.spec).routes;
+}
+
+/** Claims that the service already holds are not checked again, so that an unrelated update never fails because of them. */
+function listNewClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
+  const getKey = ({ host, path, tls }: HostClaim): string => `${host} ${path} ${tls}`;
+  const isSameStack = own !== undefined && getStack(own.spec) === getStack(spec);
+  const held = new Set(isSameStack ? listClaims(getRoutes(own)).map(getKey) : []);
+  return listClaims(getServiceSettings(spec).routes).filter((claim) => !held.has(getKey(claim)));
+}
+
+/** The error names neither the other stack nor its hosts, because the caller may not be allowed to see them. */
+function requireOwnHost(
+  view: IndexedView,
+  { host, label }: HostClaim,
+  { spec, own }: { readonly spec: ServiceSpec; readonly own: Service | undefined },
+): void {
+  const wildcard = getCoveringWildcard(host);
+  const holders = [
+    ...view.find("service", "host", host),
+    ...(wildcard === undefined
+      ? view.find("service", "coveringWildcard", host)
+      : view.find("service", "host", wildcard)),
+  ];
+  if (holders.every((other) => other.id === own?.id || getStack(other.spec) === getStack(spec))) return;
+  const owner = getStack(spec) === "" ? "by a stack" : `outside stack ${getStack(spec)}`;
+  throw invalid(`label ${label}: host ${host} is in use ${owner}; use another host, or remove the other route first`);
+}
+
+function getStack({ Labels }: ServiceSpec): string {
+  return Labels[stackLabel] ?? "";
+}

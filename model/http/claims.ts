@@ -1,0 +1,81 @@
+import { getAllHosts, getRouteLabel, type HttpRoute, type RouteTls } from "./route.ts";
+
+/** The TCP ports of the proxy. They are reserved on all nodes while any route exists. */
+export const proxyPorts = { http: 80, https: 443 } as const;
+
+/** One host and path that a route responds to. */
+export interface HostClaim {
+  /** The label that names the host. */
+  readonly label: string;
+  readonly host: string;
+  /** In lowercase, because the proxy ignores case. */
+  readonly path: string;
+  /** The value of the route's `tls` label. */
+  readonly tls: string;
+}
+
+export function listClaims(routes: readonly HttpRoute[]): readonly HostClaim[] {
+  return routes.flatMap((route) =>
+    getAllHosts(route).map((host) => ({
+      label: getRouteLabel(route.name, route.hosts.includes(host) ? "host" : "redirect-from"),
+      host,
+      path: route.path.toLowerCase(),
+      tls: formatTls(route.tls),
+    })),
+  );
+}
+
+/** Returns why two claims cannot coexist, or undefined if they can. `holder` names the owner of `other`. */
+export function findClaimConflict(
+  claim: HostClaim,
+  other: HostClaim,
+  holder: string = other.label,
+): string | undefined {
+  const { label, host, path, tls } = claim;
+  if (host !== other.host) return undefined;
+  if (path === other.path)
+    return `label ${label}: host ${host} with path ${path} is already in use by ${holder}; use another host or path`;
+  if (tls === other.tls) return undefined;
+  return `label ${label}: host ${host} has tls=${tls} here, but tls=${other.tls} in ${holder}; use the same value for all routes of a host`;
+}
+
+/** Returns the wildcard that covers the host, or undefined if the host is a wildcard or has a single label. */
+export function getCoveringWildcard(host: string): string | undefined {
+  const wildcard = host.replace(/^[^.]+\./, "*.");
+  return wildcard === host ? undefined : wildcard;
+}
+
+/** A secret or config that a route names. */
+export interface RouteReference {
+  readonly kind: "secret" | "config";
+  readonly name: string;
+  readonly use: "tls" | "auth" | "maintenance";
+  readonly label: string;
+  readonly hosts: readonly string[];
+}
+
+export function listRouteReferences(routes: readonly HttpRoute[]): readonly RouteReference[] {
+  return routes.flatMap((route) => {
+    const refer = (kind: RouteReference["kind"], use: RouteReference["use"], name: string | undefined) =>
+      name === undefined ? [] : [{ kind, name, use, label: getRouteLabel(route.name, use), hosts: getAllHosts(route) }];
+    return [
+      ...refer("secret", "tls", route.tls.kind === "secret" ? route.tls.secretName : undefined),
+      ...refer("secret", "auth", route.authSecretName),
+      ...refer("config", "maintenance", route.maintenance?.configName),
+    ];
+  });
+}
+
+/** Returns the references of `routes` that `before` does not have for the same purpose and hosts. */
+export function listNewReferences(
+  routes: readonly HttpRoute[],
+  before: readonly HttpRoute[],
+): readonly RouteReference[] {
+  const getKey = ({ use, name, hosts }: RouteReference): string => `${use} ${name} ${hosts.join()}`;
+  const known = new Set(listRouteReferences(before).map(getKey));
+  return listRouteReferences(routes).filter((reference) => !known.has(getKey(reference)));
+}
+
+function formatTls(tls: RouteTls): string {
+  return tls.kind === "secret" ? `secret:${tls.secretName}` : tls.kind;
+}

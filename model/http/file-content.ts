@@ -1,0 +1,58 @@
+import type { SecretOrConfigSpec } from "../service/secret.ts";
+import type { RouteReference } from "./claims.ts";
+
+/** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
+const pageBytesMax = 14_000;
+/** Limits what every ingress node has to hold for one secret. */
+const secretBytesMax = 64 * 1024;
+
+/** Returns the text of a secret or config. */
+export function decodeContent({ Data = "" }: SecretOrConfigSpec): string {
+  return new TextDecoder().decode(Uint8Array.from(atob(Data), (character) => character.charCodeAt(0)));
+}
+
+/** Returns the "user:hash" lines of an htpasswd file. */
+export function listUserLines(content: string): readonly string[] {
+  return content
+    .split("\n")
+    .map((line) => line.trim())
+    .filter((line) => line !== "" && !line.startsWith("#"));
+}
+
+/** Returns why a route cannot use the secret or config, with the fix. The result never quotes the content. */
+export function findContentProblem(use: RouteReference["use"], spec: SecretOrConfigSpec): string | undefined {
+  if (spec.Templating !== undefined || spec.Driver !== undefined)
+    return "uses a template or a driver, which routes do not support; create it from a plain file";
+  const content = decodeContent(spec);
+  const bytesMax = use === "maintenance" ? pageBytesMax : secretBytesMax;
+  if (new TextEncoder().encode(content).length > bytesMax)
+    return `is larger than ${bytesMax} bytes; use a smaller file`;
+  if (use === "maintenance") return undefined;
+  return use === "auth" ? findPasswordFileProblem(content) : findPemProblem(content);
+}
+
+function findPemProblem(content: string): string | undefined {
+  const hasKey = /-----BEGIN (RSA |EC )?PRIVATE KEY-----/.test(content) && !content.includes("Proc-Type: 4,ENCRYPTED");
+  if (hasKey && content.includes("-----BEGIN CERTIFICATE-----")) return undefined;
+  return "must contain the certificate chain and its unencrypted private key in PEM format; create it from `cat fullchain.pem privkey.pem`";
+}
+
+function findPasswordFileProblem(content: string): string | undefined {
+  const fix = "create each line with `htpasswd -nB USER`";
+  const lines = listUserLines(content);
+  if (lines.length === 0) return `contains no users; ${fix}`;
+  for (const [index, line] of lines.entries()) {
+    const problem = findUserLineProblem(line);
+    if (problem !== undefined) return `is invalid: entry ${index + 1} ${problem}; ${fix}`;
+  }
+  return undefined;
+}
+
+function findUserLineProblem(line: string): string | undefined {
+  const [, hash] = /^[\w.@+-]{1,64}:(\S{1,255})$/.exec(line) ?? [];
+  if (hash === undefined) return "is not USER:HASH, where USER consists of letters, digits and . _ @ + -";
+  if (hash.startsWith("$apr1$")) return "has an apr1 hash, the default of htpasswd, which crypt(3) does not support";
+  const isSupported =
+    /^\$2[aby]\$\d\d\$[\w./]{53}$/.test(hash) || /^\$[156]\$(rounds=\d+\$)?[\w./]{1,16}\$[\w./]{22,86}$/.test(hash);
+  return isSupported ? undefined : "does not have a bcrypt, SHA-256, SHA-512 or MD5 hash in the format of crypt(3)";
+}

@@ -1,0 +1,51 @@
+import type { ServiceId, TaskId } from "../../base/id.ts";
+import type { HttpRoute } from "./route.ts";
+
+/* The assignments of ingress nodes. They exist only while the cluster has a route. */
+
+export type ProxyItem = RoutesItem | ProxyFileItem | ProxySettingsItem;
+
+/** The routes of one service. Key "routes/<service>". */
+export interface RoutesItem {
+  readonly kind: "routes";
+  readonly serviceId: ServiceId;
+  /** While a deploy moves a host between two services, the service that was created first serves the host. */
+  readonly createdAt: number;
+  /** The desired number of tasks. */
+  readonly replicas: number;
+  readonly routes: readonly AssignedRoute[];
+  /** The certificates that are available for the routes' hosts. */
+  readonly certificates: readonly { readonly host: string; readonly fileId: string }[];
+}
+
+export interface AssignedRoute extends HttpRoute {
+  /** Ready tasks only, sorted, each with its mesh address. */
+  readonly backends: readonly { readonly taskId: TaskId; readonly address: string; readonly port: number }[];
+}
+
+/**
+ * A certificate with its key, a password file or a maintenance page. Like a secret, it is never written to a node's
+ * disk. Key "proxyFile/<id>".
+ */
+export interface ProxyFileItem {
+  readonly kind: "proxyFile";
+  /** See `getProxyFileId`. */
+  readonly id: string;
+  readonly content: string;
+}
+
+/** Key "proxySettings". */
+export interface ProxySettingsItem {
+  readonly kind: "proxySettings";
+  readonly trustedProxies: readonly string[];
+  readonly acmeThumbprint?: string;
+}
+
+/** `name` is the name of a secret or config, or the ID of a certificate. */
+export function getProxyFileId(source: "secret" | "config" | "certificate", name: string): string {
+  return `${source}/${name}`;
+}
+
+export function isProxyItem(item: { readonly kind: string }): item is ProxyItem {
+  return item.kind === "routes" || item.kind === "proxyFile" || item.kind === "proxySettings";
+}

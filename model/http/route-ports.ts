@@ -1,0 +1,43 @@
+import { getServiceSettings } from "../labels/settings.ts";
+import type { Service } from "../service/service.ts";
+import type { PortConfig } from "../service/spec.ts";
+import { isSame } from "../service/spec-equality.ts";
+import type { Task } from "../task/task.ts";
+import type { HttpRoute } from "./route.ts";
+
+/**
+ * Returns the port on which the task serves the route. If an update changes the port together with the containers, the
+ * tasks that it has not replaced yet keep the previous port.
+ */
+export function getTaskPort(service: Service, route: HttpRoute, task: Task): number {
+  const { spec, specVersion, previousSpec, previousSpecVersion } = service;
+  if (previousSpec === undefined || task.specVersion === specVersion || task.specVersion !== previousSpecVersion)
+    return route.port;
+  const { port = route.port } = getServiceSettings(previousSpec).routes.find(({ name }) => name === route.name) ?? {};
+  const isReplaced =
+    port !== route.port && !isSame(previousSpec.TaskTemplate.ContainerSpec, spec.TaskTemplate.ContainerSpec);
+  return isReplaced ? port : route.port;
+}
+
+/**
+ * Adds the ports of the service's routes, as ingress ports without a published port. The scheduler and workers of every
+ * version then connect the task to the routing mesh, and wait until these ports are open.
+ */
+export function withRoutePorts(
+  ports: readonly PortConfig[],
+  service: Service | undefined,
+  task?: Task,
+): readonly PortConfig[] {
+  const routes = service === undefined ? [] : getServiceSettings(service.spec).routes;
+  if (service === undefined || routes.length === 0) return ports;
+  const targets = new Set(routes.map((route) => (task === undefined ? route.port : getTaskPort(service, route, task))));
+  return [
+    ...ports,
+    ...[...targets].map((TargetPort) => ({ Protocol: "tcp", TargetPort, PublishMode: "ingress" }) as const),
+  ];
+}
+
+/** Whether `withRoutePorts` has added a port. All other ingress ports of a task have a published port. */
+export function hasRoutePort({ ports }: { readonly ports: readonly PortConfig[] }): boolean {
+  return ports.some(({ PublishMode, PublishedPort }) => PublishMode === "ingress" && PublishedPort === undefined);
+}
