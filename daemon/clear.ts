@@ -8,17 +8,18 @@ import { createDataPlane } from "../overlay-net/io/data-plane.ts";
 import { DockerEngine } from "../worker/engine/docker/client.ts";
 import { removeContainers } from "../worker/io/executor/remove-containers.ts";
 import type { Settings } from "./flags.ts";
+import { createProxyLoader, removeProxy } from "./proxy.ts";
 
 /** How long to wait for a starting engine to respond. */
 const engineMsMax = 30_000;
 const retryMs = 500;
 
 /**
- * Implements `skeind --clear`: removes the swarm's containers, networks and firewall rules, so that the engine works
+ * Implements `skeind --clear`: removes the swarm's containers, proxy, networks and firewall rules, so that the engine works
  * without skeind. The node's identity and assignments stay on disk. If the engine fails to remove an object, this
  * removes the rest and then throws.
  */
-export async function clearHost({ stateDir, pluginDir, engineSocket }: Settings, log: Logger): Promise<void> {
+export async function clearHost({ stateDir, pluginDir, engineSocket, socket }: Settings, log: Logger): Promise<void> {
   const warn = (message: string, error?: unknown): void => {
     log.warn(message, error === undefined ? {} : { error: getErrorMessage(error) });
   };
@@ -28,6 +29,7 @@ export async function clearHost({ stateDir, pluginDir, engineSocket }: Settings,
     pluginDir,
     log: warn,
   };
+  await removeProxy(stateDir, createProxyLoader(socket, log));
   const dataplane = createDataPlane({ ...options, engineSocket });
   // The network driver must start first, because the engine calls it at startup and for each network that it removes.
   await dataplane.start();

@@ -18,7 +18,9 @@ import type { Engine } from "../worker/engine/engine.ts";
 import { removeContainers } from "../worker/io/executor/remove-containers.ts";
 import type { Log } from "../worker/io/log.ts";
 import { restoreDataPlane } from "../worker/io/network/restore-data-plane.ts";
+import type { ProxyLoader } from "../worker/io/proxy/controller.ts";
 import { createWorker } from "../worker/io/worker.ts";
+import { removeProxy } from "./proxy.ts";
 
 export interface WorkerStartOptions {
   readonly stateDir: string;
@@ -26,6 +28,7 @@ export interface WorkerStartOptions {
   readonly engineSocket: string;
   readonly socket: string;
   readonly dataplane: DataPlane;
+  readonly proxy?: ProxyLoader;
   /** Returns this host's node description for the identity. Rejects if the engine is unavailable. */
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
@@ -48,6 +51,8 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       engineSocket,
       socket,
       dataplane,
+      proxy: options.proxy,
+      proxyFileDirectory: memoryDirectory(stateDir, "proxy"),
       dataPathAddress,
       openPorts: (namespace) =>
         listTcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
@@ -84,7 +89,10 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       hostPorts: () => worker.hostPorts(),
       switchLeader: (leader) => worker.switchLeader(leader),
       stop: () => worker.stop(),
-      leave: () => worker.leave(),
+      leave: async () => {
+        await worker.leave();
+        await removeProxy(stateDir, options.proxy);
+      },
     };
   };
 }
@@ -94,7 +102,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
  * its unlock key.
  */
 export function createContainerKeeper(
-  options: Pick<WorkerStartOptions, "stateDir" | "engine" | "dataplane" | "clock" | "log">,
+  options: Pick<WorkerStartOptions, "stateDir" | "engine" | "dataplane" | "proxy" | "clock" | "log">,
 ): KeepContainers {
   const { stateDir, engine, dataplane, clock } = options;
   const log: Log = (level, text, details) => options.log.write(level, text, details);
@@ -105,6 +113,7 @@ export function createContainerKeeper(
       ...traffic,
       leave: async () => {
         await traffic.stop();
+        await removeProxy(stateDir, options.proxy);
         await removeContainers(engine, log);
         await rm(memoryDirectory(stateDir, "secrets"), { recursive: true, force: true });
       },

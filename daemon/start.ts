@@ -20,6 +20,7 @@ import { DockerEngine } from "../worker/engine/docker/client.ts";
 import type { ActivatedSocket } from "./activated-socket.ts";
 import type { Settings } from "./flags.ts";
 import { serveMetrics } from "./metrics-server.ts";
+import { createProxyLoader } from "./proxy.ts";
 import { ReplaceableDataPlane } from "./replaceable-data-plane.ts";
 import { createContainerKeeper, createWorkerStarter, describe } from "./start-worker.ts";
 
@@ -71,6 +72,7 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
     };
   };
   const sharedOptions = { stateDir, engineSocket, log, clock: realClock, random: realRandom, onFatal };
+  const proxy = createProxyLoader(socket, log);
   const parts: { api?: Api } = {};
   const node = new SwarmNode({
     ...sharedOptions,
@@ -79,9 +81,10 @@ export async function startDaemon({ settings, activatedSocket, log, onFatal }: D
       socket,
       engine,
       dataplane: dataplane.current,
+      proxy,
       describe: describeHost,
     }),
-    keepContainers: createContainerKeeper({ ...sharedOptions, engine, dataplane: dataplane.current }),
+    keepContainers: createContainerKeeper({ ...sharedOptions, engine, proxy, dataplane: dataplane.current }),
     handle: (request, signal) =>
       parts.api?.handle(request, signal) ?? Promise.reject(new Error("the API is not initialized yet")),
     defaults: {

@@ -5,6 +5,8 @@ import { isEngineError } from "../../base/docker/error.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { NodeId, TaskId } from "../../base/id.ts";
 import { abortable } from "../../base/io/abortable.ts";
+import { isProxyItem } from "../../model/http/proxy-items.ts";
+import { hasRoutePort } from "../../model/http/route-ports.ts";
 import type { NodeDescription } from "../../model/node/node.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type { AssignmentItem, Assignments, TaskItem, TaskReport } from "../../model/task/assignment.ts";
@@ -25,6 +27,7 @@ import { LogRequestHandler } from "./logs/request-handler.ts";
 import { type AwaitedChange, ConnectedContainerWatcher, hasChange, isTaskOf } from "./network/connected-containers.ts";
 import { DataPlaneSync } from "./network/data-plane-sync.ts";
 import { EndpointMonitor, type ReadSandbox } from "./network/endpoint-monitor.ts";
+import { ProxyController, type ProxyLoader } from "./proxy/controller.ts";
 import { buildInventory } from "./session/bucket-digests.ts";
 import { NodeHealth } from "./session/node-health.ts";
 import { doctorTopics } from "./session/reply.ts";
@@ -47,6 +50,10 @@ export interface WorkerOptions {
   /** Skein's API socket on this node. */
   readonly socket: string;
   readonly dataplane: DataPlane;
+  /** Without a proxy, the node does not announce support for HTTP routes. */
+  readonly proxy?: ProxyLoader | undefined;
+  /** A directory in memory for the proxy's keys. */
+  readonly proxyFileDirectory?: string;
   /** This node's data path address on the underlay network. */
   readonly dataPathAddress: string;
   readonly directories: TaskFileDirectories;
@@ -108,7 +115,7 @@ export interface Worker {
 
 /** Starts a node's worker. It resumes its saved tasks immediately, with or without a manager. */
 export async function createWorker(options: WorkerOptions): Promise<Worker> {
-  const store = new StateStore(options.stateDir, options.nodeId);
+  const store = new StateStore(options.stateDir, options.nodeId, options.proxyFileDirectory);
   const saved = await store.load();
   const running = new WorkerImpl(options, store, saved);
   running.restore(saved.assignments, saved.reports);
@@ -121,6 +128,7 @@ class WorkerImpl implements Worker {
   readonly #store: StateStore;
   readonly #abort = new AbortController();
   readonly #dataPlaneSync: DataPlaneSync;
+  readonly #proxy: ProxyController | undefined;
   readonly #actions: ContainerActions;
   readonly #imageCleaner: ImageCleaner;
   readonly #executor: Executor;
@@ -166,6 +174,15 @@ class WorkerImpl implements Worker {
         this.#notify();
       },
     });
+    this.#proxy =
+      options.proxy &&
+      new ProxyController({
+        loader: options.proxy,
+        log,
+        signal,
+        onHealth: (proxy) => this.#session.updateDescription({ proxy }),
+      });
+    dataplane.onUnresponsiveBackends?.((addresses) => this.#proxy?.setUnresponsive(addresses));
     this.#actions = new ContainerActions({
       nodeId,
       engine,
@@ -231,11 +248,7 @@ class WorkerImpl implements Worker {
         dataPathAddress: options.dataPathAddress,
       },
       credentials: () => options.credentials(),
-      describe: async () => ({
-        ...(await options.describe()),
-        ...this.#usage.descriptionFields,
-        ...this.#diskMonitor.descriptionFields,
-      }),
+      describe: () => this.#describe(),
       assignments: () => this.#assignments,
       bucketDigests: buildInventory,
       // Send no saved reports until the containers have been checked, because a task may have exited while this process
@@ -251,6 +264,7 @@ class WorkerImpl implements Worker {
       topics: {
         ...this.#usage.topics,
         ...this.#dataPlaneSync.topics,
+        ...this.#proxy?.topics,
         ...doctorTopics(options),
         ...new VolumeReporter(sharedOptions).topics,
       },
@@ -279,6 +293,7 @@ class WorkerImpl implements Worker {
     // Restores the reports first, because they show which tasks have terminated and must be hidden from the data plane.
     for (const report of reports) if (assignments.has(`task/${report.taskId}`)) this.#executor.recordReport(report);
     this.#applyAssignments(assignments);
+    this.#proxy?.restore(this.#assignments);
   }
 
   start(): void {
@@ -365,6 +380,7 @@ class WorkerImpl implements Worker {
 
   async leave(): Promise<void> {
     await this.#stop({ containersStay: false });
+    await this.#proxy?.remove();
     await removeContainers(this.#options.engine, this.#options.log);
     await this.#actions.taskFiles.keepOnly(new Set());
   }
@@ -386,6 +402,7 @@ class WorkerImpl implements Worker {
       this.#recording,
       this.#executor.idle(),
       this.#dataPlaneSync.idle(),
+      this.#proxy?.stop(),
       this.#logs.idle(),
     ]);
     clearTimeout(this.#saving);
@@ -394,7 +411,8 @@ class WorkerImpl implements Worker {
   #onAssignments(assignments: Assignments, complete: boolean): void {
     const first = complete && !this.#hasCompleteSet;
     if (complete) this.#hasCompleteSet = true;
-    this.#applyAssignments(assignments);
+    const changes = this.#applyAssignments(assignments);
+    if (first || changes.some(isProxyItem)) this.#proxy?.update(this.#assignments);
     this.#notify();
     this.#save();
     this.#options.onAssignments?.(assignments);
@@ -407,20 +425,27 @@ class WorkerImpl implements Worker {
       await abortable(this.#changeSignal.promise, signal);
   }
 
-  /** The only place where the assignments change. Updates the data plane first, and then the tasks. */
-  #applyAssignments(assignments: Assignments): void {
+  /** The only place where assignments change. They go to the data plane first, then to the tasks. Returns the changed and dropped items. */
+  #applyAssignments(assignments: Assignments): readonly AssignmentItem[] {
     const before = this.#assignments;
     const { after, changed, dropped } = diffAssignments(before, assignments);
-    // Nothing has changed, which is typical after a reconnect. The data plane needs no new call, because it retries
-    // failures automatically.
-    if (changed.length === 0 && dropped.length === 0) return;
+    // Nothing has changed, which is typical after a reconnect. The data plane retries automatically.
+    if (changed.length === 0 && dropped.length === 0) return [];
     this.#assignments = after;
     this.#version += 1;
     // Terminated tasks are omitted, because a running task may have reused their address.
     this.#dataPlaneSync.set(this.#activeAssignments(), this.#version);
     for (const item of changed) if (item.kind === "task") this.#onTaskChanged(item);
     for (const item of dropped) if (item.kind === "task") this.#onTaskDropped(item);
-    if (changed.some(({ kind }) => kind === "port")) this.#runInBackground(this.#openPorts());
+    if (changed.some((item) => item.kind === "port" || this.#isRoutedAndRunning(item)))
+      this.#runInBackground(this.#openPorts());
+    return [...changed, ...dropped];
+  }
+
+  /** Such a task may have been created before its service had a route, and then lacks a mesh address. */
+  #isRoutedAndRunning(item: AssignmentItem | undefined): boolean {
+    if (item?.kind !== "task" || item.desiredState !== "running" || !hasRoutePort(item)) return false;
+    return this.#executor.records.get(item.id)?.context.container?.state === "running";
   }
 
   #openPorts(): Promise<void> {
@@ -509,6 +534,8 @@ class WorkerImpl implements Worker {
 
   #onReport(report: TaskReport): void {
     this.#session.report(report, { starting: this.#executor.starting });
+    if (report.state === "running" && this.#isRoutedAndRunning(this.#assignments.get(`task/${report.taskId}`)))
+      this.#runInBackground(this.#openPorts());
     this.#notify();
     this.#save();
   }
@@ -516,6 +543,15 @@ class WorkerImpl implements Worker {
   #notify(): void {
     this.#changeSignal.resolve();
     this.#changeSignal = Promise.withResolvers();
+  }
+
+  async #describe(): Promise<NodeDescription> {
+    const description = {
+      ...(await this.#options.describe()),
+      ...this.#usage.descriptionFields,
+      ...this.#diskMonitor.descriptionFields,
+    };
+    return this.#proxy?.describe(description) ?? description;
   }
 
   /**

@@ -1,11 +1,13 @@
-import { mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, mkdtempSync, rmSync } from "node:fs";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { wait } from "../../../base/io/wait.ts";
 import { configureGarbageCollector } from "../../../daemon/garbage-collector.ts";
+import { createProxyLoader, removeProxy } from "../../../daemon/proxy.ts";
 import { createContainerKeeper, createWorkerStarter, describe } from "../../../daemon/start-worker.ts";
+import type { ProxyOptions } from "../../../ingress/io/proxy.ts";
 import { type Api, createApi } from "../../../manager/api/api.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { createLogger } from "../../../node/log.ts";
@@ -15,6 +17,8 @@ import { SwarmNode } from "../../../node/swarm/local-node.ts";
 import { freePort } from "../../../raft/test/free-port.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
+import type { ProxyLoader } from "../../../worker/io/proxy/controller.ts";
+import { noopProxy } from "../../../worker/io/test/noop-proxy.ts";
 
 export { freePort };
 
@@ -42,6 +46,11 @@ export interface TestNode {
 
 type Customize = (name: string, description: NodeDescription) => NodeDescription;
 
+interface ClusterOptions {
+  /** Gives a node a real HAProxy with these options, or a fake. By default, a node's proxy does nothing. */
+  readonly proxy?: (name: string) => ProxyLoader | (Pick<ProxyOptions, "addresses"> & Partial<ProxyOptions>);
+}
+
 interface Reply {
   readonly status: number;
   // biome-ignore lint/suspicious/noExplicitAny: untyped JSON from the API; its type depends on the request.
@@ -62,9 +71,14 @@ export class TestCluster {
   readonly #logs: string[] = [];
 
   readonly #customize: Customize;
+  readonly #options: ClusterOptions;
+  readonly #proxies = new Map<string, ProxyLoader>();
 
   /** `customize` changes the description that a node reports, for example to set its hostname. */
-  constructor(customize: Customize = (_name, description) => description) {
+  constructor(customize: Customize = (_name, description) => description, options: ClusterOptions = {}) {
+    this.#options = options;
+    // HAProxy runs as an unprivileged user.
+    if (options.proxy !== undefined) chmodSync(this.directory, 0o711);
     this.#customize = customize;
   }
 
@@ -83,7 +97,14 @@ export class TestCluster {
     const onFatal = (error: unknown): void => print(`FATAL ${error instanceof Error ? error.stack : error}\n`);
     const socket = join(this.directory, `${name}.sock`);
     const engineSocket = `${socket}.engine`;
+    const given = this.#options.proxy?.(name) ?? noopProxy;
+    const proxy =
+      "load" in given
+        ? given
+        : createProxyLoader(socket, log, { directory: `${socket}.ingress`, threads: 1, ...given });
+    this.#proxies.set(name, proxy);
     const sharedOptions = {
+      proxy,
       stateDir,
       engineSocket,
       log,
@@ -144,6 +165,7 @@ export class TestCluster {
   async close(): Promise<void> {
     for (const testNode of [...this.#machines.values()]) await testNode.stop();
     for (const name of this.#ports.keys()) {
+      await removeProxy(join(this.directory, name), this.#proxies.get(name));
       for (const kind of ["worker", "secrets"] as const)
         rmSync(memoryDirectory(join(this.directory, name), kind), removeOptions);
     }

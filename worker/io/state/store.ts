@@ -4,9 +4,11 @@ import type { Instant } from "../../../base/clock.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import { replaceFile } from "../../../base/io/replace-file.ts";
+import { isProxyItem } from "../../../model/http/proxy-items.ts";
 import { withoutSecret } from "../../../model/network/encryption.ts";
 import { type AssignmentItem, type Assignments, getItemKey, type TaskReport } from "../../../model/task/assignment.ts";
 import { Journal, unlessMissing } from "./journal.ts";
+import { ProxyFileStore } from "./proxy-files.ts";
 
 /** The state that a worker needs after a restart and cannot get from its engine. */
 export interface SavedState {
@@ -24,6 +26,8 @@ interface StateFile {
   readonly assignments: readonly AssignmentItem[];
   readonly reports: readonly TaskReport[];
   readonly managers: readonly string[];
+  /** Routes and proxy settings. They are separate from `assignments`, because older versions do not support them. */
+  readonly proxyItems?: readonly AssignmentItem[];
   readonly images?: SavedState["images"];
   /**
    * Set if the state is stored in the journal instead of this file. Older versions ignore this field, and omit it when
@@ -42,13 +46,14 @@ const fileBytesMax = 256 * 1024 * 1024;
  * Stores the worker's state. While the worker runs, the state is in worker.journal, and a save appends only the
  * changes. worker.json then contains only the managers' addresses, so that an older version that starts after a crash
  * waits for the leader instead of acting on stale assignments. A stop moves the state back into worker.json, which
- * every version reads. Secrets are never written to disk.
+ * every version reads. Secrets and the proxy's keys are never written to disk.
  */
 export class StateStore {
   readonly #path: string;
   readonly #directory: string;
   readonly #nodeId: NodeId;
   readonly #journal: Journal;
+  readonly #proxyFiles: ProxyFileStore | undefined;
   readonly #writer = new CoalescedJob(() => this.#write());
   #collect: () => SavedState = () => emptyState;
   /**
@@ -58,7 +63,9 @@ export class StateStore {
   #reference: string | undefined;
   #isClosing = false;
 
-  constructor(stateDir: string, nodeId: NodeId) {
+  /** `proxyFileDirectory` must be in memory. Without it, the proxy's keys are not stored. */
+  constructor(stateDir: string, nodeId: NodeId, proxyFileDirectory?: string) {
+    this.#proxyFiles = proxyFileDirectory === undefined ? undefined : new ProxyFileStore(proxyFileDirectory);
     this.#directory = stateDir;
     this.#nodeId = nodeId;
     this.#path = join(stateDir, "worker.json");
@@ -76,8 +83,10 @@ export class StateStore {
       assignments,
       reports,
       images = [],
+      proxyItems = [],
     } = file.hasJournal ? fromJournalEntries(await this.#journal.load()) : file;
-    const byKey = new Map(assignments.map((item) => [getItemKey(item), item]));
+    const proxyFiles = (proxyItems.length > 0 && (await this.#proxyFiles?.load())) || [];
+    const byKey = new Map([...assignments, ...proxyItems, ...proxyFiles].map((item) => [getItemKey(item), item]));
     return { assignments: byKey, reports, images, managers: file.managers };
   }
 
@@ -106,7 +115,15 @@ export class StateStore {
 
   async #write(): Promise<void> {
     const { assignments, reports, images, managers } = this.#collect();
-    const state = { assignments: [...assignments.values()].flatMap(toStoredItem), reports, images };
+    const stored = [...assignments.values()].flatMap(toStoredItem);
+    const proxyItems = stored.filter(isProxyItem);
+    const state = {
+      assignments: stored.filter((item) => !isProxyItem(item)),
+      reports,
+      images,
+      ...(proxyItems.length > 0 && { proxyItems }),
+    };
+    await this.#proxyFiles?.save([...assignments.values()].filter((item) => item.kind === "proxyFile"));
     const header = { version: 1, nodeId: this.#nodeId, managers } as const;
     if (this.#isClosing && configBytes(state.assignments) <= fileBytesMax) {
       await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
@@ -124,10 +141,10 @@ export class StateStore {
 
 const emptyState: SavedState = { assignments: new Map(), reports: [], managers: [], images: [] };
 
-type JournalState = Required<Pick<StateFile, "assignments" | "reports" | "images">>;
+type JournalState = Required<Pick<StateFile, "assignments" | "reports" | "images">> & Pick<StateFile, "proxyItems">;
 
 function toStoredItem(item: AssignmentItem): readonly AssignmentItem[] {
-  if (item.kind === "secret") return [];
+  if (item.kind === "secret" || item.kind === "proxyFile") return [];
   return [item.kind === "self" ? withoutSecret(item) : item];
 }
 
@@ -135,9 +152,10 @@ function configBytes(items: readonly AssignmentItem[]): number {
   return items.reduce((sum, item) => sum + (item.kind === "config" ? item.data.length : 0), 0);
 }
 
-function toJournalEntries({ assignments, reports, images }: JournalState): ReadonlyMap<string, unknown> {
+function toJournalEntries({ assignments, reports, images, proxyItems = [] }: JournalState): ReadonlyMap<string, unknown> {
   const entries = new Map<string, unknown>();
   for (const item of assignments) entries.set(`item:${getItemKey(item)}`, item);
+  for (const item of proxyItems) entries.set(`proxy:${getItemKey(item)}`, item);
   for (const report of reports) entries.set(`report:${report.taskId}`, report);
   for (const image of images) entries.set(`image:${image[0]}`, image);
   return entries;
@@ -147,7 +165,12 @@ function fromJournalEntries(entries: ReadonlyMap<string, unknown>): JournalState
   // The cast is safe because toJournalEntries stored values of this type under the prefix.
   const values = <Value>(prefix: string): Value[] =>
     [...entries].filter(([key]) => key.startsWith(prefix)).map(([, value]) => value as Value);
-  return { assignments: values("item:"), reports: values("report:"), images: values("image:") };
+  return {
+    assignments: values("item:"),
+    reports: values("report:"),
+    images: values("image:"),
+    proxyItems: values("proxy:"),
+  };
 }
 
 /**

@@ -1,0 +1,212 @@
+import { isDeepStrictEqual } from "node:util";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { TaskId } from "../../../base/id.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { buildProxyState } from "../../../ingress/assigned-state.ts";
+import type { IngressProxy } from "../../../ingress/io/proxy.ts";
+import { proxyPorts } from "../../../model/http/claims.ts";
+import {
+  type AccessLogEntry,
+  type AccessLogRequest,
+  accessLogTopic,
+  type ProxyHealth,
+  type ProxyStatus,
+  proxyStatusTopic,
+  type Rejection,
+} from "../../../model/http/node-status.ts";
+import type { NodeDescription } from "../../../model/node/node.ts";
+import type { Assignments } from "../../../model/task/assignment.ts";
+import { drainTimeoutMs, type ProxyDrainRequest, proxyDrainTopic } from "../../../model/task/drain.ts";
+import type { Log } from "../log.ts";
+import type { Topics } from "../session/reply.ts";
+
+export type ProxyDriver = Pick<
+  IngressProxy,
+  "apply" | "isHealthy" | "listBusyAddresses" | "getStatistics" | "getAccessLog" | "remove"
+>;
+
+/** Provides the node's proxy. A node without routes never loads it. */
+export interface ProxyLoader {
+  /** Whether an earlier process may have left a proxy running. */
+  hasLeftovers(): boolean;
+  load(): Promise<ProxyDriver>;
+}
+
+export interface ProxyControllerOptions {
+  readonly loader: ProxyLoader;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+  readonly onHealth: (health: ProxyHealth) => void;
+  /** How often a proxy with routes is checked, and a failed update is repeated. */
+  readonly checkMs?: number;
+}
+
+const defaultCheckMs = 2_000;
+/** These limits keep the node's description well below its maximum size. */
+const rejectionsMax = 32;
+const reasonLengthMax = 300;
+
+/** Keeps the node's proxy in line with the assignments. Its failures are reported, and never affect tasks. */
+export class ProxyController {
+  readonly #options: ProxyControllerOptions;
+  readonly #job = new CoalescedJob(() => this.#reconcile());
+  #driver: ProxyDriver | undefined;
+  #assignments: Assignments = new Map();
+  /** False while the assignments are only the saved state, which may be older than the running proxy's. */
+  #isFromLeader = false;
+  #hasRoutes = false;
+  #isOutdated = false;
+  #unresponsive: ReadonlySet<string> = new Set();
+  /** The assignments of the last update, even if it failed. */
+  #attempted: Assignments | undefined;
+  #acmeThumbprint: string | undefined;
+  #health: ProxyHealth = {};
+  #timer: NodeJS.Timeout | undefined;
+
+  /** Handlers for the leader's queries. The casts are safe because the leader serialized the same types. */
+  readonly topics: Topics = {
+    [proxyStatusTopic]: () => this.#getStatus(),
+    [accessLogTopic]: (body) => this.#getAccessLog(body as AccessLogRequest),
+    [proxyDrainTopic]: (body) => this.#listBusyTasks(body as ProxyDrainRequest),
+  };
+
+  constructor(options: ProxyControllerOptions) {
+    this.#options = options;
+  }
+
+  /** Adds the proxy's health to the description. The proxy's ports do not count as those of a host process. */
+  describe(description: NodeDescription): NodeDescription {
+    const own: readonly number[] = this.#hasRoutes && this.#health.error === undefined ? Object.values(proxyPorts) : [];
+    const listening = description.listening?.filter((port) => !own.includes(port));
+    return { ...description, ...(listening !== undefined && { listening }), proxy: this.#health };
+  }
+
+  /** Adopts a running proxy as it is. If none runs, as after a reboot, starts a proxy with the saved assignments. */
+  restore(assignments: Assignments): void {
+    this.#assignments = assignments;
+    this.#hasRoutes = hasRoutes(assignments);
+    if (this.#hasRoutes) this.#request();
+  }
+
+  /** Applies the leader's assignments. */
+  update(assignments: Assignments): void {
+    this.#assignments = assignments;
+    this.#hasRoutes = hasRoutes(assignments);
+    this.#isFromLeader = true;
+    this.#isOutdated = true;
+    this.#request();
+  }
+
+  /** Sets the mesh addresses of the tasks on nodes that do not respond. */
+  setUnresponsive(addresses: ReadonlySet<string>): void {
+    if (isDeepStrictEqual(addresses, this.#unresponsive)) return;
+    this.#unresponsive = addresses;
+    this.#isOutdated = true;
+    this.#request();
+  }
+
+  /** Call after the signal has aborted. The proxy keeps serving. */
+  async stop(): Promise<void> {
+    clearTimeout(this.#timer);
+    await this.#job.idle();
+  }
+
+  /** Stops the proxy and deletes its files. Call after `stop`. */
+  async remove(): Promise<void> {
+    if (this.#driver !== undefined || this.#options.loader.hasLeftovers()) await (await this.#load()).remove();
+  }
+
+  #request(): void {
+    void this.#job.request(); // `#reconcile` never rejects.
+  }
+
+  async #load(): Promise<ProxyDriver> {
+    this.#driver ??= await this.#options.loader.load();
+    return this.#driver;
+  }
+
+  async #reconcile(): Promise<void> {
+    const { signal, checkMs = defaultCheckMs } = this.#options;
+    clearTimeout(this.#timer);
+    if (signal.aborted || !(this.#hasRoutes || this.#isFromLeader)) return;
+    const assignments = this.#assignments;
+    const mustApply = this.#isOutdated || this.#health.error !== undefined;
+    this.#isOutdated = false;
+    try {
+      if (this.#hasRoutes) await this.#serve(assignments, mustApply);
+      else {
+        this.#acmeThumbprint = undefined;
+        await this.remove();
+        this.#setHealth({});
+      }
+    } catch (error) {
+      this.#acmeThumbprint = undefined;
+      this.#setHealth({ error: getErrorMessage(error).slice(0, 2 * reasonLengthMax) });
+    }
+    this.#attempted = assignments;
+    const needsCheck = this.#hasRoutes || this.#health.error !== undefined;
+    if (needsCheck && !signal.aborted) this.#timer = setTimeout(() => this.#request(), checkMs);
+  }
+
+  async #serve(assignments: Assignments, mustApply: boolean): Promise<void> {
+    const driver = await this.#load();
+    if (!mustApply && (await driver.isHealthy())) return;
+    if (!mustApply && this.#attempted !== undefined) this.#options.log("warn", "HAProxy has exited; restarting it");
+    const { state, rejections } = buildProxyState(assignments, this.#unresponsive);
+    const all = [...rejections, ...(await driver.apply(state))];
+    this.#acmeThumbprint = state.acmeThumbprint;
+    this.#setHealth(all.length === 0 ? {} : { rejections: all.slice(0, rejectionsMax).map(truncateReason) });
+  }
+
+  #setHealth(health: ProxyHealth): void {
+    const before = this.#health;
+    if (isDeepStrictEqual(health, before)) return;
+    this.#health = health;
+    const { log, onHealth } = this.#options;
+    if (health.error !== undefined) log("error", "failed to update the ingress proxy", { reason: health.error });
+    for (const rejection of health.rejections ?? []) {
+      if (before.rejections?.some((known) => isDeepStrictEqual(known, rejection)) === true) continue;
+      log("warn", `the ingress proxy does not serve a ${rejection.kind}`, {
+        id: rejection.id,
+        reason: rejection.reason,
+      });
+    }
+    onHealth(health);
+  }
+
+  async #getStatus(): Promise<ProxyStatus> {
+    const statistics = this.#hasRoutes ? await this.#driver?.getStatistics() : undefined;
+    const acmeThumbprint = this.#acmeThumbprint;
+    return { routes: Object.fromEntries(statistics ?? []), ...(acmeThumbprint !== undefined && { acmeThumbprint }) };
+  }
+
+  async #getAccessLog({ serviceId, since, limit }: AccessLogRequest): Promise<readonly AccessLogEntry[]> {
+    const all = (await this.#driver?.getAccessLog()) ?? [];
+    const entries = all.filter(({ routeId, time }) => routeId.startsWith(`${serviceId}/`) && time >= since);
+    return entries.slice(Math.max(0, entries.length - limit));
+  }
+
+  /** A task is busy while the proxy may still select it, because the query can arrive before the assignments. */
+  async #listBusyTasks({ tasks }: ProxyDrainRequest): Promise<readonly TaskId[]> {
+    await withTimeout(drainTimeoutMs, this.#options.signal, (signal) => abortable(this.#job.request(), signal));
+    if (!this.#isFromLeader || this.#attempted === undefined) return tasks.map(({ id }) => id);
+    const routed = listRoutedTasks(this.#attempted);
+    const busy = await this.#driver?.listBusyAddresses();
+    return tasks.filter(({ id, address }) => routed.has(id) || busy?.has(address) === true).map(({ id }) => id);
+  }
+}
+
+function hasRoutes(assignments: Assignments): boolean {
+  return assignments.values().some(({ kind }) => kind === "routes");
+}
+
+function listRoutedTasks(assignments: Assignments): ReadonlySet<TaskId> {
+  const routes = [...assignments.values()].flatMap((item) => (item.kind === "routes" ? item.routes : []));
+  return new Set(routes.flatMap(({ backends }) => backends.map(({ taskId }) => taskId)));
+}
+
+function truncateReason(rejection: Rejection): Rejection {
+  return { ...rejection, reason: rejection.reason.slice(0, reasonLengthMax) };
+}

@@ -1,0 +1,14 @@
+import type { ProxyLoader } from "../proxy/controller.ts";
+
+/** A proxy that accepts every state and serves nothing. */
+export const noopProxy: ProxyLoader = {
+  hasLeftovers: () => false,
+  load: async () => ({
+    apply: async () => [],
+    isHealthy: async () => true,
+    listBusyAddresses: async () => new Set(),
+    getStatistics: async () => new Map(),
+    getAccessLog: async () => [],
+    remove: async () => undefined,
+  }),
+};
