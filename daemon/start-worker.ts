@@ -133,6 +133,7 @@ export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescri
     engineLabels,
     followsRoot: true,
     canLock: true,
+    proxy: {},
     hasLocalNetworks: true,
     hasIpv6: kernelHasIpv6(),
   };

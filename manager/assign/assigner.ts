@@ -46,6 +46,8 @@ export interface DesiredAssignments {
   readonly own: Assignments;
   /** Items shared by several nodes. An item in `own` overrides a shared item with the same key. */
   readonly shared: readonly SharedPart[];
+  /** The part in `shared` that holds the proxy's items, if the node is an ingress node. */
+  readonly proxy?: SharedPart;
 }
 
 interface NodeItems {
@@ -98,8 +100,9 @@ export class Assigner {
     // A node that was downgraded to a version without encryption would send routing mesh traffic in plaintext.
     const isExcludedFromMesh =
       isMeshEncrypted(view.cluster()) && view.node(nodeId)?.description?.encryption === undefined;
-    const mesh = isExcludedFromMesh ? [] : [this.#ingress, ...(this.#runsProxy(nodeId) ? [this.#proxy.part] : [])];
-    return { own: own.items, shared: [this.#peers, ...mesh, ...networks] };
+    const shared = [this.#peers, ...(isExcludedFromMesh ? [] : [this.#ingress]), ...networks];
+    if (isExcludedFromMesh || !this.#runsProxy(nodeId)) return { own: own.items, shared };
+    return { own: own.items, shared: [...shared, this.#proxy.part], proxy: this.#proxy.part };
   }
 
   #runsProxy(id: NodeId): boolean {

@@ -7,6 +7,8 @@ export interface Context {
   mint<Kind extends string>(): Id<Kind>;
   /** The Raft voters. A demotion must not cause loss of quorum. */
   readonly voters: readonly Voter[];
+  /** Returns why a certificate chain with its key cannot serve the hosts. Absent in simulations, which have no cryptography. */
+  findCertificateProblem?(pem: string, hosts: readonly string[]): string | undefined;
 }
 
 /** A voting member of Raft, as the leader sees it. */

@@ -1,9 +1,10 @@
 import { invalid, SkeinError } from "../../base/error.ts";
 import type { CommandResult } from "../../model/cluster/command.ts";
 import { type Labels, newMeta } from "../../model/cluster/meta.ts";
+import { getIngressSecretNames } from "../../model/http/ingress.ts";
 import type { Config, Secret, SecretOrConfigSpec } from "../../model/service/secret.ts";
 import type { Draft } from "../store/draft.ts";
-import { nameKey } from "../store/index.ts";
+import { nameKey, referenceKey } from "../store/index.ts";
 import { done, requireInSequence, requireRow } from "./check.ts";
 import type { Context } from "./context.ts";
 import { isSameStackObject } from "./service/stack.ts";
@@ -65,10 +66,18 @@ function relabel(draft: Draft, kind: SecretOrConfigKind, { id, spec }: Secret | 
 
 export function removeSecretOrConfig(draft: Draft, kind: SecretOrConfigKind, id: string): CommandResult {
   const row = requireRow(draft, kind, id);
-  const users = draft
-    .find("service", kind, id)
-    .map((service) => service.spec.Name)
-    .sort();
+  if (
+    kind === "secret" &&
+    getIngressSecretNames(draft.ingress()?.settings ?? {})
+      .map(nameKey)
+      .includes(nameKey(row.spec.Name))
+  )
+    throw invalid(`secret '${row.spec.Name}' is in use by the ingress settings`);
+  const services = [
+    ...draft.find("service", kind, id),
+    ...draft.find("service", "routeReference", referenceKey(kind, row.spec.Name)),
+  ];
+  const users = [...new Set(services.map((service) => service.spec.Name))].sort();
   if (users.length > 0) {
     const noun = users.length === 1 ? "service" : "services";
     throw invalid(`${kind} '${row.spec.Name}' is in use by the following ${noun}: ${users.join(", ")}`);

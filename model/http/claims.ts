@@ -1,3 +1,4 @@
+import { invalid } from "../../base/error.ts";
 import { getAllHosts, getRouteLabel, type HttpRoute, type RouteTls } from "./route.ts";
 
 /** The TCP ports of the proxy. They are reserved on all nodes while any route exists. */
@@ -37,6 +38,16 @@ export function findClaimConflict(
     return `label ${label}: host ${host} with path ${path} is already in use by ${holder}; use another host or path`;
   if (tls === other.tls) return undefined;
   return `label ${label}: host ${host} has tls=${tls} here, but tls=${other.tls} in ${holder}; use the same value for all routes of a host`;
+}
+
+/** Throws INVALID if two of a service's routes conflict with each other. */
+export function rejectConflictingRoutes(routes: readonly HttpRoute[]): void {
+  for (const claims of Map.groupBy(listClaims(routes), ({ host }) => host).values()) {
+    for (const [index, claim] of claims.entries()) {
+      const [conflict] = claims.slice(0, index).flatMap((other) => findClaimConflict(claim, other) ?? []);
+      if (conflict !== undefined) throw invalid(conflict);
+    }
+  }
 }
 
 /** Returns the wildcard that covers the host, or undefined if the host is a wildcard or has a single label. */

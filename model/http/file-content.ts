@@ -52,7 +52,16 @@ function findUserLineProblem(line: string): string | undefined {
   const [, hash] = /^[\w.@+-]{1,64}:(\S{1,255})$/.exec(line) ?? [];
   if (hash === undefined) return "is not USER:HASH, where USER consists of letters, digits and . _ @ + -";
   if (hash.startsWith("$apr1$")) return "has an apr1 hash, the default of htpasswd, which crypt(3) does not support";
-  const isSupported =
-    /^\$2[aby]\$\d\d\$[\w./]{53}$/.test(hash) || /^\$[156]\$(rounds=\d+\$)?[\w./]{1,16}\$[\w./]{22,86}$/.test(hash);
-  return isSupported ? undefined : "does not have a bcrypt, SHA-256, SHA-512 or MD5 hash in the format of crypt(3)";
+  if (!hashFormats.some((format) => format.test(hash)))
+    return "does not have a bcrypt, yescrypt, SHA-256, SHA-512 or MD5 hash in the format of crypt(3)";
+  // The proxy hashes the password of every request, and serves no other request in the meantime.
+  const isExpensive = /^\$(2.\$(1[3-9]|[2-9])|[56]\$rounds=\d{6})/.test(hash);
+  return isExpensive ? "has a hash that is too expensive (at most bcrypt cost 12, or 99999 rounds)" : undefined;
 }
+
+const hashFormats: readonly RegExp[] = [
+  /^\$2[aby]\$(0[4-9]|[1-3]\d)\$[\w./]{53}$/,
+  /^\$[56]\$(rounds=\d+\$)?[\w./]{1,16}\$[\w./]{43,86}$/,
+  /^\$1\$[\w./]{1,8}\$[\w./]{22}$/,
+  /^\$y\$j9T\$[\w./]{1,86}\$[\w./]{43}$/,
+];

@@ -2,6 +2,7 @@ import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
 import { limits, times } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { rejectConflictingRoutes } from "../http/claims.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
 import { affinityLabels } from "./affinity.ts";
 import { autoscaleLabels } from "./autoscale.ts";
@@ -84,7 +85,7 @@ export function validateServiceLabels(labels: Labels): void {
     const names = [...rules.keys(), ...labelsValidatedElsewhere, `${httpLabelPrefix}*`].sort();
     throw invalid(`label ${label} is unknown; valid labels are ${names.join(", ")}`);
   }
-  parseRoutes(labels);
+  rejectConflictingRoutes(parseRoutes(labels));
   const onLost = labels[labelNames.onLost];
   if (labels[labelNames.lostAfter] !== undefined && (onLost === "keep" || onLost === "fence")) {
     throw invalid(`label ${labelNames.lostAfter} cannot be combined with ${labelNames.onLost}=${onLost}`);

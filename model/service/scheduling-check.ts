@@ -1,5 +1,6 @@
 import { invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
+import { isHttpLabel } from "../http/route.ts";
 import { validateAffinity } from "../labels/affinity.ts";
 import { validateAutoscale } from "../labels/autoscale.ts";
 import { validateSchedule } from "../labels/schedule.ts";
@@ -20,7 +21,11 @@ export function validateSchedulingSettings(
 ): void {
   parseConstraints(spec.TaskTemplate.Placement?.Constraints ?? []);
   validateTaskCount(spec);
-  validateSchedule(spec.Labels, spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined);
+  const isJob = spec.Mode.ReplicatedJob !== undefined || spec.Mode.GlobalJob !== undefined;
+  validateSchedule(spec.Labels, isJob);
+  const routeLabel = isJob ? Object.keys(spec.Labels).find(isHttpLabel) : undefined;
+  if (routeLabel !== undefined)
+    throw invalid(`label ${routeLabel}: a job cannot have HTTP routes; use the mode replicated or global`);
   validateVolumeAffinity(spec);
   validateAffinity(spec);
   validateMinAvailable(spec);

@@ -4,7 +4,10 @@ import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { listNewReferences } from "../../../model/http/claims.ts";
+import { getIngressSecretNames } from "../../../model/http/ingress.ts";
 import { parseAffinity, stackLabel } from "../../../model/labels/affinity.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import { getRollbackTarget } from "../../../model/service/revision.ts";
@@ -156,6 +159,10 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
   // A deployer may scale and relabel a service that an admin set up, as long as its containers stay the same.
   const isUnchanged = before !== undefined && isSame(getContainerInputs(before, all), getContainerInputs(spec, all));
   if (!isUnchanged) requireVisible(spec, visible);
+  const mounted = isUnchanged
+    ? []
+    : (spec.TaskTemplate.ContainerSpec.Secrets ?? []).map(({ SecretName }) => SecretName);
+  rejectIngressSecrets(caller, [...mounted, ...authorizeRouteReferences(spec, rows)], all);
   const privileges = caller.privileged === true ? [] : listAllPrivileges(caller, spec, all);
   const previous = isUnchanged ? listAllPrivileges(caller, before, all) : [];
   const privilege = privileges.find((name) => !previous.includes(name));
@@ -163,6 +170,27 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
     throw permissionError(caller, `permission to use ${privilege} (\`skein access grant --privileged\`)`);
   const isLimited = caller.stacks !== undefined && caller.privileged !== true;
   if (isLimited && !isUnchanged) requireOwnContainers(caller, spec, rows);
+}
+
+/** Throws unless the caller can see the secrets and configs that the routes start to use. Returns the secrets' names. */
+function authorizeRouteReferences(spec: ServiceSpec, { visible, before }: SpecContext): readonly string[] {
+  const references = listNewReferences(
+    getServiceSettings(spec).routes,
+    before === undefined ? [] : getServiceSettings(before).routes,
+  );
+  for (const { kind, name } of references) {
+    const rows = kind === "secret" ? [...visible.secrets()] : [...visible.configs()];
+    if (!rows.some((row) => row.spec.Name === name)) throw notFoundError(kind, name);
+  }
+  return references.filter(({ kind }) => kind === "secret").map(({ name }) => name);
+}
+
+/** The credentials in the ingress settings can obtain certificates for the hosts of every stack. */
+function rejectIngressSecrets(caller: Caller, names: readonly string[], all: View): void {
+  const reserved = getIngressSecretNames(all.ingress()?.settings ?? {}).map((name) => name.toLowerCase());
+  const name = names.find((candidate) => reserved.includes(candidate.toLowerCase()));
+  if (name !== undefined)
+    throw permissionError(caller, `the admin role, which secret ${name} of the ingress settings requires`);
 }
 
 /** Returns everything that determines the service's containers, including its labels if templates may read them. */

@@ -1,5 +1,6 @@
 import type { CommandResult, JoinCommand } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
@@ -23,9 +24,16 @@ export function adoptBackup(
   joinNode(draft, { ...node, labels }, context);
   const lost = backupNodes.filter(isManager).map(({ id }) => id);
   takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
-  if (listScheduledJobs(draft).length > 0)
+  if (listScheduledJobs(draft).length > 0 || usesAcme(draft))
     draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
   return { ...done, id: node.nodeId };
+}
+
+/** A restored copy of a cluster must not order certificates while the original may still run. */
+function usesAcme(view: View): boolean {
+  const hasAutoRoute = ({ spec }: Service): boolean =>
+    getServiceSettings(spec).routes.some(({ tls }) => tls.kind === "auto");
+  return view.ingress()?.acmeAccount !== undefined || [...view.services()].some(hasAutoRoute);
 }
 
 export function resumeSchedules(draft: Draft): CommandResult {

@@ -5,17 +5,19 @@ import { withRollbackAuth } from "../../../model/service/registry-auth.ts";
 import { getCurrentRevision, listRevisions, reviseForRollback } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
-import { done, precondition, requireRow } from "../check.ts";
+import { precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { getRolledBackJobFields } from "./job.ts";
+import { checkRoutes } from "./routes.ts";
 import { getRollbackStatus, validateAndResolveSpec } from "./service.ts";
 
 /** Changes the service to an earlier or later revision by its number. Does not start or stop the service. */
 export function rollBackTo(
   draft: Draft,
   { id, revision, by }: Command & { kind: "rollBackService" },
-  { now }: Context,
+  context: Context,
 ): CommandResult {
+  const { now } = context;
   const service = requireRow(draft, "service", id);
   const { number, spec, specVersion } = getCurrentRevision(service);
   if (number === revision) throw precondition(`service ${spec.Name} is already at revision ${revision}`);
@@ -25,6 +27,7 @@ export function rollBackTo(
   // The networks, secrets and configs of that revision may have been removed.
   const requested = withStopped(keepCurrentReplicas(target.spec, service), isStopped(spec));
   const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
+  const warnings = checkRoutes(draft, to.spec, { service, context });
   const { runs: _, ...rest } = withRollbackAuth(service, to.spec);
   draft.put("service", {
     ...rest,
@@ -34,7 +37,7 @@ export function rollBackTo(
     ...getRollbackStatus(service, `manually requested rollback to revision ${revision}`, now),
     ...getRolledBackJobFields(service, to.spec, now),
   });
-  return done;
+  return { warnings };
 }
 
 function formatAvailableRevisions(service: Service): string {

@@ -4,6 +4,7 @@ import { SkeinError } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { applyRequestedReplicas, keepCurrentReplicas } from "../../../model/labels/autoscale.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
 import { isExclusive, lacksLocalNetworks } from "../../../model/network/local.ts";
 import { getHostname } from "../../../model/node/description.ts";
@@ -34,7 +35,8 @@ import type { Context } from "../context.ts";
 import { getVolumeWarnings } from "../volume.ts";
 import { withForcedRestart } from "./force-update.ts";
 import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJobFields, isJob } from "./job.ts";
-import { asComposeSpec } from "./stack.ts";
+import { checkRoutes } from "./routes.ts";
+import { asComposeSpec, isFromComposeFile } from "./stack.ts";
 
 /** Creates a service's row. The planner adds its addresses, dynamic ports and tasks in the same planning cycle. */
 export function createService(
@@ -54,6 +56,11 @@ export function createService(
   }
   const scaled = applyRequestedReplicas(validateAndResolveSpec(draft, command.spec, undefined));
   const { spec } = scaled;
+  const warnings = checkRoutes(draft, spec, {
+    service: undefined,
+    context,
+    isDeploy: isFromComposeFile(draft, command.spec),
+  });
   const id = context.mint<"service">();
   draft.put("service", {
     id,
@@ -65,7 +72,7 @@ export function createService(
     ...getNewJobFields(spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth: bindAuthToRegistry(registryAuth, spec) }),
   });
-  return { id, warnings: getVolumeWarnings(draft, requireRow(draft, "service", id)) };
+  return { id, warnings: [...warnings, ...getVolumeWarnings(draft, requireRow(draft, "service", id))] };
 }
 
 export function updateService(
@@ -76,7 +83,7 @@ export function updateService(
   const service = requireRow(draft, "service", command.id);
   const deployed = command.rollback ? undefined : asComposeSpec(draft, service, command.spec);
   if (deployed === undefined) requireInSequence(draft, "service", service, command.version);
-  if (command.rollback) return rollBack(draft, service, { now: context.now, by: command.by });
+  if (command.rollback) return rollBack(draft, service, context, command.by);
   if (deployed !== undefined && !isInSequence(draft, "service", service, command.version))
     return overwriteConcurrentChange(draft, service, { ...command, spec: deployed }, context);
   const reruns = command.rerunsJob === true && !hasUnseenRun(draft, service, command.version);
@@ -122,6 +129,11 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
     withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service)),
     service,
   );
+  const warnings = checkRoutes(draft, requested, {
+    service,
+    context,
+    isDeploy: isFromComposeFile(draft, command.spec),
+  });
   const sent = command.registryAuth && bindAuthToRegistry(command.registryAuth, requested);
   const registryAuth = sent ?? selectRegistryAuth(service, command.registryAuthFrom);
   if (compareSafely(isSameSpec, service.spec, requested)) return keepSpec(draft, service, registryAuth);
@@ -141,7 +153,7 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
     ...(registryAuth === undefined ? {} : { registryAuth }),
     ...(service.registryAuth === undefined ? {} : { previousRegistryAuth: service.registryAuth }),
   });
-  return done;
+  return { warnings };
 }
 
 /**
@@ -171,23 +183,24 @@ export function removeService(
   return done;
 }
 
-function rollBack(draft: Draft, service: Service, origin: Origin): CommandResult {
-  const { now } = origin;
+function rollBack(draft: Draft, service: Service, context: Context, by: Origin["by"]): CommandResult {
+  const { now } = context;
   const previous = getRollbackTarget(service);
   if (previous === undefined) throw precondition(`service ${service.id} does not have a previous spec`);
   // The networks, secrets and configs of the previous spec may have been removed.
   const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
+  const warnings = checkRoutes(draft, previousSpec, { service, context });
   const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
   draft.put("service", {
     ...rest,
-    ...reviseForRollback(service, { spec: previousSpec, specVersion: previous.specVersion }, origin),
+    ...reviseForRollback(service, { spec: previousSpec, specVersion: previous.specVersion }, { now, by }),
     previousSpec: service.spec,
     previousSpecVersion: service.specVersion,
     ...getStartedAt(service.spec, previousSpec, now),
     ...getRollbackStatus(service, "manually requested rollback", now),
     ...getRolledBackJobFields(service, previousSpec, now),
   });
-  return done;
+  return { warnings };
 }
 
 /**
@@ -221,11 +234,14 @@ function rejectExclusiveNetworkConflicts(draft: Draft, spec: ServiceSpec): void 
 /** Older versions can run a task on `bridge` but do not route published ports to it. */
 function rejectBridgePortsOnOlderNodes(draft: Draft, spec: ServiceSpec): void {
   const isOnBridge = getNetworks({ spec }).some(({ Target }) => draft.get("network", Target)?.spec.Name === "bridge");
-  if (!isOnBridge || (spec.EndpointSpec?.Ports ?? []).length === 0) return;
+  const isPublished = (spec.EndpointSpec?.Ports ?? []).length > 0;
+  if (!isOnBridge || !(isPublished || getServiceSettings(spec).routes.length > 0)) return;
   const previous = [...draft.nodes()].find(lacksLocalNetworks);
   if (previous !== undefined)
     throw precondition(
-      `EndpointSpec.Ports: node ${getHostname(previous)} cannot publish ports on network bridge: upgrade it first`,
+      isPublished
+        ? `EndpointSpec.Ports: node ${getHostname(previous)} cannot publish ports on network bridge: upgrade it first`
+        : `HTTP routes (skein.http.* labels) cannot reach tasks on network bridge of node ${getHostname(previous)}: upgrade it first`,
     );
 }
 

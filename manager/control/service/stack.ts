@@ -37,11 +37,15 @@ export function asComposeSpec(
   { spec: existing }: Service,
   requested: ServiceSpec,
 ): ServiceSpec | undefined {
-  if (!isSameStackObject(existing, requested) || requested.Labels[imageLabel] === undefined) return undefined;
-  const { Networks = [], ForceUpdate } = requested.TaskTemplate;
-  if (Networks.length === 0 || Networks.some(({ Target }) => draft.get("network", Target) !== undefined))
-    return undefined;
+  if (!isSameStackObject(existing, requested) || !isFromComposeFile(draft, requested)) return undefined;
+  const { ForceUpdate } = requested.TaskTemplate;
   // Keeps a restart that was requested after the deploy had read the service.
   const newest = Math.max(ForceUpdate, existing.TaskTemplate.ForceUpdate);
   return { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate: newest } };
+}
+
+/** Whether `stack deploy` has sent the spec. See `asComposeSpec`. */
+export function isFromComposeFile(draft: Draft, { Labels, TaskTemplate: { Networks = [] } }: ServiceSpec): boolean {
+  if (Labels[stackLabel] === undefined || Labels[imageLabel] === undefined) return false;
+  return Networks.length > 0 && Networks.every(({ Target }) => draft.get("network", Target) === undefined);
 }

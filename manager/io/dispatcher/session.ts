@@ -10,6 +10,7 @@ import {
   parseReport,
   sanitizeText,
 } from "../../../model/parse/node-message.ts";
+import { proxyDrainTopic } from "../../../model/task/drain.ts";
 import { FragmentReceiver, FragmentSender } from "../../../proto/fragments.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { toServiceError } from "../../../proto/grpc-error.ts";
@@ -121,7 +122,12 @@ export class Session {
       return;
     }
     this.#sendManagers();
-    const parts = stream.next(desired);
+    // After a downgrade, the node's row announces a proxy until its new description is committed. The older version would
+    // write the proxy's keys to disk.
+    const isUnsupported = desired.proxy !== undefined && !this.questions.knows(proxyDrainTopic);
+    const parts = stream.next(
+      isUnsupported ? { ...desired, shared: desired.shared.filter((part) => part !== desired.proxy) } : desired,
+    );
     this.#isBehind = stream.payloadsFollow;
     for (const assignments of parts) {
       if (this.#sender === undefined) this.send({ assignments });

@@ -13,6 +13,7 @@ import { RaftError } from "../../../raft/io/errors.ts";
 import type { RaftNode } from "../../../raft/io/types.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { State } from "../../store/state.ts";
+import { findCertificateProblem } from "../certificates/site-certificate.ts";
 import { getVoters } from "../membership/reconcile.ts";
 import type { Store } from "../store.ts";
 import { LeaderClock } from "./clock.ts";
@@ -229,7 +230,7 @@ export class LeaderLoop {
     const now = this.#time.now();
     const inputs = taken.map(({ input }) => input);
     const plan = (draft: Draft): Instant => this.#planning.plan(draft, { now, mint: this.#mint });
-    const context = { now, mint: this.#mint, voters: getVoters(this.#options.raft.status()) };
+    const context = { now, mint: this.#mint, voters: getVoters(this.#options.raft.status()), findCertificateProblem };
     const cycle = runPlanningCycle(store.state, inputs, {
       context,
       plan,

@@ -199,7 +199,7 @@ export class ProxyController {
 }
 
 function hasRoutes(assignments: Assignments): boolean {
-  return assignments.values().some(({ kind }) => kind === "routes");
+  return [...assignments.values()].some(({ kind }) => kind === "routes");
 }
 
 function listRoutedTasks(assignments: Assignments): ReadonlySet<TaskId> {

@@ -1,0 +1,85 @@
+import { invalid } from "../../../base/error.ts";
+import { listNewReferences, proxyPorts } from "../../../model/http/claims.ts";
+import { decodeContent } from "../../../model/http/file-content.ts";
+import { ingressLabel, listIngressNodes } from "../../../model/http/ingress-node.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { isExclusive } from "../../../model/network/local.ts";
+import { getHostname, isListening } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { Draft } from "../../store/draft.ts";
+import { getNetworks } from "../../store/index.ts";
+import { findReferenced, getRoutes, hasRoutes, listRouteConflicts } from "../../store/routes.ts";
+import type { Context } from "../context.ts";
+
+export interface RouteCheck {
+  /** The service that the spec replaces, if any. */
+  readonly service: Service | undefined;
+  readonly context: Context;
+  /** Whether the spec is part of a `stack deploy`. */
+  readonly isDeploy?: boolean;
+}
+
+/**
+ * Validates the routes of a spec that `resolveSpec` has returned, and returns warnings. A deploy updates a stack's
+ * services one at a time, so it can only move a host or change its `tls` if conflicts within the stack are tolerated.
+ */
+export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheck): readonly string[] {
+  if (getServiceSettings(spec).routes.length === 0) return [];
+  rejectExclusiveNetwork(draft, spec);
+  requireMatchingCertificates(draft, spec, check);
+  const [conflict] = listRouteConflicts(draft, spec, check.service);
+  if (conflict !== undefined && check.isDeploy !== true) throw invalid(conflict);
+  return [
+    ...(conflict === undefined
+      ? []
+      : [`${conflict}. Unless this deploy changes that service too, the older service takes precedence`]),
+    ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
+  ];
+}
+
+function rejectExclusiveNetwork(draft: Draft, spec: ServiceSpec): void {
+  const network = getNetworks({ spec })
+    .map(({ Target }) => draft.get("network", Target))
+    .find(isExclusive);
+  if (network === undefined) return;
+  throw invalid(
+    `HTTP routes (skein.http.* labels) cannot reach tasks on network ${network.spec.Name}: use an overlay network, or no network`,
+  );
+}
+
+function requireMatchingCertificates(draft: Draft, spec: ServiceSpec, { service, context }: RouteCheck): void {
+  for (const reference of listNewReferences(getServiceSettings(spec).routes, getRoutes(service))) {
+    const secret = reference.use === "tls" ? findReferenced(draft, reference) : undefined;
+    const problem = secret && context.findCertificateProblem?.(decodeContent(secret.spec), reference.hosts);
+    if (problem !== undefined) throw invalid(`label ${reference.label}: secret ${reference.name} ${problem}`);
+  }
+}
+
+function listNodeWarnings(draft: Draft): readonly string[] {
+  const older = [...draft.nodes()].filter(({ manager, description }) => manager && description && !description.proxy);
+  const nodes = listIngressNodes(draft);
+  // While routes exist, each proxy reports its own failure to bind.
+  const occupied = hasRoutes(draft)
+    ? []
+    : nodes.filter((node) => Object.values(proxyPorts).some((port) => isListening(node, port)));
+  const warnings: string[] = [];
+  if (older.length > 0)
+    warnings.push(
+      `routes are not served while a manager of an older version is the leader: upgrade ${formatNames(older)}`,
+    );
+  if (nodes.length === 0)
+    warnings.push(`no node serves routes: upgrade the nodes, or check their ${ingressLabel} labels`);
+  if (occupied.length > 0) {
+    warnings.push(
+      `a host process on ${formatNames(occupied)} uses port ${proxyPorts.http} or ${proxyPorts.https}, so routes are not served there: stop the process, or set the node label ${ingressLabel}=false`,
+    );
+  }
+  return warnings;
+}
+
+function formatNames(nodes: readonly Node[]): string {
+  const names = nodes.slice(0, 3).map(getHostname).join(", ");
+  return nodes.length > 3 ? `${names} and ${nodes.length - 3} more` : names;
+}

@@ -1,0 +1,30 @@
+import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
+
+/** Returns why a user's certificate chain and key cannot serve the hosts, with the fix. Never quotes the content. */
+export function findCertificateProblem(pem: string, hosts: readonly string[]): string | undefined {
+  const parsed = parsePem(pem);
+  if (parsed === undefined)
+    return "contains a certificate or key that cannot be parsed; create it from valid PEM files";
+  const { leaf, key } = parsed;
+  if (!leaf.checkPrivateKey(key))
+    return "contains a private key that does not match the first certificate; put the host's certificate first, and add its own key";
+  const uncovered = hosts.find((host) => !covers(leaf, host));
+  return (
+    uncovered &&
+    `contains a certificate that is not valid for ${uncovered}; use a certificate with that subject alternative name`
+  );
+}
+
+function parsePem(pem: string): { readonly leaf: X509Certificate; readonly key: KeyObject } | undefined {
+  try {
+    return { leaf: new X509Certificate(pem), key: createPrivateKey(pem) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Browsers ignore the common name, and wildcards that are only part of a label. */
+function covers(leaf: X509Certificate, host: string): boolean {
+  if (host.startsWith("*.")) return (leaf.subjectAltName ?? "").toLowerCase().split(", ").includes(`dns:${host}`);
+  return leaf.checkHost(host, { subject: "never", partialWildcards: false }) !== undefined;
+}
