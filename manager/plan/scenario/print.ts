@@ -5,7 +5,7 @@ import type { JobRun } from "../../../model/service/job-run.ts";
 import type { Move } from "../../../model/service/rebalance.ts";
 import { getCurrentRevision, listRevisions } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
+import { type AssignmentItem, getItemKey, getItemKey } from "../../../model/task/assignment.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { AppliedChange, State } from "../../store/state.ts";
 import { getAvailability } from "../../volume/copies.ts";
@@ -183,6 +183,10 @@ export class Printer {
         return `service ${item.names.join(",")} vip=${item.virtualIp ?? "none"}${sticky(item)} backends=${this.#backends(item)}`;
       case "port":
         return `port ${item.publishedPort} ${item.mode}${on(item.on)}${sticky(item)} backends=${this.#backends(item)}`;
+      case "routes":
+      case "proxyFile":
+      case "proxySettings":
+        return getItemKey(item);
       default:
         return `${item.kind} ${item.name}`;
     }
