@@ -5,7 +5,7 @@ import type { JobRun } from "../../../model/service/job-run.ts";
 import type { Move } from "../../../model/service/rebalance.ts";
 import { getCurrentRevision, listRevisions } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
-import { type AssignmentItem, getItemKey, getItemKey } from "../../../model/task/assignment.ts";
+import { type AssignmentItem, getItemKey } from "../../../model/task/assignment.ts";
 import { compareStates, type Task } from "../../../model/task/task.ts";
 import type { AppliedChange, State } from "../../store/state.ts";
 import { getAvailability } from "../../volume/copies.ts";
