@@ -5,11 +5,12 @@ import { tryGetJson } from "./tools/unix-http.ts";
 import { until } from "./tools/until.ts";
 
 const stack = "counter";
-const composeFile = `${repositoryRoot}/deploy/examples/counter/compose.yml`;
+const exampleDirectory = `${repositoryRoot}/deploy/examples/counter`;
 const serviceCount = 3;
 const convergenceTimeoutMs = 90_000;
 const responseTimeoutMs = 60_000;
 export const publishedPort = 8080;
+export const routeHost = "counter.test";
 
 /** The subset of Docker's service list entry that the demo reads. */
 interface ListedService {
@@ -26,7 +27,8 @@ export interface ServiceProgress {
 
 /** Deploys the example stack. Services that are already deployed are not changed. */
 export async function deployStack(manager: HostPlan): Promise<void> {
-  await skein(manager, ["stack", "deploy", "-c", composeFile, stack]);
+  const files = ["compose.yml", "https.yml"].flatMap((name) => ["-c", `${exampleDirectory}/${name}`]);
+  await skein(manager, ["stack", "deploy", ...files, stack]);
 }
 
 /** Resolves when all tasks of the stack are running. On timeout, the error lists the state of each service. */
@@ -65,13 +67,27 @@ export async function waitForPublishedPort(lab: Lab, reportProgress: (message: s
   return page;
 }
 
-/** Returns the node, service and task tables printed by the skein CLI. */
+/** Resolves when the route has its certificate and its backends. On timeout, the error includes the route's problems. */
+export async function waitForRoute(manager: HostPlan): Promise<void> {
+  let state = "";
+  const options = { what: `the route for ${routeHost}`, timeoutMs: responseTimeoutMs, everyMs: 200 };
+  const wait = until(options, async () => {
+    state = await skein(manager, ["route", "ls", "--filter", `host=${routeHost}`, "--format", "{{.Status}} {{.Problems}}"]);
+    return state.trim() === "ready";
+  });
+  await wait.catch((error: Error) => {
+    throw new Error(`${error.message}: ${state}`);
+  });
+}
+
+/** Returns the node, service, task and route tables printed by the skein CLI. */
 export async function formatStatusTables(manager: HostPlan): Promise<string> {
   const columns = "table {{.Name}}\t{{.Node}}\t{{.DesiredState}}\t{{.CurrentState}}\t{{.Error}}";
   const nodes = await skein(manager, ["node", "ls"]);
   const services = await skein(manager, ["service", "ls"]);
   const tasks = await skein(manager, ["stack", "ps", stack, "--filter", "desired-state=running", "--format", columns]);
-  return [nodes, services, tasks].map((text) => text.trimEnd()).join("\n\n");
+  const routes = await skein(manager, ["route", "ls"]);
+  return [nodes, services, tasks, routes].map((text) => text.trimEnd()).join("\n\n");
 }
 
 /** Converts Docker's service list to progress, sorted by name. */

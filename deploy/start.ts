@@ -1,4 +1,4 @@
-import { deployStack, formatStatusTables, publishedPort, waitForConvergence, waitForPublishedPort } from "./demo.ts";
+import { deployStack, formatStatusTables, publishedPort, routeHost, waitForConvergence, waitForPublishedPort, waitForRoute } from "./demo.ts";
 import { buildDemoImages } from "./images/build.ts";
 import { Lab } from "./lab/lab.ts";
 import { defaultLab } from "./lab/plan.ts";
@@ -20,6 +20,7 @@ async function start(): Promise<void> {
   await steps.step("stack counter", () => deployStack(manager));
   await steps.step("tasks", (reportProgress) => waitForConvergence(manager, reportProgress));
   const page = await steps.step("published port", (reportProgress) => waitForPublishedPort(lab, reportProgress));
+  await steps.step("HTTPS route", () => waitForRoute(manager));
   console.log(`\n${await formatStatusTables(manager)}\n`);
   console.log(formatNextSteps(lab, page));
 }
@@ -37,6 +38,9 @@ function formatNextSteps(lab: Lab, page: string): string {
       .trimEnd()
       .split("\n")
       .map((line) => `    ${line}`),
+    "",
+    `Every node also serves it at https://${routeHost}, with a certificate from the cluster's internal CA:`,
+    `  npm run lab -- exec client -- curl -sk --resolve ${routeHost}:443:${first.address} https://${routeHost}`,
     "",
     "Point the docker CLI at the cluster:",
     `  export DOCKER_HOST=${lab.endpoint("m1")}`,

@@ -47,9 +47,9 @@ scrape_configs:
       - source_labels: [__meta_dockerswarm_node_hostname]
         target_label: instance
     metric_relabel_configs:
-      # Keeps node and task resource usage in a single series across leader changes.
+      # Keeps resource usage and the metrics of routes in a single series across leader changes.
       - source_labels: [__name__]
-        regex: skein_(machine|task)_.*
+        regex: skein_(machine|task|route|certificate|proxy)_.*
         target_label: instance
         replacement: leader
 

@@ -21,6 +21,11 @@ tests:
       - { series: 'skein_service_update_state{service="web", state="completed"}', values: 1x60 }
       - { series: 'skein_job_last_run{service="dump", outcome="complete"}', values: 1x60 }
       - { series: 'skein_task_oom_kills_total{service="web", task="web.1", node="w1"}', values: 3x60 }
+      - { series: 'skein_certificate_expiry_timestamp_seconds{service="web"}', values: 2592000x60 }
+      - { series: 'skein_certificate_order_failed{service="web"}', values: 0x60 }
+      - { series: 'skein_proxy_up{node="w1"}', values: 1x60 }
+      - { series: 'skein_route_requests_total{service="web", node="w1"}', values: 0+100x60 }
+      - { series: 'skein_route_responses_5xx_total{service="web", node="w1"}', values: 0+1x60 }
       - { series: 'skein_machine_disk_used_bytes{node="w1"}', values: 80x60 }
       - { series: 'skein_machine_disk_size_bytes{node="w1"}', values: 100x60 }
       - { series: 'skein_machine_memory_bytes{node="w1"}', values: 80x60 }
@@ -47,6 +52,11 @@ tests:
       - { series: 'skein_service_update_state{service="web", state="paused"}', values: 1x1500 }
       - { series: 'skein_job_last_run{service="dump", outcome="missed"}', values: 1x1500 }
       - { series: 'skein_task_oom_kills_total{service="web", task="web.1", node="w1"}', values: 0+1x1500 }
+      - { series: 'skein_certificate_expiry_timestamp_seconds{service="web"}', values: 600000x1500 }
+      - { series: 'skein_certificate_order_failed{service="web"}', values: 1x1500 }
+      - { series: 'skein_proxy_up{node="w1"}', values: 0x1500 }
+      - { series: 'skein_route_requests_total{service="web", node="w1"}', values: 0+100x1500 }
+      - { series: 'skein_route_responses_5xx_total{service="web", node="w1"}', values: 0+10x1500 }
       - { series: 'skein_machine_disk_used_bytes{node="w1"}', values: 95x1500 }
       - { series: 'skein_machine_disk_size_bytes{node="w1"}', values: 100x1500 }
       - { series: 'skein_machine_memory_bytes{node="w1"}', values: 95x1500 }
@@ -71,6 +81,10 @@ tests:
           - { labels: '{alertname="DiskExhausted"}', value: 1 }
           - { labels: '{alertname="RaftDiskFull"}', value: 1 }
           - { labels: '{alertname="MemoryFull"}', value: 1 }
+          - { labels: '{alertname="CertificateExpiresSoon"}', value: 1 }
+          - { labels: '{alertname="CertificateOrderFailed"}', value: 1 }
+          - { labels: '{alertname="ProxyDown"}', value: 1 }
+          - { labels: '{alertname="ManyServerErrors"}', value: 1 }
     alert_rule_test:
       - eval_time: 1h
         alertname: TasksMissing

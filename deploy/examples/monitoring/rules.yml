@@ -101,6 +101,39 @@ groups:
           summary: "Service {{ $labels.service }} reached its memory limit and had processes OOM-killed"
           remedy: "skein service update --limit-memory SIZE {{ $labels.service }}"
 
+  - name: routes
+    rules:
+      - alert: CertificateExpiresSoon
+        expr: skein_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "The certificate {{ $labels.certificate }} has expired, or expires within a week"
+          remedy: "skein service explain {{ $labels.service }}"
+      - alert: CertificateOrderFailed
+        expr: skein_certificate_order_failed == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Skein cannot obtain or renew the certificate for {{ $labels.certificate }}"
+          remedy: "skein service explain {{ $labels.service }}"
+      - alert: ProxyDown
+        expr: skein_proxy_up == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The HTTP proxy on {{ $labels.node }} is not running"
+          remedy: skein route ls
+      - alert: ManyServerErrors
+        expr: >-
+          sum by (service, route) (rate(skein_route_responses_5xx_total[5m]))
+          / sum by (service, route) (rate(skein_route_requests_total[5m])) > 0.05
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the responses of {{ $labels.service }} have a 5xx status"
+          remedy: "skein route logs {{ $labels.service }}"
+
   - name: nodes
     rules:
       - alert: DiskFull

@@ -26,7 +26,8 @@ function convertEntry(node: Node, entry: AccessLogEntry, routeIdPrefix: string):
     Time: new Date(entry.time).toISOString(),
     NodeID: node.id,
     Node: getHostname(node),
-    Route: entry.routeId.slice(routeIdPrefix.length),
+    // The ID of a redirect has a suffix after the name.
+    Route: entry.routeId.slice(routeIdPrefix.length).split("/")[0] ?? "",
     Client: entry.client,
     Method: entry.method,
     URL: entry.url,

@@ -28,7 +28,8 @@ export class ProxyReports {
   listRejections(serviceId: string, route: HttpRoute): readonly NodeRejection[] {
     if (this.#rejections.size === 0) return [];
     const hosts = route.tls.kind === "off" ? [] : getAllHosts(route);
-    const keys = [`route/${getRouteId(serviceId, route)}`, ...hosts.map((host) => `certificate/${host}`)];
+    const id = getRouteId(serviceId, route);
+    const keys = [`route/${id}`, `route/${id}/redirect`, ...hosts.map((host) => `certificate/${host}`)];
     return keys.flatMap((key) => this.#rejections.get(key) ?? []);
   }
 }

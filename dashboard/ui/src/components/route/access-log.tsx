@@ -9,12 +9,12 @@ import "./route.css";
 const pollIntervalMs = 3_000;
 const tail = 200;
 const columns = {
-  Request: "minmax(10rem, 5fr)",
+  Request: "5fr",
   Status: "5.5rem",
-  Time: "7.5rem",
+  Time: "8.5rem",
   Duration: "6rem",
   Size: "6rem",
-  Client: "minmax(6rem, 2fr)",
+  Client: "2fr",
   Node: "minmax(4rem, 1fr)",
 };
 

@@ -22,14 +22,14 @@ const tones: Readonly<Record<RouteStatus, Tone>> = {
   failed: "bad",
 };
 const columns = {
-  URL: "minmax(10rem, 4fr)",
-  Service: "minmax(6rem, 2fr)",
+  URL: "4fr",
+  Service: "2fr",
   Status: "8.5rem",
-  Backends: "5.5rem",
-  Certificate: "minmax(7rem, 3fr)",
-  Requests: "5.75rem",
+  Backends: "6rem",
+  Certificate: "3fr",
+  Requests: "6rem",
   Latency: "5.5rem",
-  "5xx": "4.75rem",
+  "5xx": "5.25rem",
 };
 
 /** Shows the routes of one service, or of all services. */
@@ -107,7 +107,7 @@ function describeCertificates({ TLS, Certificates }: RouteSummary): ReactNode {
   const state = expiries.length < Certificates.length ? "not issued" : `until ${expiries[0]?.slice(0, 10)}`;
   return (
     <>
-      {state} <span className="soft">{TLS}</span>
+      {state} <span className="soft">({TLS})</span>
     </>
   );
 }

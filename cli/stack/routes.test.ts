@@ -1,0 +1,120 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { getCompletions } from "../compose/schema/completion.ts";
+import { Cluster } from "../test/cluster.ts";
+import { skein } from "../test/session.ts";
+
+/* Tests `x-skein.http` against the real API and planner. */
+
+let cluster: Cluster;
+let directory: string;
+beforeEach(async () => {
+  cluster = await Cluster.start();
+  directory = mkdtempSync(join(tmpdir(), "skein-routes-"));
+});
+afterEach(async () => {
+  await cluster.stop();
+  rmSync(directory, { recursive: true });
+});
+
+const run = (...args: string[]) => skein(args, { host: cluster.host, directory });
+const getLabels = () => cluster.world.state.serviceByName("shop_web")?.spec.Labels;
+
+function deploy(file: string, ...flags: string[]) {
+  writeFileSync(join(directory, "compose.yml"), file);
+  return run("stack", "deploy", "-d", "--resolve-image=never", ...flags, "shop");
+}
+
+const createFile = (page: string): string => `services:
+  web:
+    image: shop
+    x-skein:
+      http:
+        host: [shop.test, "*.shop.test"]
+        port: 3000
+        tls: internal
+        maintenance: config:page
+        auth: secret:users
+        admin: { host: admin.test, port: 81, path: /ui, tls: off, allow: [10.0.0.0/8, 192.0.2.7] }
+secrets:
+  users: { file: users.txt }
+configs:
+  page: { content: ${page} }
+`;
+beforeEach(() => writeFileSync(join(directory, "users.txt"), `ann:$6$salt$${"a".repeat(86)}\n`));
+
+test("converts routes to labels, creates what they reference, and prints the URLs", async () => {
+  const { stdout, stderr } = await deploy(createFile("one"));
+  expect(stderr).toBe("");
+  expect(stdout.match(/^Route .*/gm)).toEqual([
+    "Route https://shop.test -> shop_web",
+    "Route https://*.shop.test -> shop_web",
+    "Route http://admin.test/ui -> shop_web",
+  ]);
+  expect(getLabels()).toMatchObject({
+    "skein.http.host": "shop.test,*.shop.test",
+    "skein.http.auth": "secret:shop_users",
+    "skein.http.maintenance": "config:shop_page",
+    "skein.http.admin.allow": "10.0.0.0/8,192.0.2.7",
+  });
+});
+
+test("points a route at the newest version of a config, and keeps the previous version for a rollback", async () => {
+  for (const page of ["one", "two"]) await deploy(createFile(page));
+  expect((await deploy(createFile("two"), "--dry-run")).stdout).toMatch(/^keep +service shop_web$/m);
+  expect((await deploy(createFile("three"), "--dry-run")).stdout).toMatch(/^change +service shop_web/m);
+  await deploy(createFile("three"), "--prune");
+  expect(getLabels()?.["skein.http.maintenance"]).toBe("config:shop_page.3");
+  expect([...cluster.world.state.configs()].map(({ spec }) => spec.Name).sort()).toEqual(["shop_page.2", "shop_page.3"]);
+});
+
+test("prunes a secret only when no route uses it", async () => {
+  await deploy(createFile("one"));
+  const labels = "skein.http.host: a.test, skein.http.port: 80, skein.http.tls: internal, skein.http.auth: 'secret:shop_users'";
+  const { stdout, stderr } = await deploy(`services: {web: {image: shop, deploy: {labels: {${labels}}}}}`, "--prune");
+  expect({ removed: stdout.match(/^Removing .*/gm), stderr }).toEqual({ removed: ["Removing config shop_page"], stderr: "" });
+});
+
+test.each([["config"], ["export", "shop"]])("deploying the output of stack %s changes no route", async (...args) => {
+  for (const page of ["one", "two"]) await deploy(createFile(page));
+  const before = getLabels();
+  const { stdout: file } = await run("stack", ...args);
+  expect(file).toContain("x-skein:");
+  expect(await deploy(file, "--prune")).toMatchObject({ exitCode: 0, stderr: "" });
+  expect(getLabels()).toEqual(before);
+});
+
+test("service create prints only the ID on standard output, and the URL on standard error", async () => {
+  const labels = ["host=a.test", "port=80", "tls=off"].map((label) => `--label=skein.http.${label}`);
+  const outcome = await run("service", "create", "-d", "--no-resolve-image", "--name=web", ...labels, "shop");
+  expect(outcome).toMatchObject({ stdout: expect.stringMatching(/^\w+\n$/), stderr: "Route http://a.test -> web\n" });
+});
+
+test.each([
+  ["port: 3000", "port: 0", /:7:\d+ services.web.x-skein.http.port: .*is not a port number/],
+  ["port: 3000", "prot: 3000", /:7:\d+ .*http.prot: unknown key/],
+  ["port: 3000", "sticky: true", /:5:\d+ .*x-skein.http: requires port/],
+  ["port: 3000", "port: [1, 2]", /:7:\d+ .*must be a single value/],
+  ["tls: internal", "tls: secret:site", /:8:\d+ .*undefined secret "site"/],
+  ["tls: internal", "redirect-from: shop.test", /:8:\d+ .*must be a different host/],
+  ["tls: internal", "admin.protocol: ftp", /:8:\d+ .*is not one of http, http2, grpc/],
+  ["path: /ui", 'path: "/a\\nb"', /:11:\d+ .*http.admin.path: .*is not a path prefix/],
+  [
+    "secrets:\n",
+    "  api:\n    image: api\n    x-skein: { http: { host: shop.test, port: 1 } }\nsecrets:\n",
+    /:14:\d+ services.api.x-skein.http.host: .*already in use by service web/,
+  ],
+])("reports the line when %j is replaced with %j", async (valid, invalid, error) => {
+  const { exitCode, stderr } = await deploy(createFile("one").replace(valid, invalid));
+  expect(stderr).toMatch(error);
+  expect([exitCode, [...cluster.world.state.secrets()]]).toEqual([1, []]);
+});
+
+test("offers the keys and values of routes to the editor", () => {
+  const http = ["services", "web", "x-skein", "http"];
+  expect(getCompletions(http, "key")).toContain("redirect-from");
+  expect(getCompletions([...http, "api"], "key")).toContain("host");
+  expect(getCompletions([...http, "tls"], "value")).toEqual(["auto", "internal", "off"]);
+});
