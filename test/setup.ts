@@ -19,6 +19,7 @@ const forAll = [
   wireguard,
   tcpdump,
   requirements.age,
+  requirements.curl,
   requirements.pebble,
   requirements.knot,
 ];

@@ -35,6 +35,7 @@ export const requirements = {
   haproxy: defineRequirement("haproxy", "the HTTPS ingress", ["haproxy", "haproxy", "haproxy", "haproxy"]),
   pebble: defineRequirement("pebble", "ACME tests", ["pebble", "pebble", "pebble", "pebble"]),
   knot: defineRequirement("knotd", "DNS-01 tests", ["knot", "knot", "knot", "knot"]),
+  curl: defineRequirement("curl", "ingress tests", ["curl", "curl", "curl", "curl"]),
   wrk: defineRequirement("wrk", "the ingress benchmark", ["wrk", "wrk", "wrk", "wrk"]),
   wg: defineRequirement("wg", "encrypted networks", [
     "wireguard-tools",

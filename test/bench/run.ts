@@ -8,6 +8,8 @@ import { lab, root } from "../e2e/harness/cluster.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
 import { idleCost } from "./idle.ts";
+import { manyRoutes } from "./ingress/many-routes.ts";
+import { requestsPerCpuSecond } from "./ingress/requests.ts";
 import { leaderLoss, workerLoss } from "./loss.ts";
 import { countProcesses } from "./processes.ts";
 import { readsPerSecond } from "./reads.ts";
@@ -18,8 +20,8 @@ import { timeToRunning } from "./time-to-running.ts";
 /*
  * `npm run bench` measures the results in docs/internals/benchmarks.md on a lab of three managers and two workers.
  * Absolute values depend on the host, so only ratios within a run are meaningful. There are no pass or fail thresholds.
- * Arguments select benchmarks by name: `-- loss`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm also
- * accept `rounds=5`.
+ * Arguments select benchmarks by name: `-- loss`, `-- swarm`, `-- "swarm: 10"`. Comparisons with Docker Swarm and
+ * other proxies also accept `rounds=5`.
  */
 
 export interface Row {
@@ -44,6 +46,8 @@ const skeinBenchmarks: Benchmarks = [
   ["leader loss", leaderLoss],
   ["worker loss", workerLoss],
   ["programs", countProcesses],
+  ["ingress: requests", requestsPerCpuSecond(rounds)],
+  ["ingress: routes", manyRoutes],
 ];
 const comparisonBenchmarks: Benchmarks = [...swarmComparisons(rounds), ["swarm: throughput", throughput(rounds)]];
 if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a positive integer, for example rounds=3");
@@ -52,7 +56,7 @@ for (const arg of selected) {
   if (!names.some((name) => name.includes(arg)))
     exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}`);
 }
-await setUp(steps, [requirements.wg, requirements.wireguard]);
+await setUp(steps, [requirements.wg, requirements.wireguard, requirements.curl, requirements.wrk]);
 const images = await steps.step("demo images", buildDemoImages);
 // Benchmark the built binary that users install, not the sources.
 await steps.step("build", () => run(["sh", `${root}/deploy/run`, "build"]));

@@ -113,23 +113,31 @@ async function createService(skein: string): Promise<void> {
   expect(states.split("\n")).toEqual(["enabled", "enabled", "active", "active"]);
   await machine.sh(`${skein} swarm init && ${skein} network create inner`);
   const flags = "--name web --network inner --publish 8080:80 --stop-grace-period 1s";
-  await machine.sh(`${skein} service create ${flags} busybox httpd -f`);
+  const route = "--label skein.http.host=web.test --label skein.http.port=80 --label skein.http.tls=off";
+  await machine.sh(`${skein} service create ${flags} ${route} busybox httpd -f`);
+  await expect.poll(listProxyPids, polling).toMatch(/^\d+\n\d+$/);
 }
 
 async function checkUpgrade(command: string, skein = "skein"): Promise<void> {
   const mainPid = (): Promise<string> => machine.sh("systemctl show --property MainPID --value skeind");
-  const before = { pid: await mainPid(), containers: await containers() };
+  const before = { pid: await mainPid(), containers: await containers(), proxy: await listProxyPids() };
   await machine.sh(command);
   expect(await machine.sh(`${skein} service ls --format '{{.Name}} {{.Replicas}}'`)).toBe("web 1/1");
   expect(await mainPid()).not.toBe(before.pid);
   expect(await containers()).toBe(before.containers);
+  expect(await listProxyPids()).toBe(before.proxy);
 }
 
 async function checkRemoval(): Promise<void> {
   expect(await containers()).toBe("");
+  expect(await listProxyPids()).toBe("");
   expect(await machine.sh("docker network ls --format '{{.Name}}'")).toBe("bridge\nhost\nnone");
 }
 
 function containers(): Promise<string> {
   return machine.sh("docker ps --quiet");
+}
+
+function listProxyPids(): Promise<string> {
+  return machine.sh("pgrep --uid skein-proxy || [ $? = 1 ]");
 }

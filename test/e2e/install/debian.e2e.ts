@@ -21,7 +21,7 @@ beforeAll(async () => {
   await installPackages(["systemd", "lintian"]);
   file = `/mnt/${await debianPackage()}`;
   const images = await buildDemoImages(() => undefined);
-  await machine.start(`dpkg --install ${file}`);
+  await machine.start(`systemctl enable --quiet haproxy; dpkg --install ${file}`);
   for (const { path } of images) await machine.sh(`docker load --quiet --input /mnt/${relative(root, path)}`);
   fresh = await engineState();
 });
@@ -42,7 +42,32 @@ test("starts the node on first boot when the package is part of the host image",
   expect(await unitStates()).toEqual(["enabled", "enabled", "active", "active"]);
   await machine.sh("skein swarm init && skein network create inner");
   const service = "--name web --network inner --publish 8080:80 --stop-grace-period 1s";
-  await machine.sh(`skein service create ${service} busybox httpd -f`);
+  const route = "--label skein.http.host=localhost --label skein.http.port=80 --label skein.http.tls=off";
+  await machine.sh(`skein service create ${service} ${route} busybox httpd -f`);
+});
+
+test("runs the proxy as its own user, and disables the unconfigured haproxy.service", async () => {
+  await waitForRoute();
+  expect(await machine.sh("ps -C haproxy -o user:20=")).toBe("skein-proxy\nskein-proxy");
+  expect((await machine.try("systemctl is-enabled haproxy")).stdout).toBe("disabled\n");
+});
+
+test("keeps the proxy running across a restart and an upgrade of skeind", async () => {
+  const before = await listProxyPids();
+  await machine.sh("systemctl restart skeind && skein node ls");
+  await install();
+  await machine.sh("skein node ls");
+  await waitForRoute();
+  expect(await listProxyPids()).toEqual(before);
+});
+
+test("stops the proxy on a downgrade to a version without the ingress", async () => {
+  await machine.sh(`systemctl stop skeind.socket skeind.service && dpkg-deb --raw-extract ${file} /tmp/older`);
+  await machine.sh("sed -i /^X-Ingress=/d /tmp/older/usr/lib/systemd/system/skeind.service");
+  await machine.sh("dpkg-deb -Znone --build /tmp/older && dpkg --unpack /tmp/older.deb && rm -r /tmp/older*");
+  await eventually("the proxy to exit", async () => (await listProxyPids()).length === 0);
+  await machine.sh(`dpkg --install ${file}`);
+  await waitForRoute();
 });
 
 test("makes CLI commands wait while the only manager restarts", async () => {
@@ -106,8 +131,10 @@ test("refuses to remove the package from a manager that is needed for quorum", a
 test("restores the engine when the package is removed, and keeps the node identity on reinstall", async () => {
   const node = await machine.sh("skein info --format '{{.Swarm.NodeID}}'");
   expect(await engineState()).not.toBe(fresh);
+  await waitForRoute();
   await machine.sh("apt-get remove --yes skein");
   expect(await engineState()).toBe(fresh);
+  expect(await listProxyPids()).toEqual([]);
   await machine.sh("systemctl restart docker && docker run --rm busybox true");
   await install();
   expect(await machine.sh("skein info --format '{{.Swarm.NodeID}}'")).toBe(node);
@@ -136,6 +163,26 @@ test("leaves nothing behind when the package is purged, regardless of settings a
   expect(splitLines(remains)).toEqual([]);
   expect(await engineState()).toBe(fresh);
 });
+
+test("does not touch an HAProxy that the administrator has configured", async () => {
+  const frontend = "frontend own\\n bind :8081\\n http-request return status 200\\n";
+  await machine.sh(`userdel skein-proxy && printf '${frontend}' >>/etc/haproxy/haproxy.cfg`);
+  await machine.sh("systemctl enable --now haproxy");
+  const readState = () => machine.sh("systemctl show --property MainPID,UnitFileState,ActiveState haproxy");
+  const before = await readState();
+  await install();
+  await machine.sh("apt-get purge --yes skein");
+  expect(await readState()).toBe(before);
+});
+
+/** The task has no index page, so its web server responds with its own error page. */
+async function waitForRoute(): Promise<void> {
+  await eventually("the route", async () => (await machine.try("curl localhost")).stdout.includes("<H1>404 Not Found"));
+}
+
+async function listProxyPids(): Promise<string[]> {
+  return splitLines((await machine.try("pgrep --uid skein-proxy")).stdout.trim());
+}
 
 async function install(): Promise<void> {
   await machine.sh(`apt-get install --yes --reinstall ${file}`);

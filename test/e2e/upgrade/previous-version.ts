@@ -7,19 +7,19 @@ import { attempt, run } from "../../../deploy/tools/command.ts";
 export const previousCommit = process.env["SKEIN_FORMER"] ?? "984c749";
 
 const git = ["git", "-C", repositoryRoot];
-const findCommit = [...git, "rev-parse", "--verify", `${previousCommit}^{commit}`];
+const findCommit = (name: string): string[] => [...git, "rev-parse", "--verify", `${name}^{commit}`];
 
 /** Whether the git history contains the older version's commit. Returns false in a shallow clone. */
 export async function hasPreviousCommit(): Promise<boolean> {
-  return (await attempt(findCommit)).code === 0;
+  return (await attempt(findCommit(previousCommit))).code === 0;
 }
 
 /**
  * Returns the path of the older version's `skeind`. Its sources are extracted from the git history once, and installed
  * with their own lock file.
  */
-export async function previousSkeind(): Promise<string> {
-  const commit = (await run(findCommit)).stdout.trim();
+export async function previousSkeind(name = previousCommit): Promise<string> {
+  const commit = (await run(findCommit(name))).stdout.trim();
   const directory = `${cacheDirectory}/skein-${commit.slice(0, 12)}`;
   if (!existsSync(directory)) {
     const work = `${directory}.part`;

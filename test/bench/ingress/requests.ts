@@ -1,0 +1,126 @@
+import { appendFileSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
+import { findOrInstallTraefik } from "../../../deploy/setup/traefik.ts";
+import { run } from "../../../deploy/tools/command.ts";
+import { until } from "../../../deploy/tools/until.ts";
+import { engine, lab, removeAllServices, waitForContainers } from "../../e2e/harness/cluster.ts";
+import { findProxyProcesses } from "../../e2e/ingress/processes.ts";
+import { cpuSeconds } from "../process-cost.ts";
+import { quantile, RestClient } from "../rest-client.ts";
+import type { Benchmark } from "../run.ts";
+import { createSiteSpec, measureChange } from "./site.ts";
+
+const node = "w1";
+const host = "bench.test";
+/** The speed of a shared host drifts, so many short turns compare better than a few long ones. */
+const turnsPerRound = 7;
+const defaults =
+  "global\n maxconn 1000\ndefaults\n mode http\n timeout connect 5s\n timeout client 1m\n timeout server 1m\n";
+
+interface Proxy {
+  readonly name: string;
+  readonly port: number;
+  readonly pids: readonly number[];
+  /** Requests per CPU second in each turn. */
+  readonly rates: number[];
+}
+
+/** Compares the requests per CPU second of three proxies on the same node, in front of the same task. */
+export function requestsPerCpuSecond(rounds: number): Benchmark {
+  return async (reportProgress) => {
+    const traefik = await findOrInstallTraefik();
+    const started: number[] = [];
+    try {
+      const proxies = await startProxies(traefik, started);
+      for (const proxy of proxies) await measure(proxy); // Warms up.
+      for (let turn = 0; turn < rounds * turnsPerRound; turn += 1) {
+        reportProgress(`turn ${turn + 1} of ${rounds * turnsPerRound}`);
+        for (const proxy of turn % 2 === 0 ? proxies : proxies.toReversed()) proxy.rates.push(await measure(proxy));
+      }
+      const [skein] = proxies;
+      return proxies.map(({ name, rates }) => {
+        const ratios = rates.map((rate, turn) => (skein?.rates[turn] ?? Number.NaN) / rate);
+        const [low, median, high] = [0.25, 0.5, 0.75].map((part) => quantile(ratios, part).toFixed(2));
+        return {
+          what: `HTTPS requests per CPU second: ${name}`,
+          result: quantile(rates, 0.5).toFixed(0),
+          details:
+            name === skein?.name ? "HAProxy and skeind" : `Skein ÷ ${name}: ${median} (quartiles ${low}, ${high})`,
+        };
+      });
+    } finally {
+      for (const pid of started) process.kill(pid, "SIGKILL");
+      await removeAllServices();
+    }
+  };
+}
+
+/** Adds the PID of each process that it starts to `started`. */
+async function startProxies(traefik: string, started: number[]): Promise<readonly Proxy[]> {
+  const { address, runDirectory, stateDirectory } = lab.host(node);
+  const start = async (file: string, content: string, command: readonly string[]): Promise<number> => {
+    const path = `${stateDirectory}/${file}`;
+    writeFileSync(path, content);
+    await run(lab.wrapCommand(node, ["sh", "-c", '"$@" </dev/null >/dev/null 2>&1 &', "sh", ...command, path]));
+    const { pid } = await until({ what: file, timeoutMs: 10_000 }, async () =>
+      readProcesses().find(({ argv }) => argv.at(-1) === path),
+    );
+    started.push(pid);
+    return pid;
+  };
+  const spec = createSiteSpec("bench", [host], ["sleep", "100000"]);
+  const TaskTemplate = { ...spec.TaskTemplate, Placement: { Constraints: [`node.hostname==${node}`] } };
+  const api = new RestClient(lab.host("m1").skeinSocket, 1);
+  await api.requestOk("POST", "/services/create", { ...spec, TaskTemplate }).finally(() => api.close());
+  const [task] = await waitForContainers("bench", 1);
+  const taskPid = await engine(node, "inspect", "--format", "{{.State.Pid}}", task?.id ?? "");
+  // The images have no fast web server, so the host's HAProxy responds from within the task's network namespace.
+  const backend = `frontend task\n bind :3000\n http-request return content-type text/plain string ${"x".repeat(1_024)}\n`;
+  await measureChange(host, 200, () =>
+    start("task.cfg", defaults + backend, ["nsenter", "--net", `--target=${taskPid}`, "haproxy", "-f"]),
+  );
+  appendFileSync(`${lab.host("client").runDirectory}/hosts`, `${address} ${host}\n`);
+
+  const config = `${runDirectory}/ingress/config`;
+  const [, endpoint] = /^ {2}server \w+ (\S+:3000)$/m.exec(readFileSync(`${config}/haproxy.cfg`, "utf8")) ?? [];
+  const [pem] = globSync(`${config}/*.pem`);
+  const bare = `${defaults}listen site\n bind :8443 ssl crt ${pem}\n server task ${endpoint}\n`;
+  const routes = {
+    http: {
+      routers: { site: { rule: `Host(\`${host}\`)`, service: "site", tls: {} } },
+      services: { site: { loadBalancer: { servers: [{ url: `http://${endpoint}` }] } } },
+    },
+    tls: { certificates: [{ certFile: pem, keyFile: pem }] },
+  };
+  writeFileSync(`${stateDirectory}/routes.yml`, JSON.stringify(routes));
+  const settings = {
+    global: { checkNewVersion: false, sendAnonymousUsage: false },
+    entryPoints: { https: { address: ":9443" } },
+    providers: { file: { filename: `${stateDirectory}/routes.yml` } },
+  };
+  const { agent } = findHostProcesses(readProcesses(), lab.host(node));
+  if (agent === undefined) throw new Error(`skeind is not running on ${node}`);
+  const proxies = [
+    { name: "Skein", port: 443, pids: [agent, ...findProxyProcesses(node)].map(({ pid }) => pid) },
+    { name: "bare HAProxy", port: 8_443, pids: [await start("bare.cfg", bare, ["haproxy", "-f"])] },
+    {
+      name: "Traefik",
+      port: 9_443,
+      pids: [await start("traefik.yml", JSON.stringify(settings), [traefik, "--configFile"])],
+    },
+  ];
+  for (const { name, port } of proxies) {
+    const request = ["curl", "--silent", "--fail", "--insecure", `https://${host}:${port}/`];
+    await until({ what: name, timeoutMs: 60_000 }, async () => (await lab.exec("client", request)).code === 0);
+  }
+  return proxies.map((proxy) => ({ ...proxy, rates: [] }));
+}
+
+async function measure({ name, port, pids }: Proxy): Promise<number> {
+  const command = lab.wrapCommand("client", ["wrk", "-t1", "-c32", "-d2s", `https://${host}:${port}/`]);
+  const readCpu = (): number => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  const before = readCpu();
+  const { stdout } = await run(command);
+  if (/Non-2xx|Socket errors/.test(stdout)) throw new Error(`requests through ${name} failed: ${stdout}`);
+  return Number(/(\d+) requests in/.exec(stdout)?.[1]) / (readCpu() - before);
+}

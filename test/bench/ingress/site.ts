@@ -1,0 +1,36 @@
+import { until } from "../../../deploy/tools/until.ts";
+import { lab, nodeNames } from "../../e2e/harness/cluster.ts";
+import { startOnClient } from "../../e2e/ingress/processes.ts";
+import { benchImage } from "../rest-client.ts";
+
+/** Returns the spec of a service with one task, and one route with an internal certificate for each host. */
+export function createSiteSpec(name: string, hosts: readonly string[], command: readonly string[]) {
+  const labels = hosts.flatMap((host, index) => [
+    [`skein.http.r${index}.host`, host],
+    [`skein.http.r${index}.port`, "3000"],
+    [`skein.http.r${index}.tls`, "internal"],
+  ]);
+  return {
+    Name: name,
+    Labels: Object.fromEntries(labels),
+    TaskTemplate: { ContainerSpec: { Image: benchImage, Command: command, StopGracePeriod: 1 } },
+  };
+}
+
+/** Returns the milliseconds from the start of `change` until every node responds to https://HOST/ with `status`. */
+export async function measureChange(host: string, status: number, change: () => Promise<unknown>): Promise<number> {
+  const addresses = nodeNames.map((node) => lab.host(node).address);
+  const probe = startOnClient([process.execPath, `${import.meta.dirname}/probe.ts`, host, `${status}`, ...addresses]);
+  const readLine = (index: number): Promise<string> =>
+    until({ what: `status ${status} from ${host}`, timeoutMs: 300_000 }, async () => {
+      return probe.getOutput().split("\n").slice(0, -1)[index];
+    });
+  try {
+    await readLine(0);
+    const started = Date.now();
+    await change();
+    return Number(await readLine(1)) - started;
+  } finally {
+    await probe.stop();
+  }
+}

@@ -1,0 +1,62 @@
+import { Agent, request } from "node:https";
+import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { TLSSocket } from "node:tls";
+
+/*
+ * A load generator that runs on the client host until its standard input closes. Every address gets one client with a
+ * persistent connection and short requests, and one client with new connections and slow requests. Prints a JSON line
+ * per request. Usage: node https-load.ts OPTIONS_JSON
+ */
+
+export interface HttpsLoadOptions {
+  readonly addresses: readonly string[];
+  readonly host: string;
+  /** The root certificate in PEM format. */
+  readonly ca: string;
+  /** The proxy may repeat a GET request on another task, so only POST requests reveal every interrupted request. */
+  readonly method: "GET" | "POST";
+}
+
+export interface HttpsResult {
+  readonly address: string;
+  readonly durationMs: number;
+  readonly error?: string;
+  readonly serial?: string;
+  readonly body?: string;
+}
+
+const { addresses, host, ca, method } = JSON.parse(process.argv[2] ?? "") as HttpsLoadOptions; // Written by harness.ts.
+let isStopping = false;
+process.stdin.resume().on("end", () => {
+  isStopping = true;
+});
+await Promise.all(addresses.flatMap((address) => [runClient(address, 0, true), runClient(address, 2, false)]));
+
+async function runClient(address: string, taskSeconds: number, keepAlive: boolean): Promise<void> {
+  // A resumed TLS session would hide a new certificate.
+  const agent = new Agent({ keepAlive, ca, servername: host, maxCachedSessions: 0 });
+  do {
+    const started = performance.now();
+    const result = await send(address, `/cgi-bin/wait?${taskSeconds}`, agent).catch((error: unknown) => ({
+      error: `${new Date().toISOString()} ${String(error)}`,
+    }));
+    console.log(JSON.stringify({ address, durationMs: Math.round(performance.now() - started), ...result }));
+    await sleep(100);
+  } while (!isStopping);
+  agent.destroy();
+}
+
+function send(address: string, path: string, agent: Agent): Promise<Pick<HttpsResult, "serial" | "body">> {
+  return new Promise((resolve, reject) => {
+    const options = { host: address, path, method, agent, headers: { host }, signal: AbortSignal.timeout(30_000) };
+    const outgoing = request(options, (response) => {
+      const serial = (response.socket as TLSSocket).getPeerCertificate().serialNumber; // The agent only uses TLS.
+      text(response).then((body) => {
+        if (response.statusCode === 200 && body.endsWith("\n")) resolve({ serial, body: body.trim() });
+        else reject(new Error(`HTTP ${response.statusCode} for ${path}`));
+      }, reject);
+    });
+    outgoing.on("error", reject).end();
+  });
+}

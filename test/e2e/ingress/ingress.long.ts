@@ -1,0 +1,184 @@
+import { existsSync, readFileSync } from "node:fs";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { buildDemoImages } from "../../../deploy/images/build.ts";
+import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
+import { run } from "../../../deploy/tools/command.ts";
+import {
+  docker,
+  engine,
+  eventually,
+  lab,
+  leader,
+  nodeNames,
+  runningContainers,
+  skein,
+  waitForContainers,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
+import { capturePackets } from "../harness/packet-capture.ts";
+import { previousSkeind } from "../upgrade/previous-version.ts";
+import {
+  createSite,
+  expectNoFailedRequest,
+  type LoadOptions,
+  startPebble,
+  updateSite,
+  waitForNoProxy,
+  waitForSite,
+} from "./harness.ts";
+import { findProxyProcesses } from "./processes.ts";
+
+/* The ingress under steady load and faults, on five nodes. The site shop.test has one task on each node. */
+
+const internal = ["--label", "skein.http.tls=internal"];
+let shop: LoadOptions;
+
+beforeAll(async () => {
+  await lab.down();
+  const images = (await buildDemoImages(() => undefined)).filter(({ name }) => name.startsWith("busybox"));
+  await lab.up({ managers: 3, workers: 2, agents: true, images });
+  await docker("m1", "network", "create", "--driver", "overlay", "front");
+  await createSite("shop", "--mode", "global", "--network", "front", ...internal);
+  await waitForContainers("shop", 5);
+  shop = { host: "shop.test", ca: `${await skein("m1", "ingress", "ca")}\n`, method: "POST" };
+  await waitForSite(shop.host, shop.ca);
+});
+afterAll(() => lab.down());
+
+const except = (node: string): string[] => nodeNames.filter((name) => name !== node);
+
+async function waitUntilRestored(): Promise<void> {
+  await waitUntilHealthy();
+  await waitForContainers("shop", 5);
+  await waitForSite(shop.host, shop.ca);
+}
+
+async function restartWith(node: string, skeind?: string): Promise<void> {
+  await lab.stopAgent(node);
+  if (skeind !== undefined) process.env["SKEIN_LAB_SKEIND"] = skeind;
+  await lab.start(node).finally(() => delete process.env["SKEIN_LAB_SKEIND"]);
+  await waitUntilHealthy();
+}
+
+test("renews a certificate on all nodes under load", async () => {
+  const pebble = await startPebble("w1", 90);
+  onTestFinished(pebble.stop);
+  await createSite("short");
+  const [first] = await waitForSite("short.test", pebble.ca);
+  await expectNoFailedRequest({ host: "short.test", ca: pebble.ca, method: "POST" }, (getResults) =>
+    eventually("the renewed certificate on every node", async () => {
+      const renewed = getResults().filter(({ serial }) => serial !== undefined && serial !== first);
+      return new Set(renewed.map(({ address }) => address)).size === nodeNames.length;
+    }),
+  );
+  expect(pebble.countOrders()).toBe(2);
+  await docker("m1", "service", "rm", "short");
+});
+
+test("fails no request during a start-first update", () =>
+  expectNoFailedRequest(shop, () => updateSite("shop", 2, "--update-order", "start-first")));
+
+test("fails no request while a node is drained and activated", () =>
+  expectNoFailedRequest(shop, async () => {
+    await docker("m1", "node", "update", "--availability", "drain", "w2");
+    await waitForContainers("shop", 4);
+    await docker("m1", "node", "update", "--availability", "active", "w2");
+    await waitForContainers("shop", 5);
+  }));
+
+test("fails no request while skeind restarts on every node, or is killed on the leader", () =>
+  expectNoFailedRequest(shop, async () => {
+    for (const node of nodeNames) await restartWith(node);
+    const killed = await leader();
+    await lab.killAgent(killed);
+    await lab.start(killed);
+    await waitUntilHealthy();
+  }));
+
+test.each(["a worker", "the leader"])("fails no GET request on other nodes when %s loses power", async (role) => {
+  const victim = role === "a worker" ? "w2" : await leader();
+  const survivor = victim === "m1" ? "m2" : "m1";
+  await expectNoFailedRequest({ ...shop, method: "GET", nodes: except(victim) }, async (getResults) => {
+    const pids = findProxyProcesses(victim).map(({ pid }) => pid);
+    await lab.kill(victim);
+    expect([pids.length, pids.filter((pid) => existsSync(`/proc/${pid}`))]).toEqual([2, []]);
+    await leader([survivor]);
+    await eventually(`${victim} to be down`, async () => {
+      return (await docker(survivor, "node", "inspect", "--format", "{{.Status.State}}", victim)) === "down";
+    });
+    await lab.start(victim);
+    const before = getResults().length;
+    await eventually(`a response from a task on ${victim}`, async () =>
+      getResults()
+        .slice(before)
+        .some(({ body }) => body?.includes(victim)),
+    );
+  });
+  await waitUntilRestored();
+});
+
+test("holds requests while the only replica is replaced", async () => {
+  await createSite("single", ...internal);
+  await waitForSite("single.test", shop.ca);
+  await expectNoFailedRequest({ ...shop, host: "single.test" }, () => updateSite("single", 2));
+});
+
+test("holds GET requests while the only replica restarts after a crash", async () => {
+  await expectNoFailedRequest({ ...shop, host: "single.test", method: "GET" }, async () => {
+    const [{ host, id }] = await waitForContainers("single", 1);
+    await engine(host, "kill", id);
+    await eventually("a new task", async () => (await runningContainers("single")).some((task) => task.id !== id));
+  });
+  await docker("m1", "service", "rm", "single");
+});
+
+test("restarts a proxy that was killed", async () => {
+  for (const { pid } of findProxyProcesses("w1")) process.kill(pid, "SIGKILL");
+  await waitForSite(shop.host, shop.ca, ["w1"]);
+});
+
+test("stops the proxy together with its frozen host", async () => {
+  await lab.freeze("w1");
+  await expect.poll(() => findProxyProcesses("w1").map(({ state }) => state)).toEqual(["T", "T"]);
+  await lab.thaw("w1");
+  await waitUntilRestored();
+});
+
+test("keeps the routes on other nodes when a node is downgraded to 6b3cf54, and restores them on upgrade", async () => {
+  const previous = await previousSkeind("6b3cf54");
+  const containers = await runningContainers("shop");
+  await expectNoFailedRequest({ ...shop, nodes: except("m3") }, async () => {
+    await restartWith("m3", previous);
+    expect(findHostProcesses(readProcesses(), lab.host("m3")).agent?.argv.join()).toContain("skein-6b3cf54");
+    // The package's scripts do this after a downgrade.
+    const pid = readFileSync(`${lab.host("m3").runDirectory}/ingress/run/haproxy.pid`, "utf8").trim();
+    await run(lab.wrapCommand("m3", ["sh", "-c", `kill ${pid}`]));
+    await waitForNoProxy(["m3"]);
+    expect(await runningContainers("shop")).toEqual(containers);
+    await updateSite("shop", 3);
+    await restartWith("m3");
+  });
+  await waitUntilRestored();
+});
+
+test("sends no request in plaintext between nodes when the routing mesh is encrypted", async () => {
+  const capture = () =>
+    capturePackets("w1", async () => {
+      // The proxy uses the five tasks in turn.
+      for (let count = 0; count < 5; count += 1) await waitForSite(shop.host, shop.ca, ["w1"]);
+    });
+  expect(await capture()).toContain("cgi-bin/wait");
+  await skein("m1", "swarm", "update", "--encrypt");
+  await eventually("encrypted traffic", async () => !(await capture()).includes("cgi-bin/wait"));
+  await expectNoFailedRequest(shop, (getResults) =>
+    eventually("a response from every task", async () => {
+      return new Set(getResults().flatMap(({ body }) => body?.split(" ")[1] ?? [])).size === 5;
+    }),
+  );
+});
+
+test("stops the proxy and deletes its keys when the node leaves the swarm", async () => {
+  await docker("w2", "swarm", "leave");
+  await waitForNoProxy(["w2"]);
+  expect(existsSync(`${lab.host("w2").runDirectory}/ingress`)).toBe(false);
+});
