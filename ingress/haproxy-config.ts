@@ -26,11 +26,9 @@ const maxConnections = 30_000;
 /** Renders every section that does not depend on the routes. If this text changes, HAProxy has to be reloaded. */
 export function renderFrontend(state: ProxyState, options: ConfigOptions): string {
   const { configDirectory, runtimeSocket, addresses, httpPort, httpsPort, threads } = options;
-  const binds = addresses.flatMap((address) => {
-    const family = address.includes(":") ? " v6only" : "";
-    const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni alpn h2,http/1.1`;
-    return [`bind ${address}:${httpPort}${family}`, `bind ${address}:${httpsPort}${family} ${tls}`];
-  });
+  // Addresses share one line, because HAProxy creates a TLS context for each certificate on each line.
+  const bind = (port: number): string => `bind ${addresses.map((address) => `${address}:${port}`).join()} v6only`;
+  const tls = `ssl crt-list ${configDirectory}/${certificateListFile} strict-sni alpn h2,http/1.1`;
   return [
     section("global", [
       `stats socket ${runtimeSocket} mode 600 level admin expose-fd listeners`,
@@ -70,7 +68,8 @@ export function renderFrontend(state: ProxyState, options: ConfigOptions): strin
       "default-server tcp-ut 4s pool-purge-delay 1s",
     ]),
     section("frontend ingress", [
-      ...binds,
+      bind(httpPort),
+      `${bind(httpsPort)} ${tls}`,
       `log ring@${accessLogRing} len 2048 local0`,
       "option dontlognull",
       'log-format "%b %Ts.%ms %[var(txn.client)] %ST %B %Ta %si %HM %{+E}[var(txn.url)]"',

@@ -42,6 +42,7 @@ export class ProxyFiles {
   readonly #user: HaproxyProcessOptions["user"];
   /** The content of each file as last written. */
   readonly #contents = new Map<string, string>();
+  #used: ReadonlySet<string> = new Set();
 
   constructor(directory: string, user: HaproxyProcessOptions["user"]) {
     if (!/^(\/[\w.-]+)+$/.test(directory)) throw new Error(`invalid proxy directory ${JSON.stringify(directory)}`);
@@ -72,8 +73,13 @@ export class ProxyFiles {
     files.set(`${directory}/${routeMapFile}`, formatRouteMap(routeMap));
     files.set(this.configFile, frontend + renderBackends(layout, directory));
     for (const [path, content] of files) if (this.#contents.get(path) !== content) this.#replace(path, content);
-    for (const path of readdirSync(directory).map((name) => `${directory}/${name}`)) {
-      if (files.has(path)) continue;
+    this.#used = new Set(files.keys());
+  }
+
+  /** Removes the files that the last `write` did not include. */
+  removeUnused(): void {
+    for (const path of readdirSync(this.configDirectory).map((name) => `${this.configDirectory}/${name}`)) {
+      if (this.#used.has(path)) continue;
       rmSync(path, { force: true });
       this.#contents.delete(path);
     }

@@ -146,6 +146,7 @@ export class IngressProxy {
       if (snapshot.frontend !== applied.frontend) return false;
       this.#files.saveApplied(undefined);
       this.#files.write(snapshot, state.certificates);
+      this.#files.removeUnused();
       for (const certificate of state.certificates) {
         const previous = applied.certificates[certificate.host];
         if (previous !== snapshot.certificates[certificate.host])
@@ -200,7 +201,10 @@ export class IngressProxy {
     // A reload that a killed skeind has started must not read a mixture of old and new files.
     await this.#process.waitUntilSettled();
     let accepted = this.#withoutRefused(state);
-    if ((await this.#check(accepted)) !== undefined) {
+    // Parsing certificates takes most of the time of a check, so those that HAProxy has already loaded are skipped.
+    const loaded = this.#applied?.certificates ?? {};
+    const certificates = accepted.certificates.filter(({ host, pem }) => loaded[host] !== hash("sha256", pem));
+    if ((await this.#check({ ...accepted, certificates })) !== undefined) {
       await this.#process.checkVersion();
       const failure = await this.#check({ ...state, routes: [], certificates: [] });
       if (failure !== undefined) throw new Error(`failed to run HAProxy: ${failure}`);
@@ -209,6 +213,7 @@ export class IngressProxy {
     }
     const snapshot = this.#createSnapshot(accepted, createLayout(accepted.routes));
     this.#files.write(snapshot, accepted.certificates);
+    this.#files.removeUnused();
     this.#setApplied({ ...snapshot, workerPid: await this.#process.startOrReload() });
   }
 
