@@ -16,25 +16,35 @@ export interface OutboundPost {
   readonly key?: string | undefined;
   /** A CA certificate to trust in addition to the host's CA store. */
   readonly extraCa?: string | undefined;
+  /** The result of `createTrustContext`. It replaces the three options above. */
+  readonly trust?: tls.SecureContext;
 }
 
 /**
  * Sends a POST request to a server outside the cluster, on a dedicated connection. Uses the proxy set in the
  * environment variables, and trusts the host's CA store. The caller must consume the response.
  */
-export async function postOutbound(url: string, post: OutboundPost): Promise<http.IncomingMessage> {
-  const { body, timeoutMs, certificate: cert, key, extraCa } = post;
+export function postOutbound(url: string, post: OutboundPost): Promise<http.IncomingMessage> {
+  return requestOutbound("POST", url, post);
+}
+
+/** Like `postOutbound`, for any method. */
+export async function requestOutbound(method: string, url: string, post: OutboundPost): Promise<http.IncomingMessage> {
+  const { body, timeoutMs, certificate: cert, key, extraCa, trust } = post;
   const target = new URL(url);
   const proxy = selectProxy(target, process.env);
   const deadline = AbortSignal.timeout(timeoutMs);
   const signal = post.signal === undefined ? deadline : AbortSignal.any([post.signal, deadline]);
-  const headers = { "user-agent": `Skein/${version}`, ...post.headers, "content-length": Buffer.byteLength(body) };
+  const length = method === "POST" || body !== "" ? { "content-length": Buffer.byteLength(body) } : {};
+  const headers = { "user-agent": `Skein/${version}`, ...post.headers, ...length };
   // Node ignores the signal while it waits for a proxy's response to CONNECT; `timeout` closes that socket.
-  const options = { method: "POST", headers, signal, timeout: timeoutMs };
+  const options = { method, headers, signal, timeout: timeoutMs };
   const agent = proxy === undefined ? {} : { proxyEnv: { http_proxy: proxy.href, https_proxy: proxy.href } };
+  const security = (): tls.ConnectionOptions =>
+    trust === undefined ? { ca: listTrustedCas(extraCa), cert, key } : { secureContext: trust };
   const request =
     target.protocol === "https:"
-      ? https.request(target, { ...options, agent: new https.Agent(agent), ca: listTrustedCas(extraCa), cert, key })
+      ? https.request(target, { ...options, agent: new https.Agent(agent), ...security() })
       : http.request(target, { ...options, agent: new http.Agent(agent) });
   const response = new Promise<http.IncomingMessage>((resolve, reject) => {
     request.once("response", resolve).on("error", reject).end(body);
@@ -50,10 +60,12 @@ export async function postOutbound(url: string, post: OutboundPost): Promise<htt
   }
 }
 
-/**
- * Returns Node's bundled root CAs, `NODE_EXTRA_CA_CERTS`, the host's CA store and `extraCa`. Node reads the first three
- * only once per process.
- */
+/** Parsing the host's CA store blocks the event loop, so a client that sends many requests does it only once. */
+export function createTrustContext(extraCa: string | undefined): tls.SecureContext {
+  return tls.createSecureContext({ ca: listTrustedCas(extraCa) });
+}
+
+/** Node's bundled roots, `NODE_EXTRA_CA_CERTS` and the host's store. Node reads each once per process. */
 function listTrustedCas(extraCa: string | undefined): string[] {
   const trusted = new Set([...tls.getCACertificates("default"), ...tls.getCACertificates("system")]);
   return extraCa === undefined ? [...trusted] : [...trusted, extraCa];

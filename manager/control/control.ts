@@ -12,6 +12,7 @@ import { adoptBackup, resumeSchedules } from "./cluster/restore.ts";
 import { activateUnlockKey } from "./cluster/unlock-keys.ts";
 import type { Context } from "./context.ts";
 import { applyOnce } from "./idempotency.ts";
+import { createIngressKeys, saveCertificates } from "./ingress/certificates.ts";
 import { updateIngress } from "./ingress/settings.ts";
 import { attach } from "./network/attachment.ts";
 import { createNetwork, removeNetwork } from "./network/network.ts";
@@ -108,6 +109,10 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return recordAlertDelivery(draft, command);
     case "updateIngress":
       return updateIngress(draft, command.update, context);
+    case "createIngressKeys":
+      return createIngressKeys(draft, command, context);
+    case "saveCertificates":
+      return saveCertificates(draft, command, context);
     case "removeGrant":
       return removeGrant(draft, command.id);
     case "joinNode":

@@ -1,5 +1,6 @@
 import type { AlertId, ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId } from "../../base/id.ts";
-import type { IngressUpdate } from "../http/ingress.ts";
+import type { SiteCertificate } from "../http/certificate.ts";
+import type { Ingress, IngressUpdate } from "../http/ingress.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription } from "../node/node.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
@@ -150,6 +151,14 @@ type CommandKind =
   /** Records the result of a webhook delivery. */
   | ({ readonly kind: "noteTold"; readonly id: AlertId } & Pick<Alert, "told" | "isGreeted" | "failure">)
   | { readonly kind: "updateIngress"; readonly update: IngressUpdate }
+  /** Sent by the leader. Has no effect on keys that already exist. */
+  | { readonly kind: "createIngressKeys"; readonly keys: Pick<Ingress, "acmeAccount" | "internalCa"> }
+  | {
+      /** Sent by the leader, which is the only writer of certificates. */
+      readonly kind: "saveCertificates";
+      readonly saved: readonly Omit<SiteCertificate, "meta">[];
+      readonly removed: readonly string[];
+    }
   /** Records a rejected command and the reason in the audit log, and changes nothing else. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
   | { readonly kind: "noteRefusedRequests"; readonly requests: readonly DeniedRequest[] }

@@ -23,12 +23,12 @@ export interface Root {
   readonly key: string;
 }
 
-/** Creates a self-signed root certificate: ECDSA P-256, CN swarm-ca, valid for 20 years. */
-export function createRoot(now: Instant, random: Random): Root {
+/** Creates a self-signed root certificate: ECDSA P-256, valid for 20 years. */
+export function createRoot(now: Instant, random: Random, commonName = "swarm-ca"): Root {
   const key = generateKey();
   const signer = createPrivateKey(key);
   const publicKey = getPublicKey(signer);
-  const name = encodeName([[oids.commonName, "swarm-ca"]], printable);
+  const name = encodeName([[oids.commonName, commonName]], printable);
   const body = { issuer: name, subject: name, publicKey, validity: getRootValidity(now) };
   return { certificate: issueX509Certificate({ ...body, extensions: rootExtensions(publicKey) }, signer, random), key };
 }
@@ -87,8 +87,8 @@ export class Issuer {
   }
 
   /** Signs a server certificate (PEM) for these names and addresses. It is not valid as a node certificate. */
-  signServer({ publicKey, validity, ...names }: ServerSubject, random: Random): string {
-    const subject = encodeName([[oids.commonName, serverCommonName]]);
+  signServer({ publicKey, validity, ...names }: ServerSubject, random: Random, commonName = serverCommonName): string {
+    const subject = encodeName([[oids.commonName, commonName]]);
     return this.#issue({ subject, publicKey, validity }, [serverUsage, alternativeNames(names)], random);
   }
 

@@ -2,10 +2,13 @@ import { createPrivateKey, sign, verify } from "node:crypto";
 import { SkeinError } from "../../../base/error.ts";
 import { limits } from "../../../base/limit.ts";
 import {
+  type Asn1,
   bits,
+  boolean,
   decode,
   encode,
   integer,
+  octets,
   oid,
   oids,
   readBitString,
@@ -19,13 +22,22 @@ import { getPublicKey } from "./key.ts";
 
 /** Creates a certificate signing request (PKCS #10, PEM). Its signature proves that the sender has the private key. */
 export function createRequest(keyPem: string): string {
-  const key = createPrivateKey(keyPem);
   // A placeholder: the certificate authority chooses the subject.
   const subject = sequence(setOf(sequence(oid(oids.commonName), utf8("skein"))));
-  const info = sequence(integer(Buffer.of(0)), subject, decode(getPublicKey(key)), tagged(0, []));
+  return toPem("CERTIFICATE REQUEST", signRequest(keyPem, subject, []));
+}
+
+/** Creates a request (DER) for one DNS name. The subject is empty, because a common name has at most 64 characters. */
+export function createHostRequest(keyPem: string, host: string): Buffer {
+  const names = sequence(oid(oids.subjectAltName), boolean(true), octets(encode(sequence(tagged(2, host)))));
+  return signRequest(keyPem, sequence(), [sequence(oid(oids.extensionRequest), setOf(sequence(names)))]);
+}
+
+function signRequest(keyPem: string, subject: Asn1, attributes: readonly Asn1[]): Buffer {
+  const key = createPrivateKey(keyPem);
+  const info = sequence(integer(Buffer.of(0)), subject, decode(getPublicKey(key)), tagged(0, attributes));
   const signature = sign("sha256", encode(info), key);
-  const request = encode(sequence(info, sequence(oid(oids.ecdsaWithSha256)), bits(signature)));
-  return toPem("CERTIFICATE REQUEST", request);
+  return encode(sequence(info, sequence(oid(oids.ecdsaWithSha256)), bits(signature)));
 }
 
 /**

@@ -9,6 +9,7 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { proxyStatusTopic } from "../../../model/http/node-status.ts";
 import type { NodeFit } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../../model/node/outage.ts";
@@ -17,6 +18,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import type { RaftNode } from "../../../raft/io/types.ts";
+import { startCertificateLoop } from "../../acme/io/start.ts";
 import type {
   CommittedChange,
   LogRecord,
@@ -116,6 +118,7 @@ export class Leader implements ManagerBackend {
         this.#scheduleReconcile();
         this.#startAutoscaler();
         this.#startAlerts();
+        this.#startCertificates();
       },
     });
     this.loop = loop;
@@ -331,6 +334,23 @@ export class Leader implements ManagerBackend {
     for (const { change, before } of nodes) if (before === undefined) this.loop.expect(asId(change.id));
     const isRotatingCa = this.#options.store.state.cluster()?.nextRoot !== undefined;
     if (affectsManagers || (isRotatingCa && changes.length > 0)) this.#scheduleReconcile();
+  }
+
+  #startCertificates(): void {
+    const { store, clock, random, log, onFatal } = this.#options;
+    startCertificateLoop({
+      view: () => this.view(),
+      clock,
+      random,
+      log,
+      submit: (command, signal) => this.submit(command, signal),
+      queryProxy: (node, signal) =>
+        this.questionsOf(node)?.ask(proxyStatusTopic, undefined, signal) ??
+        Promise.reject(new SkeinError("UNAVAILABLE", { reason: "the node is not connected" })),
+      onCommit: (listener) => store.onCommit(listener),
+      onFatal,
+      signal: this.#shutdown.signal,
+    });
   }
 
   #startAlerts(): void {

@@ -1,0 +1,95 @@
+import { backoffDelay } from "../../base/backoff.ts";
+import { omit } from "../../base/collections.ts";
+import type { OrderBackoff } from "../../model/http/certificate.ts";
+import type { Ingress } from "../../model/http/ingress.ts";
+import type { Diagnosis } from "./diagnosis.ts";
+import { type CertificateState, dayMs, getDirectory, hourMs, isFromFuture, minuteMs } from "./state.ts";
+
+/** Why an attempt ended without a certificate. */
+export type Setback = Diagnosis &
+  (
+    | /** The CA was not contacted, because the HTTP probe failed. */ { readonly kind: "probe" }
+    /** A temporary error. The order remains usable. */
+    | { readonly kind: "error"; readonly retryAfterMs?: number | undefined }
+    /** The CA rejected the order. `isProbeFailing` is set if the probe shows the cause. */
+    | { readonly kind: "rejection"; readonly isProbeFailing: boolean }
+    | { readonly kind: "rate-limit"; readonly retryAfterMs: number | undefined }
+  );
+
+type Settings = Pick<Ingress, "settings" | "settingsChangedAt">;
+
+/** The probe can fail although the CA reaches the cluster, for example behind NAT. It delays an order by this long. */
+export const probeDelayMs = 10 * minuteMs;
+const errorBackoff = { first: 5_000, max: hourMs } as const;
+const rejectionBackoff = { first: 2 * minuteMs, max: dayMs } as const;
+
+/** Returns the row's backoff, unless it concerns another CA or the clock has been set back. */
+export function getBackoff({ backoff }: CertificateState, ingress: Settings, now: number): OrderBackoff | undefined {
+  const isCurrent = backoff?.directory === getDirectory(ingress.settings) && !isFromFuture(backoff.failedAt, now);
+  return isCurrent ? backoff : undefined;
+}
+
+export function getRetryTime(row: CertificateState, ingress: Settings, now: number): number {
+  const backoff = getBackoff(row, ingress, now);
+  if (backoff === undefined) return 0;
+  const mayBeFixed = backoff.settingsChangedAt !== (ingress.settingsChangedAt ?? 0) && backoff.isRateLimited !== true;
+  return mayBeFixed ? 0 : backoff.retryAt;
+}
+
+/** Whether a failed probe postpones the order. The first attempt of a renewal is not postponed. */
+export function isDelayedByProbe(row: CertificateState, ingress: Settings, now: number): boolean {
+  const backoff = getBackoff(row, ingress, now);
+  if (backoff?.probe !== undefined) return now < backoff.probe.orderAt;
+  return row.issued === undefined && row.order === undefined;
+}
+
+/** Stores the failure, and schedules the next attempt. */
+export function recordSetback(
+  row: CertificateState,
+  setback: Setback,
+  ingress: Settings,
+  now: number,
+): CertificateState {
+  const before = getBackoff(row, ingress, now);
+  const backoff: OrderBackoff = {
+    directory: getDirectory(ingress.settings),
+    settingsChangedAt: ingress.settingsChangedAt ?? 0,
+    failedAt: now,
+    errors: 0,
+    rejections: before?.rejections ?? 0,
+    ...schedule(row, setback, before, now),
+  };
+  const failure = { code: setback.code, message: setback.message, at: now, retryAt: backoff.retryAt };
+  return { ...(setback.kind === "rejection" ? omit(row, ["order"]) : row), failure, backoff };
+}
+
+function schedule(
+  { issued }: CertificateState,
+  setback: Setback,
+  before: OrderBackoff | undefined,
+  now: number,
+): Partial<OrderBackoff> & Pick<OrderBackoff, "retryAt"> {
+  const { errors = 0, rejections = 0, probe } = before ?? {};
+  const failingSince = probe?.failingSince ?? now;
+  // The probe costs nothing at the CA, so it continues during the backoff. A fix then takes effect within minutes.
+  const probeUntil = (orderAt: number): Pick<OrderBackoff, "retryAt" | "probe"> => {
+    const intervalMs = Math.min(Math.max((now - failingSince) / 4, 5_000), 5 * minuteMs);
+    return { retryAt: Math.min(now + Math.ceil(intervalMs), orderAt), probe: { failingSince, orderAt } };
+  };
+  if (setback.kind === "probe") return probeUntil(probe?.orderAt ?? now + probeDelayMs);
+  if (setback.kind === "error") {
+    const delayMs = Math.max(backoffDelay(errorBackoff, errors), Math.min(setback.retryAfterMs ?? 0, dayMs));
+    return { errors: errors + 1, retryAt: now + delayMs, ...(probe && { probe }) };
+  }
+  if (setback.kind === "rate-limit") {
+    const delayMs = Math.min(Math.max(setback.retryAfterMs ?? hourMs, minuteMs), 7 * dayMs);
+    return { retryAt: now + delayMs, isRateLimited: true, ...(probe && { probe }) };
+  }
+  // A short-lived certificate needs several attempts before it expires.
+  const maxMs = issued === undefined ? dayMs : Math.max((issued.notAfter - issued.notBefore) / 20, hourMs);
+  const orderAt = now + Math.min(backoffDelay(rejectionBackoff, rejections), Math.ceil(maxMs));
+  return {
+    rejections: rejections + 1,
+    ...(setback.isProbeFailing ? probeUntil(Math.max(orderAt, now + probeDelayMs)) : { retryAt: orderAt }),
+  };
+}

@@ -1,0 +1,140 @@
+import { getFamily, isIpv6 } from "../../base/ip/address.ts";
+import type { CertificateFailure } from "../../model/http/certificate.ts";
+import {
+  type ChallengeType,
+  defaultAcmeDirectory,
+  type IngressSettings,
+  stagingAcmeDirectory,
+} from "../../model/http/ingress.ts";
+import { getDirectory, isWildcard } from "./state.ts";
+
+export type Diagnosis = Pick<CertificateFailure, "code" | "message">;
+
+/** The result of fetching a probe token from one address of a host. */
+export type AddressProbe = { readonly address: string } & (
+  | { readonly outcome: "ok" | "unreachable" | "unusable" }
+  /** The leader has no route to the address, which proves nothing about the CA's route. */
+  | { readonly outcome: "unknown" }
+  | { readonly outcome: "other-server"; readonly status: number }
+);
+
+/** An error document from the CA (RFC 8555, section 6.7). `type` has no URN prefix. */
+export interface Problem {
+  readonly type: string;
+  readonly detail: string;
+  /** The address that the CA connected to for a validation, if it reports the address. */
+  readonly address?: string;
+}
+
+/** Names that are reserved or private, so that no public CA issues certificates for them. */
+const privateName =
+  /^[^.]+$|(^|\.)example\.(com|net|org)$|\.(example|test|invalid|localhost|local|internal|lan|home|corp|arpa)$/;
+
+/** Returns the reason why ordering the certificate is pointless with these settings. */
+export function diagnoseSettings(host: string, settings: IngressSettings): Diagnosis | undefined {
+  if (isWildcard(host) && settings.dnsProvider === undefined) {
+    const fix = 'ask an admin to run "skein ingress update --dns-provider", or set tls to internal or secret:NAME';
+    return { code: "dns-provider", message: `the wildcard ${host} requires a DNS provider: ${fix}` };
+  }
+  if ([defaultAcmeDirectory, stagingAcmeDirectory].includes(getDirectory(settings)) && privateName.test(host)) {
+    const fix = "use a public domain that you own, or set tls to internal";
+    return { code: "other", message: `Let's Encrypt issues no certificates for the reserved name ${host}: ${fix}` };
+  }
+  return undefined;
+}
+
+/** Explains why the CA probably cannot fetch a challenge from the host. Returns undefined if no probe failed. */
+export function diagnoseProbes(
+  host: string,
+  probes: readonly AddressProbe[],
+  nodeAddresses: readonly string[],
+): Diagnosis | undefined {
+  if (probes.length === 0)
+    return { code: "no-record", message: `${host} has no A or AAAA record: create one that points to an ingress node` };
+  const failed = probes.filter(({ outcome }) => outcome !== "ok" && outcome !== "unknown");
+  const probe = failed.find(({ address }) => !isIpv6(address)) ?? failed[0];
+  if (probe === undefined) return undefined;
+  const { address } = probe;
+  if (probe.outcome === "unreachable" && mayBeNode(address, nodeAddresses)) {
+    const fix = nodeAddresses.includes(address)
+      ? "open port 80 in the firewall"
+      : "open or forward port 80, or correct the record if that address does not lead to an ingress node";
+    return { code: "port-closed", message: `port 80 of ${host} (${address}) is not reachable: ${fix}` };
+  }
+  const cause =
+    probe.outcome === "other-server"
+      ? `where another server responds (HTTP status ${probe.status})`
+      : "which is not a reachable ingress node";
+  return isIpv6(address)
+    ? {
+        code: "stale-aaaa-record",
+        message: `the AAAA record of ${host} points to ${address}, ${cause}: correct or remove the record, because CAs prefer IPv6`,
+      }
+    : {
+        code: "wrong-a-record",
+        message: `the A record of ${host} points to ${address}, ${cause}: point the record to an ingress node`,
+      };
+}
+
+/** A public IPv4 address may be the NAT gateway of nodes that have only private addresses. */
+function mayBeNode(address: string, nodeAddresses: readonly string[]): boolean {
+  if (nodeAddresses.includes(address)) return true;
+  const isPublic = (candidate: string): boolean => getFamily(candidate) === 4 && !privateIpv4.test(candidate);
+  return isPublic(address) && !nodeAddresses.some(isPublic);
+}
+
+const privateIpv4 = /^(10|127|192\.168|172\.(1[6-9]|2\d|3[01])|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\./;
+
+/** The problem types that the CA reports when it could not fetch the expected response to a challenge. */
+const validationTypes: readonly string[] = ["dns", "connection", "unauthorized", "incorrectResponse", "tls"];
+
+export function isValidationProblem({ type }: Problem): boolean {
+  return validationTypes.includes(type);
+}
+
+/** Explains a failed validation. `check` is the result of Skein's own check, which is more precise if it failed too. */
+export function diagnoseValidation(
+  host: string,
+  challenge: ChallengeType,
+  problem: Problem,
+  check: Diagnosis | undefined,
+): Diagnosis {
+  if (!isValidationProblem(problem)) return diagnoseProblem(host, problem);
+  const { code, message } = check ?? guessCause(host, challenge, problem);
+  return { code, message: `${message} (the CA reported: ${problem.detail})` };
+}
+
+function guessCause(host: string, challenge: ChallengeType, { type, address = "" }: Problem): Diagnosis {
+  if (challenge === "dns-01") {
+    const fix = "check that the DNS provider serves the public zone";
+    return { code: "dns-provider", message: `the CA did not find the TXT record for ${host}: ${fix}` };
+  }
+  if (type === "dns")
+    return { code: "no-record", message: `the CA failed to resolve ${host}: create a public A or AAAA record` };
+  if (isIpv6(address)) {
+    const fix = "correct or remove the AAAA record";
+    return { code: "stale-aaaa-record", message: `the CA did not reach the cluster at ${address}: ${fix} of ${host}` };
+  }
+  return type === "connection"
+    ? { code: "port-closed", message: `the CA failed to connect to ${host}: open port 80 to the internet` }
+    : { code: "wrong-a-record", message: `the CA reached another server: point ${host} to an ingress node` };
+}
+
+const fixesByType: ReadonlyMap<string, string> = new Map([
+  ["caa", "allow this CA in the domain's CAA records"],
+  ["rejectedIdentifier", "use another host name, or set tls to internal"],
+  ["externalAccountRequired", 'run "skein ingress update" with --acme-eab-key-id and --acme-eab-secret'],
+  ["invalidContact", 'correct the address with "skein ingress update --acme-email"'],
+  ["unauthorized", 'check the account settings with "skein ingress inspect"'],
+]);
+
+/** Explains an error response from the CA. */
+export function diagnoseProblem(host: string, { type, detail }: Problem): Diagnosis {
+  if (type === "rateLimited") {
+    const message = `the CA's rate limit for ${host} is reached (${detail}); Skein retries when the limit allows it`;
+    return { code: "rate-limited", message };
+  }
+  const fix = fixesByType.get(type);
+  const cause = `the CA rejected the request for ${host} (${type}: ${detail})`;
+  return { code: "other", message: fix === undefined ? cause : `${cause}: ${fix}` };
+}

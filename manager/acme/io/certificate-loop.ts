@@ -1,0 +1,146 @@
+import { assertPresent } from "../../../base/assert.ts";
+import { never } from "../../../base/clock.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { Ingress } from "../../../model/http/ingress.ts";
+import type { RequiredCertificate } from "../../../model/http/required-certificates.ts";
+import { Issuer } from "../../ca/io/certificate.ts";
+import { type CertificatePlan, type Job, planCertificates } from "../plan.ts";
+import { listClusterCertificates } from "../required.ts";
+import { type CertificateState, minuteMs } from "../state.ts";
+import type { AcmeClient } from "./acme-client.ts";
+import { createAcmeAccount, createInternalCa, issueInternal } from "./certificates.ts";
+import { removeChallenge } from "./dns-challenge.ts";
+import { createClient, type JobContext, RowWriter } from "./job-context.ts";
+import { OrderJob } from "./order-job.ts";
+import { type CertificatePort, defaultTuning, type Tuning } from "./port.ts";
+import { ProxyReadiness } from "./proxy-readiness.ts";
+import { checkRenewal } from "./renewal-job.ts";
+
+/** Timers use the monotonic clock, so a long timer would miss a jump of the wall clock. */
+const sleepMsMax = minuteMs;
+/** The delay after a failed commit, for example while the disk is full. */
+const commitRetryMs = 5_000;
+/** Bounds the size of a Raft entry, and the time that key generation blocks the leader. */
+const batchMax = 25;
+
+/** Executes the certificate plan on the leader. All state that a successor needs is in the rows. */
+export class CertificateLoop {
+  readonly #port: CertificatePort & { readonly tuning: Tuning };
+  readonly #proxies: ProxyReadiness;
+  readonly #pass = new CoalescedJob(() => this.#runPass());
+  readonly #running = new Map<string, Job>();
+  readonly #jobs = new Set<Promise<void>>();
+  #client: { readonly settings: string; readonly client: AcmeClient } | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(port: CertificatePort) {
+    this.#port = { ...port, tuning: { ...defaultTuning, ...port.tuning } };
+    this.#proxies = new ProxyReadiness(this.#port);
+    port.signal.addEventListener("abort", () => clearTimeout(this.#timer), { once: true });
+  }
+
+  /** Plans again, because rows have changed. */
+  wake(): void {
+    void this.#pass.request();
+  }
+
+  /** Plans again, and resolves when nothing is left to do before the next timer. */
+  async settle(): Promise<void> {
+    this.wake();
+    do {
+      await Promise.all(this.#jobs);
+      await this.#pass.idle();
+    } while (this.#jobs.size > 0);
+  }
+
+  async #runPass(): Promise<void> {
+    const { clock, log, signal } = this.#port;
+    let wakeAt = never;
+    try {
+      while (!signal.aborted) {
+        const plan = this.#plan();
+        wakeAt = plan.wakeAt;
+        if (!(await this.#execute(plan))) break;
+      }
+    } catch (error) {
+      if (!signal.aborted) log("failed to update certificates; retrying", { error: getErrorMessage(error) });
+      wakeAt = clock.now() + commitRetryMs;
+    }
+    clearTimeout(this.#timer);
+    if (wakeAt !== never && !signal.aborted)
+      this.#timer = setTimeout(() => this.wake(), Math.min(Math.max(wakeAt - clock.now(), 1), sleepMsMax));
+  }
+
+  #plan(): CertificatePlan {
+    const view = this.#port.view();
+    return planCertificates({
+      now: this.#port.clock.now(),
+      ingress: view.ingress() ?? { settings: {} },
+      required: listClusterCertificates(view),
+      rows: [...view.certificates()],
+      isSuspended: view.cluster()?.schedulesSuspendedAt !== undefined,
+      running: this.#running,
+    });
+  }
+
+  /** Returns true if rows were changed, which makes the plan outdated. */
+  async #execute({ jobs, internal, saved, removed }: CertificatePlan): Promise<boolean> {
+    const { view, submit, clock, random, signal } = this.#port;
+    const ingress = view().ingress();
+    const keys = {
+      ...(jobs.length > 0 && ingress?.acmeAccount === undefined && { acmeAccount: createAcmeAccount() }),
+      ...(internal.length > 0 &&
+        ingress?.internalCa === undefined && { internalCa: createInternalCa(clock.now(), random) }),
+    };
+    if (Object.keys(keys).length > 0) {
+      await submit({ kind: "createIngressKeys", keys }, signal);
+      return true;
+    }
+    for (const job of jobs) this.#start(job, assertPresent(ingress, "the ingress row"));
+    if (internal.length + saved.length + removed.length === 0) return false;
+    const rows = [...this.#issueInternal(internal.slice(0, batchMax), ingress), ...saved.slice(0, batchMax)];
+    await submit({ kind: "saveCertificates", saved: rows, removed: removed.slice(0, 10 * batchMax) }, signal);
+    return true;
+  }
+
+  #issueInternal(required: readonly RequiredCertificate[], ingress: Ingress | undefined): readonly CertificateState[] {
+    if (required.length === 0) return [];
+    const { clock, random } = this.#port;
+    const issuer = new Issuer(assertPresent(ingress?.internalCa, "the internal CA"));
+    return required.map((row) => ({ ...row, issued: issueInternal(issuer, row.host, clock.now(), random) }));
+  }
+
+  #start(job: Job, ingress: Ingress): void {
+    const { log, signal } = this.#port;
+    const { id, host } = job.row;
+    const context = this.#createContext(ingress);
+    this.#running.set(id, job);
+    const finished = runJob(job, context)
+      .catch(async (error: unknown) => {
+        if (!signal.aborted) log("failed to save a certificate; retrying", { host, error: getErrorMessage(error) });
+        await wait(commitRetryMs, signal).catch(() => undefined);
+      })
+      .then(() => {
+        this.#running.delete(id);
+        this.#jobs.delete(finished);
+        this.wake();
+      });
+    this.#jobs.add(finished);
+  }
+
+  #createContext(ingress: Ingress): JobContext {
+    const account = assertPresent(ingress.acmeAccount, "the ACME account");
+    const settings = JSON.stringify(ingress.settings);
+    if (this.#client?.settings !== settings)
+      this.#client = { settings, client: createClient(this.#port, ingress, account.key) };
+    return { ...this.#port, ingress, account, client: this.#client.client, proxies: this.#proxies };
+  }
+}
+
+function runJob({ kind, row }: Job, context: JobContext): Promise<void> {
+  const writer = new RowWriter(context, row);
+  if (kind === "order") return new OrderJob(context, writer).run();
+  return kind === "check-renewal" ? checkRenewal(context, writer) : removeChallenge(context, writer);
+}

@@ -1,0 +1,63 @@
+import { omit } from "../../../base/collections.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { Diagnosis } from "../diagnosis.ts";
+import { dayMs, getValidatedName, minuteMs } from "../state.ts";
+import { createResolver, findAuthoritativeServers, isPublished } from "./dns-lookup.ts";
+import { createDnsProvider, type JobContext, type RowWriter, SetbackError } from "./job-context.ts";
+import { hashToBase64Url } from "./jws.ts";
+import { poll } from "./poll.ts";
+
+const removalRetryMs = 10 * minuteMs;
+
+/**
+ * Creates the TXT record for a challenge, and waits until it is visible. Returns a diagnosis if it is still invisible
+ * after the timeout. The CA may see the record nevertheless, for example with split-horizon DNS.
+ */
+export async function publishChallenge(
+  context: JobContext,
+  writer: RowWriter,
+  token: string,
+): Promise<Diagnosis | undefined> {
+  const { account, clock, ingress, tuning, signal } = context;
+  const name = `_acme-challenge.${getValidatedName(writer.row.host)}`;
+  const record = { name, value: hashToBase64Url(`${token}.${account.thumbprint}`) };
+  if (writer.row.challengeRecord?.value !== record.value) {
+    await removeChallenge(context, writer);
+    await writer.save({ ...writer.row, challengeRecord: { ...record, createdAt: clock.now() } });
+  }
+  try {
+    await createDnsProvider(context).addRecord(record, signal);
+  } catch (error) {
+    const message = `failed to create the TXT record ${name}: ${getErrorMessage(error)}`;
+    throw new SetbackError({ kind: "error", code: "dns-provider", message });
+  }
+  const { dnsResolver } = ingress.settings;
+  const resolver = createResolver(dnsResolver);
+  const read = async (): Promise<boolean> =>
+    isPublished(
+      dnsResolver === undefined ? await findAuthoritativeServers(resolver, name).catch(() => []) : [resolver],
+      record,
+    );
+  if (await poll(context, { read, isDone: Boolean, timeoutMs: tuning.propagationTimeoutMs })) return undefined;
+  const fix = "check that the domain is delegated to the DNS provider";
+  return { code: "dns-provider", message: `the TXT record ${name} was created, but is not visible in DNS: ${fix}` };
+}
+
+/** Removes the row's TXT record, if it has one. A failed removal is retried for a day. */
+export async function removeChallenge(context: JobContext, writer: RowWriter): Promise<void> {
+  const { clock, log, signal } = context;
+  const { challengeRecord: record } = writer.row;
+  if (record === undefined) return;
+  try {
+    await createDnsProvider(context).removeRecord(record, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    log("failed to remove the TXT record of an ACME challenge", { name: record.name, error: getErrorMessage(error) });
+    if (clock.now() < record.createdAt + dayMs)
+      return await writer.save({
+        ...writer.row,
+        challengeRecord: { ...record, retryAt: clock.now() + removalRetryMs },
+      });
+  }
+  await writer.save(omit(writer.row, ["challengeRecord"]));
+}

@@ -1,0 +1,45 @@
+import { getErrorMessage } from "../../../base/error.ts";
+import { listIngressNodes } from "../../../model/http/ingress-node.ts";
+import { type Diagnosis, diagnoseProbes } from "../diagnosis.ts";
+import { createResolver, resolveAddresses } from "./dns-lookup.ts";
+import { probeAddress } from "./http-probe.ts";
+import { type JobContext, SetbackError } from "./job-context.ts";
+
+const probedAddressesMax = 32;
+
+/**
+ * Waits for the proxies, and then fetches a token by the host's public name. Returns why the CA will probably fail to do
+ * the same. Throws if no proxy is running, because a validation would certainly fail.
+ */
+export async function checkHttpChallenge(context: JobContext, host: string): Promise<Diagnosis | undefined> {
+  const { proxies, account, ingress, tuning, random, view, signal } = context;
+  const { thumbprint } = account;
+  if (!(await proxies.wait(thumbprint))) {
+    const message = `no ingress node serves port 80 for the validation of ${host}: run "skein doctor" to check the nodes`;
+    throw new SetbackError({ kind: "error", code: "port-closed", message });
+  }
+  let addresses: readonly string[];
+  try {
+    addresses = await resolveAddresses(createResolver(ingress.settings.dnsResolver), host);
+  } catch (error) {
+    const fix = "check the domain's nameservers and the resolver of the managers";
+    return { code: "no-record", message: `failed to resolve ${host} (${getErrorMessage(error)}): ${fix}` };
+  }
+  const request = {
+    host,
+    port: tuning.challengePort,
+    token: Buffer.from(random.bytes(16)).toString("base64url"),
+    thumbprint,
+  };
+  const probed = addresses.toSorted().slice(0, probedAddressesMax);
+  const probes = await Promise.all(probed.map((address) => probeAddress(address, request, signal)));
+  const nodeAddresses = listIngressNodes(view()).flatMap(({ dataPathAddress, status }) => [
+    dataPathAddress,
+    status.address ?? "",
+  ]);
+  return diagnoseProbes(
+    host,
+    probes,
+    nodeAddresses.filter((address) => address !== ""),
+  );
+}

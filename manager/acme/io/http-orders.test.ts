@@ -1,0 +1,392 @@
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { networkInterfaces } from "node:os";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { unpackFromSuite } from "../../../deploy/setup/debian-suite.ts";
+import { freePort } from "../../../raft/test/free-port.ts";
+import { probeDelayMs } from "../backoff.ts";
+import { dayMs, hourMs } from "../state.ts";
+import { getRenewalId } from "./certificates.ts";
+import { CertificateCluster } from "./test/certificate-cluster.ts";
+import { type CaOptions, type Reply, startCa, startResolver, type TestCa, type TestResolver } from "./test/servers.ts";
+
+let resolver: TestResolver;
+let ca: TestCa;
+let httpPort: number;
+let cluster: CertificateCluster;
+let closePort: () => void;
+let host: string;
+let hostCount = 0;
+
+beforeAll(async () => {
+  [resolver, httpPort] = [await startResolver(), await freePort()];
+  ca = await startCa({ resolver: resolver.address, httpPort });
+});
+afterAll(() => Promise.all([ca.stop(), resolver.stop()]));
+
+beforeEach(async () => {
+  cluster = new CertificateCluster({ challengePort: httpPort, proxyTimeoutMs: 200 });
+  cluster.configure({ ...ca.settings, dnsResolver: resolver.address });
+  closePort = await cluster.serveChallenges("127.0.0.1", httpPort);
+  host = await createHost();
+});
+afterEach(() => {
+  cluster.stopLeader();
+  closePort();
+  ca.intercept = undefined;
+});
+
+async function createHost(address = "127.0.0.1"): Promise<string> {
+  const name = `site${++hostCount}.corp.test`;
+  await pointTo(name, address);
+  return name;
+}
+
+async function pointTo(name: string, address: string): Promise<void> {
+  await resolver.manage("clear-a", { host: name });
+  if (address !== "") await resolver.manage("add-a", { host: name, addresses: [address] });
+}
+
+async function useOtherCa(options: Partial<CaOptions> = {}): Promise<TestCa> {
+  const other = await startCa({ resolver: resolver.address, httpPort, ...options });
+  onTestFinished(() => other.stop());
+  cluster.configure(other.settings);
+  return other;
+}
+
+async function deploy(name = host): Promise<void> {
+  cluster.deploy(name.replaceAll(".", "-"), name);
+  await cluster.settle();
+}
+
+function expectIssued(name = host): { chain: string; notBefore: number; notAfter: number } {
+  const { issued, failure, order, backoff } = cluster.getRow(name);
+  expect({ failure, order, backoff }).toEqual({});
+  if (issued === undefined) throw new Error(`${name} has no certificate`);
+  const leaf = new X509Certificate(issued.chain);
+  expect(leaf.subjectAltName).toBe(`DNS:${name}`);
+  expect(leaf.checkPrivateKey(createPrivateKey(issued.key))).toBe(true);
+  return issued;
+}
+
+const problem = (status: number, type: string, headers = {}): Reply => ({
+  status,
+  headers,
+  body: JSON.stringify({ type: `urn:ietf:params:acme:error:${type}`, detail: "details\nfrom the CA" }),
+});
+const retry = (): Promise<void> => cluster.settleAt(cluster.getRow(host).failure?.retryAt);
+
+describe("orders", () => {
+  test("places one order when a service is deployed and removed in a loop", async () => {
+    for (let round = 0; round < 10; round += 1) {
+      await deploy();
+      cluster.remove(host.replaceAll(".", "-"));
+      await cluster.settle();
+    }
+    expectIssued();
+    expect(ca.listOrders(host)).toHaveLength(1);
+    expect(cluster.getRow(host).attempts?.map(({ kind }) => kind)).toEqual(["order", "issuance"]);
+    expect(cluster.logs.join()).not.toContain("PRIVATE KEY");
+  });
+
+  test("obtains more certificates than run concurrently when the CA rejects a quarter of the nonces", async () => {
+    const strict = await useOtherCa({ rejectedNoncePercent: 25 });
+    const hosts = await Promise.all(Array.from({ length: 18 }, () => createHost()));
+    cluster.deploy("many", hosts.join());
+    await cluster.settle();
+    for (const name of hosts) expectIssued(name);
+    expect(hosts.map((name) => strict.listOrders(name).length)).toEqual(hosts.map(() => 1));
+    expect(strict.exchanges.some(({ response }) => response.body.includes("badNonce"))).toBe(true);
+  });
+
+  test("places exactly one order when the leader is replaced at any commit or request", async () => {
+    await deploy(); // Creates the account key.
+    let step = 0;
+    for (let isInterrupted = true; isInterrupted; step += 1) {
+      const name = await createHost();
+      let remaining = step;
+      const countDown = (): void => {
+        if (remaining-- === 0) cluster.stopLeader();
+      };
+      cluster.stopLeader();
+      cluster.onCommit = countDown;
+      ca.intercept = (_path, forward) => forward().finally(countDown);
+      await deploy(name);
+      isInterrupted = remaining < 0;
+      await cluster.settle();
+      expectIssued(name);
+      expect(ca.listOrders(name), `step ${step}`).toHaveLength(1);
+    }
+    expect(step).toBeGreaterThan(20);
+  }, 240_000);
+
+  test("continues the same order after a server error, and waits as long as Retry-After requests", async () => {
+    ca.intercept = async (path, forward) =>
+      path.startsWith("/finalize") ? problem(503, "serverInternal", { "retry-after": "120" }) : forward();
+    await deploy();
+    const { at = 0, retryAt } = cluster.getRow(host).failure ?? {};
+    expect(retryAt).toBe(at + 120_000);
+    ca.intercept = undefined;
+    await retry();
+    expectIssued();
+    expect(ca.listOrders(host)).toHaveLength(1);
+  });
+
+  test("places a new order when the CA has deleted the pending order", async () => {
+    ca.intercept = async (path, forward) => (path.startsWith("/authZ") ? problem(500, "serverInternal") : forward());
+    await deploy();
+    ca.intercept = async (path, forward) => (path.startsWith("/my-order") ? problem(404, "malformed") : forward());
+    await retry();
+    ca.intercept = undefined;
+    await retry();
+    expectIssued();
+    expect(ca.listOrders(host)).toHaveLength(2);
+  });
+
+  test("rejects a certificate for another key", async () => {
+    await deploy(await createHost());
+    const [{ issued } = {}] = cluster.state.certificates();
+    ca.intercept = async (path, forward) =>
+      path.startsWith("/certZ") ? { status: 200, body: issued?.chain ?? "" } : forward();
+    await deploy();
+    expect(cluster.getRow(host).issued).toBeUndefined();
+    expect(cluster.getRow(host).failure?.message).toContain("does not match");
+  });
+
+  test("replaces the certificate when the directory changes", async () => {
+    await deploy();
+    const first = expectIssued();
+    const production = await useOtherCa();
+    await cluster.settle();
+    expect(new X509Certificate(expectIssued().chain).issuer).not.toBe(new X509Certificate(first.chain).issuer);
+    expect(production.listOrders(host)).toHaveLength(1);
+  });
+
+  test("contacts no CA while a restored cluster is suspended", async () => {
+    const requests = ca.exchanges.length;
+    cluster.put("cluster", { id: "c", spec: { Name: "default" }, schedulesSuspendedAt: 1 });
+    await deploy();
+    expect(cluster.getRow(host).failure?.message).toContain("skein swarm resume");
+    expect(ca.exchanges).toHaveLength(requests);
+    cluster.put("cluster", { id: "c", spec: { Name: "default" } });
+    await cluster.settle();
+    expectIssued();
+  });
+
+  test("requests no validation until every ready ingress node reports the thumbprint", async () => {
+    closePort();
+    cluster = new CertificateCluster({ challengePort: httpPort });
+    cluster.configure({ ...ca.settings, dnsResolver: resolver.address });
+    closePort = await cluster.serveChallenges("127.0.0.1", httpPort);
+    cluster.addNode("slow");
+    cluster.addNode("failed", "down");
+    const { queryProxy } = cluster;
+    const requests = ca.exchanges.length;
+    const seen: (readonly [string, number])[] = [];
+    cluster.queryProxy = async (node, signal) => {
+      seen.push([node, ca.exchanges.length - requests]);
+      return node === "slow" && seen.length < 4 ? {} : queryProxy(node, signal);
+    };
+    await deploy();
+    expectIssued();
+    expect(seen).toEqual(["one", "slow", "slow", "slow"].map((node) => [node, 0]));
+  });
+
+  test("orders after the timeout when one of two proxies stays broken", async () => {
+    cluster.addNode("broken");
+    const { queryProxy } = cluster;
+    cluster.queryProxy = (node, signal) =>
+      node === "broken" ? Promise.reject(new Error("down")) : queryProxy(node, signal);
+    await deploy();
+    expectIssued();
+  });
+});
+
+describe("accounts", () => {
+  test("binds an external account, and explains its absence", async () => {
+    const hmacKey = Buffer.alloc(32, 0xfb).toString("base64url");
+    await useOtherCa({
+      configuration: { externalAccountBindingRequired: true, externalAccountMACKeys: { team: hmacKey } },
+    });
+    await deploy();
+    expect(cluster.getRow(host).failure?.message).toContain("--acme-eab-key-id");
+    cluster.createSecret("eab", `${hmacKey}\n`);
+    cluster.configure({ acmeEabKeyId: "team", acmeEabSecret: "eab" });
+    await cluster.settle();
+    expectIssued();
+  });
+
+  test("updates the contact address of an existing account", async () => {
+    await deploy();
+    cluster.configure({ acmeEmail: "ops@corp.test" });
+    await deploy(await createHost());
+    const update = ca.exchanges.findLast(({ path }) => path.startsWith("/my-account"));
+    expect(JSON.parse(update?.response.body ?? "{}").contact).toEqual(["mailto:ops@corp.test"]);
+  });
+
+  test("does not trust a private CA without its certificate", async () => {
+    cluster.configure({ acmeCa: "" });
+    await deploy();
+    expect(cluster.getRow(host).failure?.message).toContain("--acme-ca");
+    expect(ca.listOrders(host)).toEqual([]);
+  });
+});
+
+describe("renewal", () => {
+  test("renews with a new key at two thirds of the lifetime when the CA has no renewal information", async () => {
+    ca.intercept = async (path, forward) => {
+      const reply = await forward();
+      return path === "/dir"
+        ? { ...reply, body: JSON.stringify({ ...JSON.parse(reply.body), renewalInfo: undefined }) }
+        : reply;
+    };
+    await deploy();
+    const first = expectIssued();
+    const due = first.notBefore + ((first.notAfter - first.notBefore) * 2) / 3;
+    await cluster.settleAt(due - hourMs);
+    expect(expectIssued()).toEqual(first);
+    await cluster.settleAt(due);
+    expect(new X509Certificate(expectIssued().chain).publicKey.equals(new X509Certificate(first.chain).publicKey)).toBe(
+      false,
+    );
+    expect(ca.listOrders(host).map(({ payload }) => payload?.["replaces"])).toEqual([undefined, undefined]);
+  });
+
+  test("renews early when the CA moves the window, and omits `replaces` when the CA rejects it", async () => {
+    let [start, rejectsNextOrder] = [Date.now() + 30 * dayMs, false];
+    ca.intercept = async (path, forward) => {
+      const suggestedWindow = { start: new Date(start), end: new Date(start + 1000) };
+      if (path.startsWith("/ari/"))
+        return { status: 200, headers: { "retry-after": "7200" }, body: JSON.stringify({ suggestedWindow }) };
+      if (path === "/order-plz" && rejectsNextOrder) {
+        rejectsNextOrder = false;
+        return problem(409, "alreadyReplaced");
+      }
+      const reply = await forward();
+      const renewalInfo = ca.settings.acmeDirectory.replace("/dir", "/ari");
+      return path === "/dir" ? { ...reply, body: JSON.stringify({ ...JSON.parse(reply.body), renewalInfo }) } : reply;
+    };
+    await deploy();
+    const first = expectIssued();
+    const { checkedAt = 0, checkAt } = cluster.getRow(host).renewal ?? {};
+    expect(checkAt).toBe(checkedAt + 2 * hourMs);
+    [start, rejectsNextOrder] = [Date.now() - dayMs, true];
+    await cluster.settleAt(checkAt);
+    expect(expectIssued().chain).not.toBe(first.chain);
+    const requests = ca.exchanges.filter(({ path }) => path === "/order-plz").slice(-2);
+    expect(requests.map(({ payload }) => payload?.["replaces"])).toEqual([getRenewalId(first.chain), undefined]);
+    expect(ca.listOrders(host)).toHaveLength(2);
+  });
+
+  test("renews in the window of a Pebble that implements RFC 9773", async () => {
+    const newer = await useOtherCa({ command: `${await unpackFromSuite("sid", ["pebble"])}/usr/bin/pebble` });
+    await deploy();
+    const first = expectIssued();
+    await cluster.settleAt(cluster.getRow(host).renewal?.window?.renewAt);
+    expect(expectIssued().chain).not.toBe(first.chain);
+    const accepted = newer.listOrders(host).map(({ payload }) => payload?.["replaces"]);
+    expect(accepted).toEqual([undefined, expect.stringMatching(/^[\w-]+\.[\w-]+$/)]);
+  }, 240_000);
+});
+
+describe("diagnoses", () => {
+  async function startOtherServer(address: string): Promise<void> {
+    const server = createServer((_request, response) => response.writeHead(404).end());
+    await once(server.listen(httpPort, address), "listening");
+    onTestFinished(() => server.close().closeAllConnections());
+  }
+
+  const faults = {
+    "no-record": () => pointTo(host, ""),
+    "wrong-a-record": () => startOtherServer("127.0.0.3").then(() => pointTo(host, "127.0.0.3")),
+    "port-closed": async () => closePort(),
+  };
+
+  test.each(Object.entries(faults))(
+    "reports %s before and after the delayed order, and recovers",
+    async (code, inject) => {
+      await inject();
+      await deploy();
+      expect(cluster.getRow(host).failure?.code).toBe(code);
+      await retry();
+      expect(ca.listOrders(host)).toEqual([]);
+      await cluster.settleAt(cluster.clock.now() + probeDelayMs);
+      expect(ca.listOrders(host)).toHaveLength(1);
+      expect(cluster.getRow(host).failure).toMatchObject({ code, message: expect.stringContaining("the CA reported") });
+      await retry();
+      expect(ca.listOrders(host)).toHaveLength(1);
+      closePort();
+      closePort = await cluster.serveChallenges("127.0.0.1", httpPort);
+      await pointTo(host, "127.0.0.1");
+      await retry();
+      expectIssued();
+    },
+  );
+
+  const hasIpv6 = Object.values(networkInterfaces()).some((list) => list?.some(({ address }) => address === "::1"));
+  test.runIf(hasIpv6)("reports a stale AAAA record when only the A record is correct", async () => {
+    await startOtherServer("::1");
+    await resolver.manage("add-aaaa", { host, addresses: ["::1"] });
+    await deploy();
+    expect(cluster.getRow(host).failure).toMatchObject({
+      code: "stale-aaaa-record",
+      message: expect.stringContaining("::1"),
+    });
+  });
+
+  test("obtains the certificate after the delay when only the probe fails, as behind NAT", async () => {
+    const inside = await startResolver("127.0.0.4");
+    onTestFinished(() => inside.stop());
+    cluster.configure({ dnsResolver: inside.address });
+    await deploy();
+    expect(cluster.getRow(host).issued).toBeUndefined();
+    await cluster.settleAt(cluster.clock.now() + probeDelayMs);
+    expectIssued();
+  });
+
+  test("reports a closed port from the CA's error when only the CA cannot connect", async () => {
+    await useOtherCa({ httpPort: await freePort() });
+    await deploy();
+    expect(cluster.getRow(host).failure?.code).toBe("port-closed");
+  });
+
+  test("contacts no CA when no proxy is running", async () => {
+    const requests = ca.exchanges.length;
+    cluster.queryProxy = async () => ({ routes: {} });
+    await deploy();
+    await cluster.settleAt(cluster.clock.now() + dayMs);
+    expect(cluster.getRow(host).failure?.message).toContain("no ingress node");
+    expect(ca.exchanges).toHaveLength(requests);
+  });
+
+  test("waits for a rate limit's Retry-After, even after a leader change and a settings change", async () => {
+    ca.intercept = async (path, forward) =>
+      path === "/order-plz" ? problem(429, "rateLimited", { "retry-after": "86400" }) : forward();
+    await deploy();
+    const { failure } = cluster.getRow(host);
+    expect(failure).toMatchObject({ code: "rate-limited", retryAt: (failure?.at ?? 0) + dayMs });
+    expect(failure?.message).toContain("details from the CA");
+    ca.intercept = undefined;
+    cluster.stopLeader();
+    cluster.configure({ acmeEmail: "ops@corp.test" });
+    await cluster.settleAt(cluster.clock.now() + 23 * hourMs);
+    expect(ca.listOrders(host)).toEqual([]);
+    await retry();
+    expectIssued();
+  });
+
+  test("fails at most four validations an hour when a broken stack and the settings change in a loop", async () => {
+    const blocked = await useOtherCa({ httpPort: await freePort() });
+    for (let round = 0; round < 12; round += 1) {
+      cluster.deploy("web", host);
+      cluster.configure({ acmeEmail: `ops${round}@corp.test` });
+      await cluster.settleAt(cluster.clock.now() + 4 * 60_000);
+      cluster.remove("web");
+      await cluster.settle();
+      cluster.stopLeader();
+    }
+    expect(blocked.listOrders(host)).toHaveLength(4);
+    expect(cluster.getRow(host).failure?.code).toBe("port-closed");
+  });
+});

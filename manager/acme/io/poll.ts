@@ -1,0 +1,29 @@
+import { backoffDelay } from "../../../base/backoff.ts";
+import type { Clock } from "../../../base/clock.ts";
+import { wait } from "../../../base/io/wait.ts";
+
+export interface Polling<Value> {
+  readonly read: () => Promise<Value>;
+  readonly isDone: (value: Value) => boolean;
+  readonly timeoutMs: number;
+  /** The delay that the server requested. */
+  readonly getRetryAfterMs?: (value: Value) => number | undefined;
+}
+
+export interface PollContext {
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly signal: AbortSignal;
+  readonly tuning: { readonly pollMs: number };
+}
+
+/** Returns the first value that is done, or the last value if the next poll would be after the timeout. */
+export async function poll<Value>({ clock, signal, tuning }: PollContext, polling: Polling<Value>): Promise<Value> {
+  const deadline = clock.monotonic() + polling.timeoutMs;
+  for (let attempt = 0; ; attempt += 1) {
+    const value = await polling.read();
+    const ownDelayMs = backoffDelay({ first: tuning.pollMs, max: 16 * tuning.pollMs }, attempt);
+    const delayMs = Math.max(ownDelayMs, polling.getRetryAfterMs?.(value) ?? 0);
+    if (polling.isDone(value) || clock.monotonic() + delayMs > deadline) return value;
+    await wait(delayMs, signal);
+  }
+}

@@ -1,0 +1,39 @@
+import type { Clock, Random } from "../../../base/clock.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { View } from "../../../model/cluster/view.ts";
+
+/** The certificate loop's access to the leader. */
+export interface CertificatePort {
+  readonly view: () => View;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: (message: string, details: Readonly<Record<string, unknown>>) => void;
+  /** Resolves when the change is committed and visible in `view`. */
+  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
+  /** Returns a node's unvalidated `ProxyStatus`. Rejects if the node is not connected. */
+  readonly queryProxy: (node: NodeId, signal: AbortSignal) => Promise<unknown>;
+  /** Aborts when the leader stops. */
+  readonly signal: AbortSignal;
+  readonly tuning?: Partial<Tuning>;
+}
+
+export interface Tuning {
+  /** The first delay between two polls. Later delays are longer. */
+  readonly pollMs: number;
+  /** How long to wait for the proxies, for a TXT record to propagate, and for a decision of the CA. */
+  readonly proxyTimeoutMs: number;
+  readonly propagationTimeoutMs: number;
+  readonly caTimeoutMs: number;
+  readonly challengePort: number;
+  readonly cloudflareApiUrl: string;
+}
+
+export const defaultTuning: Tuning = {
+  pollMs: 250,
+  proxyTimeoutMs: 15_000,
+  propagationTimeoutMs: 120_000,
+  caTimeoutMs: 90_000,
+  challengePort: 80,
+  cloudflareApiUrl: "https://api.cloudflare.com/client/v4",
+};

@@ -1,0 +1,61 @@
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { listIngressNodes } from "../../../model/http/ingress-node.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { asObject } from "./http.ts";
+import { poll } from "./poll.ts";
+import type { CertificatePort, Tuning } from "./port.ts";
+
+const queryTimeoutMs = 3_000;
+const cacheMs = 30_000;
+
+/** Waits until the ingress nodes respond to HTTP-01 challenges. Concurrent orders share one wait. */
+export class ProxyReadiness {
+  readonly #port: CertificatePort & { readonly tuning: Tuning };
+  #pending: Promise<boolean> | undefined;
+  #readyUntil = Number.NEGATIVE_INFINITY;
+
+  constructor(port: CertificatePort & { readonly tuning: Tuning }) {
+    this.#port = port;
+  }
+
+  /**
+   * Resolves when all ready ingress nodes report the thumbprint, or after the timeout. Returns whether at least one node
+   * reports it, because a broken node must not block certificates for hosts that point to other nodes.
+   */
+  async wait(thumbprint: string): Promise<boolean> {
+    if (this.#port.clock.monotonic() < this.#readyUntil) return true;
+    this.#pending ??= this.#poll(thumbprint).finally(() => {
+      this.#pending = undefined;
+    });
+    return await this.#pending;
+  }
+
+  async #poll(thumbprint: string): Promise<boolean> {
+    const { view, clock, tuning } = this.#port;
+    const confirmed = new Set<string>();
+    const check = async (node: Node): Promise<boolean> => {
+      if (confirmed.has(node.id) || (await this.#readThumbprint(node)) === thumbprint) confirmed.add(node.id);
+      return confirmed.has(node.id);
+    };
+    await poll(this.#port, {
+      // After a leader change, a node's state is unknown until it reconnects.
+      read: () => Promise.all(listIngressNodes(view()).filter(isExpected).map(check)),
+      isDone: (results) => results.length > 0 && results.every(Boolean),
+      timeoutMs: tuning.proxyTimeoutMs,
+    });
+    if (confirmed.size > 0) this.#readyUntil = clock.monotonic() + cacheMs;
+    return confirmed.size > 0;
+  }
+
+  async #readThumbprint({ id }: Node): Promise<unknown> {
+    const { queryProxy, signal } = this.#port;
+    const status = await withTimeout(queryTimeoutMs, signal, (deadline) => queryProxy(id, deadline)).catch(
+      () => undefined,
+    );
+    return asObject(status)["acmeThumbprint"];
+  }
+}
+
+function isExpected({ status }: Node): boolean {
+  return status.state === "ready" || status.state === "unknown";
+}

@@ -1,0 +1,129 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { Clock } from "../../../../base/clock.ts";
+import { asId } from "../../../../base/id.ts";
+import { realClock, realRandom } from "../../../../base/io/real.ts";
+import type { Command } from "../../../../model/cluster/command.ts";
+import { type Labels, newMeta } from "../../../../model/cluster/meta.ts";
+import type { Change } from "../../../../model/cluster/view.ts";
+import type { SiteCertificate } from "../../../../model/http/certificate.ts";
+import type { IngressUpdate } from "../../../../model/http/ingress.ts";
+import { parseServiceSpec } from "../../../../model/parse/service-spec.ts";
+import { execute } from "../../../control/control.ts";
+import { createDraft } from "../../../store/draft.ts";
+import { apply, createState } from "../../../store/state.ts";
+import { CertificateLoop } from "../certificate-loop.ts";
+import type { CertificatePort, Tuning } from "../port.ts";
+
+/** The real store and commands, with a replaceable leader, an adjustable clock and one ingress node on 127.0.0.1. */
+export class CertificateCluster {
+  readonly state = createState();
+  readonly logs: string[] = [];
+  readonly clock: Clock = { now: () => realClock.now() + this.#offsetMs, monotonic: realClock.monotonic };
+  /** Called before and after each of the leader's commits. */
+  onCommit: (() => void) | undefined;
+  queryProxy: CertificatePort["queryProxy"] = async () => ({
+    acmeThumbprint: this.state.ingress()?.acmeAccount?.thumbprint,
+  });
+  readonly #tuning: Partial<Tuning>;
+  #offsetMs = 0;
+  #leader: { readonly loop: CertificateLoop; readonly shutdown: AbortController } | undefined;
+
+  constructor(tuning: Partial<Tuning>) {
+    // The Cloudflare URL defaults to a closed local port, so that no test can reach the real API.
+    this.#tuning = { pollMs: 10, cloudflareApiUrl: "http://127.0.0.1:1", ...tuning };
+    this.addNode("one");
+  }
+
+  addNode(id: string, state = "ready"): void {
+    const fields = { spec: { Labels: {} }, status: { state, address: "127.0.0.1" }, dataPathAddress: "127.0.0.1" };
+    this.put("node", { id, ...fields, description: { hostname: id, proxy: {} } });
+  }
+
+  /** Writes a row that has only the fields that the certificate loop and the indexes read. */
+  put(table: Change["table"], row: { readonly id: string } & Record<string, unknown>): void {
+    this.#commit([{ table, id: row.id, row: { ...row, meta: newMeta(0) } } as Change]);
+  }
+
+  deploy(name: string, host: string, labels: Labels = {}): void {
+    const Labels = { "skein.http.host": host, "skein.http.port": "80", ...labels };
+    const spec = parseServiceSpec({ Name: name, Labels, TaskTemplate: { ContainerSpec: { Image: "web" } } });
+    this.put("service", { id: name, spec, endpoint: { ports: [], virtualIps: [] } });
+  }
+
+  remove(name: string): void {
+    this.#commit([{ table: "service", id: name }]);
+  }
+
+  configure(values: IngressUpdate["values"]): void {
+    this.#execute({ kind: "updateIngress", update: { values, addedProxies: [], removedProxies: [] } });
+  }
+
+  createSecret(Name: string, content: string): void {
+    this.#execute({ kind: "createSecret", spec: { Name, Labels: {}, Data: btoa(content) } });
+  }
+
+  /** Runs the leader until it has nothing left to do. Elects a new leader if there is none. */
+  async settle(): Promise<void> {
+    this.#leader ??= this.#elect();
+    await this.#leader.loop.settle();
+  }
+
+  /** Sets the clock, and then settles. */
+  async settleAt(time: number | undefined): Promise<void> {
+    if (time === undefined) throw new Error("the time is undefined");
+    this.#offsetMs = Math.ceil(time) - realClock.now();
+    await this.settle();
+  }
+
+  stopLeader(): void {
+    this.#leader?.shutdown.abort(new Error("leadership was lost"));
+    this.#leader = undefined;
+  }
+
+  getRow(host: string, issuer = "acme"): SiteCertificate {
+    const row = this.state.certificate(`${issuer}/${host}`);
+    if (row === undefined) throw new Error(`no row for ${host}; logs: ${this.logs.join("\n")}`);
+    return row;
+  }
+
+  /** Responds to challenges like the proxy. Returns a function that stops the server. */
+  async serveChallenges(host: string, port: number): Promise<() => void> {
+    const server = createServer(({ url = "" }, response) => {
+      response.end(`${url.split("/").at(-1)}.${this.state.ingress()?.acmeAccount?.thumbprint}`);
+    });
+    await once(server.listen(port, host), "listening");
+    return () => server.close().closeAllConnections();
+  }
+
+  #elect(): { loop: CertificateLoop; shutdown: AbortController } {
+    const shutdown = new AbortController();
+    const loop = new CertificateLoop({
+      view: () => this.state,
+      clock: this.clock,
+      random: realRandom,
+      log: (message, details) => this.logs.push(`${message} ${JSON.stringify(details)}`),
+      submit: async (command, signal) => {
+        this.onCommit?.();
+        signal.throwIfAborted();
+        this.#execute(JSON.parse(JSON.stringify(command)));
+        this.onCommit?.();
+        signal.throwIfAborted();
+      },
+      queryProxy: (node, signal) => this.queryProxy(node, signal),
+      signal: shutdown.signal,
+      tuning: this.#tuning,
+    });
+    return { loop, shutdown };
+  }
+
+  #execute(command: Command): void {
+    const draft = createDraft(this.state);
+    execute(draft, command, { now: this.clock.now(), mint: () => asId(`id${this.state.index}`), voters: [] });
+    this.#commit(draft.changes());
+  }
+
+  #commit(changes: readonly Change[]): void {
+    apply(this.state, { index: this.state.index + 1, nowMs: this.clock.now(), changes });
+  }
+}

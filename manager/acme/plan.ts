@@ -1,0 +1,176 @@
+import { never } from "../../base/clock.ts";
+import type { CertificateFailure } from "../../model/http/certificate.ts";
+import type { Ingress } from "../../model/http/ingress.ts";
+import type { RequiredCertificate } from "../../model/http/required-certificates.ts";
+import { getRetryTime } from "./backoff.ts";
+import { Budget, historyMs } from "./budget.ts";
+import { type Diagnosis, diagnoseSettings } from "./diagnosis.ts";
+import { getRenewalTime } from "./renewal.ts";
+import { type CertificateState, getDirectory, hourMs, isFromFuture, isValidating } from "./state.ts";
+
+export interface PlanInput {
+  readonly now: number;
+  readonly ingress: Pick<Ingress, "settings" | "settingsChangedAt">;
+  readonly required: readonly RequiredCertificate[];
+  readonly rows: readonly CertificateState[];
+  /** True after a restore, until `skein swarm resume`. The original cluster may still be running. */
+  readonly isSuspended: boolean;
+  /** The running jobs by certificate ID. A job is the only writer of its row. */
+  readonly running: ReadonlyMap<string, Job>;
+}
+
+/** Work that contacts the CA or the DNS provider. */
+export interface Job {
+  readonly kind: "order" | "check-renewal" | "remove-record";
+  readonly row: CertificateState;
+}
+
+export interface CertificatePlan {
+  readonly jobs: readonly Job[];
+  /** The certificates that the internal CA must issue. */
+  readonly internal: readonly RequiredCertificate[];
+  readonly saved: readonly CertificateState[];
+  readonly removed: readonly string[];
+  /** When the plan changes, if no row changes and no job finishes before then. */
+  readonly wakeAt: number;
+}
+
+export const jobsMax = 16;
+/** Retries and maintenance leave the other slots free, so that failing hosts cannot delay new hosts. */
+export const backgroundJobsMax = 8;
+
+/** Decides which certificates to order, renew, retry and remove. */
+export function planCertificates(input: PlanInput): CertificatePlan {
+  return new Planner(input).plan();
+}
+
+const suspension: Diagnosis = {
+  code: "other",
+  message: 'certificate orders are suspended, because the cluster was restored from a backup: run "skein swarm resume"',
+};
+
+class Planner {
+  readonly #input: PlanInput;
+  readonly #directory: string;
+  readonly #budget: Budget;
+  readonly #candidates: Job[] = [];
+  readonly #internal: RequiredCertificate[] = [];
+  readonly #saved: CertificateState[] = [];
+  readonly #removed: string[] = [];
+  #wakeAt = never;
+
+  constructor(input: PlanInput) {
+    this.#input = input;
+    this.#directory = getDirectory(input.ingress.settings);
+    this.#budget = new Budget(input.rows, this.#directory, input.now);
+  }
+
+  plan(): CertificatePlan {
+    const { rows, required, running } = this.#input;
+    const unused = new Map(rows.map((row) => [row.id, row]));
+    for (const [id, { kind, row }] of running) if (kind === "order") this.#budget.reserve(unused.get(id) ?? row);
+    for (const certificate of required) {
+      const row: CertificateState = unused.get(certificate.id) ?? certificate;
+      unused.delete(row.id);
+      if (row.issuer === "internal") this.#planInternal(row);
+      else if (!running.has(row.id)) this.#planAcme(row);
+    }
+    for (const row of unused.values()) if (!running.has(row.id)) this.#planUnused(row);
+    const jobs = this.#selectJobs();
+    return { jobs, internal: this.#internal, saved: this.#saved, removed: this.#removed, wakeAt: this.#wakeAt };
+  }
+
+  #planInternal({ id, host, issuer, issued }: CertificateState): void {
+    const { now } = this.#input;
+    if (issued === undefined || issued.notBefore > now || this.#isDue(getRenewalTime(issued, undefined, now)))
+      this.#internal.push({ id, host, issuer });
+  }
+
+  #planAcme(row: CertificateState): void {
+    const { now, ingress, isSuspended } = this.#input;
+    const issued = row.issued?.directory === this.#directory ? row.issued : undefined;
+    const isOrdering = row.order?.directory === this.#directory;
+    if (issued === undefined || isOrdering || this.#isDue(getRenewalTime(issued, row.renewal, now))) {
+      const obstacle = isSuspended ? suspension : diagnoseSettings(row.host, ingress.settings);
+      if (obstacle !== undefined) this.#saveFailure(row, { ...obstacle, at: now, retryAt: now });
+      else if (this.#isDue(getRetryTime(row, ingress, now))) this.#planOrder(row);
+      else if (!isValidating(row)) this.#planRecordRemoval(row);
+    } else if (row.failure !== undefined || row.order !== undefined) {
+      // The order is obsolete, for example because the directory was changed back.
+      const { failure: _failure, backoff: _backoff, order: _order, ...rest } = row;
+      this.#saved.push(rest);
+    } else if (!isSuspended && !this.#planRecordRemoval(row)) {
+      const { checkedAt = 0, checkAt = 0 } = row.renewal ?? {};
+      if (isFromFuture(checkedAt, now) || this.#isDue(checkAt)) this.#candidates.push({ kind: "check-renewal", row });
+    }
+  }
+
+  #planOrder(row: CertificateState): void {
+    const limit = this.#budget.findExhausted(row);
+    if (limit === undefined) {
+      this.#candidates.push({ kind: "order", row });
+      return;
+    }
+    this.#isDue(limit.until);
+    // The cause of the failed validations is more useful than the limit.
+    const cause = limit.name === "validations" ? row.failure : undefined;
+    const failure = cause ?? { code: "rate-limited", message: limit.message, at: this.#input.now };
+    this.#saveFailure(row, { ...failure, retryAt: limit.until });
+  }
+
+  /** Keeps a row as long as its certificate, its attempts or its backoff matter if the route returns. */
+  #planUnused(row: CertificateState): void {
+    const { issuer, issued, attempts = [], backoff, challengeRecord } = row;
+    if (challengeRecord !== undefined) {
+      this.#planRecordRemoval(row);
+      return;
+    }
+    const backoffEnd = backoff === undefined ? 0 : backoff.retryAt + hourMs;
+    const keepUntil = Math.max(issued?.notAfter ?? 0, backoffEnd, ...attempts.map(({ at }) => at + historyMs));
+    if (issuer === "internal" || this.#isDue(keepUntil)) this.#removed.push(row.id);
+  }
+
+  #planRecordRemoval(row: CertificateState): boolean {
+    const { challengeRecord } = row;
+    const isDue =
+      challengeRecord !== undefined && !this.#input.isSuspended && this.#isDue(challengeRecord.retryAt ?? 0);
+    if (isDue) this.#candidates.push({ kind: "remove-record", row });
+    return isDue;
+  }
+
+  #saveFailure(row: CertificateState, failure: CertificateFailure): void {
+    const getRetry = ({ at, retryAt }: CertificateFailure): number => (retryAt === at ? 0 : retryAt);
+    const isStored = row.failure?.message === failure.message && getRetry(row.failure) === getRetry(failure);
+    if (!isStored) this.#saved.push({ ...row, failure });
+  }
+
+  /** Jobs that do not fit are planned again when a running job finishes. */
+  #selectJobs(): readonly Job[] {
+    const running = [...this.#input.running.values()];
+    let free = jobsMax - running.length;
+    let freeForBackground = backgroundJobsMax - running.filter(isBackground).length;
+    const jobs: Job[] = [];
+    const byPriority = (left: Job, right: Job): number =>
+      Number(isBackground(left)) - Number(isBackground(right)) ||
+      (left.row.backoff?.retryAt ?? 0) - (right.row.backoff?.retryAt ?? 0);
+    for (const job of this.#candidates.toSorted(byPriority)) {
+      if (free <= 0 || (isBackground(job) && freeForBackground <= 0)) break;
+      if (job.kind === "order" && !this.#budget.canReserve(job.row)) continue;
+      if (job.kind === "order") this.#budget.reserve(job.row);
+      free -= 1;
+      freeForBackground -= Number(isBackground(job));
+      jobs.push(job);
+    }
+    return jobs;
+  }
+
+  /** Schedules a wake-up if the time has not come yet. */
+  #isDue(time: number): boolean {
+    if (time > this.#input.now) this.#wakeAt = Math.min(this.#wakeAt, time);
+    return time <= this.#input.now;
+  }
+}
+
+function isBackground({ kind, row }: Job): boolean {
+  return kind !== "order" || row.backoff !== undefined;
+}

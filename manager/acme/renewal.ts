@@ -1,0 +1,33 @@
+import type { IssuedCertificate, RenewalSchedule } from "../../model/http/certificate.ts";
+import { dayMs, hourMs, isFromFuture, minuteMs } from "./state.ts";
+
+export interface RenewalInfo {
+  readonly start: number;
+  readonly end: number;
+  readonly retryAfterMs: number | undefined;
+}
+
+const defaultCheckMs = 6 * hourMs;
+
+/** Returns the time that was chosen in the CA's suggested window, or else two thirds of the lifetime. */
+export function getRenewalTime(issued: IssuedCertificate, schedule: RenewalSchedule | undefined, now: number): number {
+  const { notBefore, notAfter, obtainedAt = notBefore } = issued;
+  const lifetimeMs = notAfter - notBefore;
+  const preferred = Math.min(schedule?.window?.renewAt ?? notBefore + (lifetimeMs * 2) / 3, notAfter - lifetimeMs / 10);
+  // A certificate that is due on arrival, because of a wrong clock or window, must not be ordered in a tight loop.
+  const earliest = isFromFuture(obtainedAt, now) ? 0 : obtainedAt + Math.min(lifetimeMs / 10, hourMs);
+  return Math.max(preferred, earliest);
+}
+
+/** Applies the result of a renewal information request. `info` is undefined if the CA provided none. */
+export function updateSchedule(
+  before: RenewalSchedule | undefined,
+  info: RenewalInfo | undefined,
+  { now, fraction }: { readonly now: number; readonly fraction: number },
+): RenewalSchedule {
+  const delayMs = Math.min(Math.max(info?.retryAfterMs ?? defaultCheckMs, minuteMs), dayMs);
+  const schedule = { ...before, checkedAt: now, checkAt: now + delayMs };
+  if (info === undefined || (info.start === before?.window?.start && info.end === before.window.end)) return schedule;
+  const { start, end } = info;
+  return { ...schedule, window: { start, end, renewAt: Math.floor(start + (end - start) * fraction) } };
+}

@@ -1,0 +1,23 @@
+import type { Change, View } from "../../model/cluster/view.ts";
+import { listRequiredCertificates, type RequiredCertificate } from "../../model/http/required-certificates.ts";
+import type { HttpRoute } from "../../model/http/route.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import type { Service } from "../../model/service/service.ts";
+
+/** Returns the certificates that the routes of all services require. Several services may share a host. */
+export function listClusterCertificates(view: View): readonly RequiredCertificate[] {
+  const all = [...view.services()].flatMap((service) => listRequiredCertificates(view, getRoutes(service)));
+  return [...new Map(all.map((required) => [required.id, required])).values()];
+}
+
+/** Whether a committed change can affect the certificate plan. The loop itself is the only writer of certificates. */
+export function affectsCertificates(change: Change, before: unknown): boolean {
+  if (change.table !== "service") return change.table === "ingress" || change.table === "cluster";
+  // The cast is safe because both rows are from the service table.
+  const [previous, current] = [getRoutes(before as Service | undefined), getRoutes(change.row)];
+  return previous !== current && JSON.stringify(previous) !== JSON.stringify(current);
+}
+
+function getRoutes(service: Service | undefined): readonly HttpRoute[] {
+  return service === undefined || service.removedAt !== undefined ? [] : getServiceSettings(service.spec).routes;
+}
