@@ -1,7 +1,16 @@
-import { deployStack, formatStatusTables, publishedPort, routeHost, waitForConvergence, waitForPublishedPort, waitForRoute } from "./demo.ts";
+import {
+  deployStack,
+  formatStatusTables,
+  publishedPort,
+  routeHost,
+  waitForConvergence,
+  waitForPublishedPort,
+  waitForRoute,
+} from "./demo.ts";
 import { buildDemoImages } from "./images/build.ts";
 import { Lab } from "./lab/lab.ts";
 import { defaultLab } from "./lab/plan.ts";
+import { requirements } from "./setup/requirements.ts";
 import { SetupError, setUp } from "./setup/setup.ts";
 import { createStepPrinter } from "./tools/steps.ts";
 
@@ -12,7 +21,7 @@ const size = { managers: 3, workers: 2, agents: true } as const;
 async function start(): Promise<void> {
   console.log("Skein: starting a five-node cluster with a demo stack on this machine\n");
   const steps = createStepPrinter(process.stdout);
-  await setUp(steps);
+  await setUp(steps, [requirements.curl]);
   const lab = new Lab(defaultLab);
   const images = await steps.step("demo images", buildDemoImages);
   await lab.up({ ...size, images, steps });
