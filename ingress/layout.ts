@@ -16,7 +16,7 @@ export interface Backend {
   readonly slots: readonly Slot[];
 }
 
-export interface Slot {
+interface Slot {
   /** "address:port". A disabled slot keeps its last endpoint, so that its remaining connections can be counted. */
   readonly endpoint: string;
   readonly isEnabled: boolean;

@@ -11,13 +11,13 @@ import type { Rejection } from "../../../model/http/node-status.ts";
 import type { Endpoint, ProxyCertificate, ProxyRoute, ProxyState } from "../../proxy-state.ts";
 import { IngressProxy, type ProxyOptions } from "../proxy.ts";
 
-export interface Response {
+interface Response {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
 }
 
-export interface RequestOptions {
+interface RequestOptions {
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
   /** The certificate to trust for an https URL. */
@@ -35,7 +35,7 @@ export interface ProxyHarness {
   getWorkerPid(): number;
 }
 
-export const nobody = { uid: 65_534, gid: 65_534 };
+const nobody = { uid: 65_534, gid: 65_534 };
 let addresses = 0;
 
 /** Returns a loopback address that no other test process uses, so that fixed ports cannot collide. */

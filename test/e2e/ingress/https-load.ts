@@ -27,6 +27,7 @@ export interface HttpsResult {
 }
 
 const { addresses, host, ca, method } = JSON.parse(process.argv[2] ?? "") as HttpsLoadOptions; // Written by harness.ts.
+const requestIntervalMs = 100;
 let isStopping = false;
 process.stdin.resume().on("end", () => {
   isStopping = true;
@@ -42,7 +43,7 @@ async function runClient(address: string, taskSeconds: number, keepAlive: boolea
       error: `${new Date().toISOString()} ${String(error)}`,
     }));
     console.log(JSON.stringify({ address, durationMs: Math.round(performance.now() - started), ...result }));
-    await sleep(100);
+    await sleep(requestIntervalMs);
   } while (!isStopping);
   agent.destroy();
 }
