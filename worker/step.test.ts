@@ -325,6 +325,11 @@ describe("stopping", () => {
     expect(timeline(released, () => true)[0]).toBe(`+${times.drainMs} signal SIGTERM`);
   });
 
+  test("waits longer while proxies may have requests in progress", () => {
+    const item = sampleTask("t1", { desiredState: "shutdown", isDraining: true, isProxyDraining: true });
+    expect(timeline({ ...stopping, item }, () => true)[0]).toBe(`+${31_000 + times.drainMs} signal SIGTERM`);
+  });
+
   test("kills the container after its grace period", () => {
     const lines = timeline(stopping, (signal) => signal === "SIGKILL");
     const killed = times.drainMs + times.stopGraceMs;

@@ -1,7 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
 import type { DesiredDataPlane } from "../desired-state.ts";
-import { getBackendNodeIndexes, getProbeAddress, LivenessTracker, withoutUnresponsive } from "./liveness.ts";
+import {
+  findUnresponsiveProxyBackends,
+  getBackendNodeIndexes,
+  getProbeAddress,
+  LivenessTracker,
+  withoutUnresponsive,
+} from "./liveness.ts";
 
 const probeTimeoutMs = 500;
 const hourMs = 3_600_000;
@@ -136,6 +142,16 @@ describe("backend filtering", () => {
   test("skips tasks on unresponsive nodes unless no other task is left", () => {
     expect(listBackends(withoutUnresponsive(desired, new Set([2])))).toEqual(["t1,t3", "t2", "t1,t3"]);
     expect(listBackends(withoutUnresponsive(desired, new Set([2, 3])))).toEqual(["t1", "t2", "t1"]);
+  });
+  test("probes the nodes of the proxy's backends, and lists the backends on unresponsive nodes", () => {
+    const routed = {
+      ...desired,
+      ports: [],
+      networks: new Map(),
+      proxyBackends: ["10.200.1.2", "10.200.2.2", "10.200.3.2"],
+    };
+    expect([...getBackendNodeIndexes(routed)]).toEqual([2, 3]);
+    expect([...findUnresponsiveProxyBackends(routed, new Set([3]))]).toEqual(["10.200.3.2"]);
   });
   test("keeps the forwarding entries for tasks on unresponsive nodes", () => {
     const { networks } = withoutUnresponsive(desired, new Set([2]));

@@ -20,6 +20,8 @@ import { parseInitRequest, parseJoinRequest } from "../../manager/api/routes/swa
 import { parseBindings } from "../../manager/api/standalone/port-bindings.ts";
 import { readRequestKey } from "../../manager/ca/io/request.ts";
 import { parseJoinToken } from "../../manager/ca/join-token.ts";
+import { findContentProblem } from "../../model/http/file-content.ts";
+import { getRouteLabel, routeKeys } from "../../model/http/route.ts";
 import { affinityLabels, validateAffinity } from "../../model/labels/affinity.ts";
 import { autoscaleLabels, validateAutoscale } from "../../model/labels/autoscale.ts";
 import { publishOnLabel } from "../../model/labels/load-balancing.ts";
@@ -127,9 +129,19 @@ export const stressCases: readonly StressCase[] = [
   { name: "address", length: limits.stringLengthMax, parse: isIpAddress },
   { name: "name", length: limits.stringLengthMax, parse: validateName },
   { name: "base64", length: longLength, parse: isBase64 },
-  ...[...scheduleLabels, ...affinityLabels, ...autoscaleLabels, publishOnLabel, minAvailableLabel].map(
-    createServiceLabelCase,
-  ),
+  ...[...scheduleLabels, ...affinityLabels, ...autoscaleLabels, publishOnLabel, minAvailableLabel].map(createServiceLabelCase),
+  ...routeKeys.map(createRouteLabelCase),
+  {
+    name: "route name",
+    length: limits.labelLengthMax,
+    parse: (text) => validateServiceSpec(serviceSpec({}, { [`skein.http.${text}`]: "1" })),
+  },
+  ...(["tls", "auth"] as const).map((use) => ({
+    name: `${use} secret of a route`,
+    length: 60_000,
+    parse: (text: string) =>
+      findContentProblem(use, { Name: "a", Labels: {}, Data: Buffer.from(text).toString("base64") }),
+  })),
   ...["skein.devices", "skein.shm-size"].map(createContainerLabelCase),
   {
     name: "network",
@@ -250,6 +262,21 @@ function createServiceLabelCase(label: string): StressCase {
       validateSchedule(spec.Labels, true);
       validateAutoscale(spec);
     },
+  };
+}
+
+function createRouteLabelCase(key: (typeof routeKeys)[number]): StressCase {
+  const label = getRouteLabel("", key);
+  return {
+    name: `label ${label}`,
+    length: limits.labelLengthMax,
+    parse: (text) =>
+      validateServiceSpec(serviceSpec({}, { "skein.http.host": "a.test", "skein.http.port": "1", [label]: text })),
+    patterns: [
+      ["", "/a", "!"],
+      ["*.", "a-a.", "-"],
+      ["secret:", "a", "!"],
+    ],
   };
 }
 

@@ -276,3 +276,41 @@ test.each(["macvlan", "ipvlan", "bridge"])(
     }
   },
 );
+
+describe("secrets of routes", () => {
+  const routed = (secret: string, host = "shop.test"): ServiceSpec =>
+    sample.spec("shop_web", {
+      Labels: { ...shopLabels, "skein.http.host": host, "skein.http.port": "80", "skein.http.tls": `secret:${secret}` },
+    });
+
+  test.each(["shop_admin_key", "absent"])("reports secret %s as not found to a deployer of another stack", (name) => {
+    expect(create(shopDeployer, routed(name))).toThrow(`secret ${name} not found`);
+  });
+
+  test("lets a deployer keep a secret that an admin has set, but not use it for other hosts", () => {
+    cluster.put("service", sample.service("web", routed("shop_admin_key")));
+    const update = (spec: ServiceSpec) => () =>
+      authorizeCommand(
+        shopDeployer,
+        { kind: "updateService", id: asId("web"), version: 1, spec, registryAuthFrom: "spec", rollback: false },
+        cluster.view(),
+      );
+    expect(update(routed("shop_admin_key"))).not.toThrow();
+    expect(update(routed("shop_admin_key", "other.test"))).toThrow("not found");
+  });
+
+  test("requires the admin role for a secret of the ingress settings", () => {
+    expect(create(deployer, routed("shop_admin_key"))).not.toThrow();
+    cluster.put("ingress", {
+      id: "ingress",
+      meta: sample.secret("a", "a").meta,
+      settings: { dnsSecret: "shop_admin_key" },
+    });
+    const mounted = withContainer({
+      Secrets: [
+        { SecretID: "othersecret", SecretName: "shop_admin_key", File: { Name: "key", UID: "0", GID: "0", Mode: 256 } },
+      ],
+    });
+    for (const spec of [routed("shop_admin_key"), mounted]) expect(create(deployer, spec)).toThrow("the admin role");
+  });
+});

@@ -39,11 +39,10 @@ export interface ProxyControllerOptions {
   readonly log: Log;
   readonly signal: AbortSignal;
   readonly onHealth: (health: ProxyHealth) => void;
-  /** How often a proxy with routes is checked, and a failed update is repeated. */
-  readonly checkMs?: number;
 }
 
-const defaultCheckMs = 2_000;
+/** How often a proxy with routes is checked, and a failed update is repeated. */
+const checkMs = 2_000;
 /** These limits keep the node's description well below its maximum size. */
 const rejectionsMax = 32;
 const reasonLengthMax = 300;
@@ -128,7 +127,7 @@ export class ProxyController {
   }
 
   async #reconcile(): Promise<void> {
-    const { signal, checkMs = defaultCheckMs } = this.#options;
+    const { signal } = this.#options;
     clearTimeout(this.#timer);
     if (signal.aborted || !(this.#hasRoutes || this.#isFromLeader)) return;
     const assignments = this.#assignments;

@@ -122,3 +122,23 @@ test("ignores the journal when an older version has rewritten worker.json in the
   await (await openDisk()).save(createState([sampleTask("t3")]));
   expect(await load()).toEqual(createState([sampleTask("t3")]));
 });
+
+test("keeps the proxy's keys off the disk, and its routes out of the assignments that older versions read", async () => {
+  const memory = join(directory, "memory");
+  const key: AssignmentItem = { kind: "proxyFile", id: "secret/site", content: "PRIVATE" };
+  const settings: AssignmentItem = { kind: "proxySettings", trustedProxies: [] };
+  const state = stateOf([sampleTask("t1"), settings, key]);
+  const store = new StateStore(directory, nodeId, memory);
+  const reload = (): Promise<SavedState> => new StateStore(directory, nodeId, memory).load();
+  await store.load();
+  store.setSource(() => state);
+  await store.save();
+  expect(await reload()).toEqual(state);
+  expect(readFileSync(journal, "utf8")).not.toMatch(/PRIVATE|item:proxy/);
+  await store.close();
+  expect(await reload()).toEqual(state);
+  expect(readFileSync(file, "utf8")).not.toContain("PRIVATE");
+  expect(JSON.parse(readFileSync(file, "utf8")).assignments).toEqual([sampleTask("t1")]);
+  rmSync(memory, { recursive: true }); // As after a reboot.
+  expect(await reload()).toEqual(stateOf([sampleTask("t1"), settings]));
+});

@@ -1,0 +1,129 @@
+import { beforeEach, expect, test } from "vitest";
+import { assertPresent } from "../../base/assert.ts";
+import { asId } from "../../base/id.ts";
+import type { Change } from "../../model/cluster/view.ts";
+import type { AssignmentItem } from "../../model/task/assignment.ts";
+import { passwordFile, RouteScenario, route } from "../plan/scenario/routes.ts";
+import { apply } from "../store/state.ts";
+import { type AffectedNodes, Assigner } from "./assigner.ts";
+
+let scenario: RouteScenario;
+let assigner: Assigner;
+let affected: AffectedNodes;
+const createAssigner = (): Assigner =>
+  new Assigner(
+    () => scenario.world.state,
+    (error) => {
+      throw error;
+    },
+  );
+
+beforeEach(() => {
+  scenario = new RouteScenario();
+  assigner = createAssigner();
+  scenario.world.onApplied = (changes) => {
+    affected = assigner.onCommit(changes);
+    // The incremental result must equal that of a new leader.
+    if (isCompared) for (const node of ["m1", "w1"]) expect(getItems(node)).toEqual(getItems(node, createAssigner()));
+  };
+  isCompared = true;
+});
+let isCompared = true;
+
+function getItems(node: string, from: Assigner = assigner): Readonly<Record<string, AssignmentItem | undefined>> {
+  const { own = new Map(), proxy } = from.getAssignments(asId(node)) ?? {};
+  return Object.fromEntries([...own, ...[...(proxy?.keys() ?? [])].map((key) => [key, proxy?.get(key)?.item])]);
+}
+
+const listItems = <Kind extends AssignmentItem["kind"]>(kind: Kind, node = "w1") =>
+  Object.values(getItems(node)).filter((item): item is AssignmentItem & { kind: Kind } => item?.kind === kind);
+const listBackendPorts = () =>
+  listItems("routes").flatMap(({ routes }) => routes.flatMap(({ backends }) => backends.map(({ port }) => port)));
+const listServingNodes = () => ["m1", "w1", "w2", "w3"].filter((node) => listItems("routes", node).length > 0);
+
+function commit(change: Change): void {
+  const { state, now, onApplied } = scenario.world;
+  onApplied(apply(state, { index: state.index + 1, nowMs: now, changes: [change] }));
+}
+
+function issue(host: string, chain: string): void {
+  const id = `acme/${host}`;
+  const meta = { version: 0, createdAt: 0, updatedAt: 0 };
+  commit({
+    table: "certificate",
+    id,
+    row: { id, meta, host, issuer: "acme", issued: { chain, key: "KEY", notBefore: 0, notAfter: 1 } },
+  });
+}
+
+test("assigns nothing for the proxy unless a route exists", () => {
+  scenario.runAll("create plain", `create web ${route("a.test")}`, "work");
+  expect(listItems("proxySettings")).toHaveLength(1);
+  scenario.run("rm web");
+  expect(assigner.getAssignments(asId("w1"))?.proxy).toBeUndefined();
+});
+
+test("selects ingress nodes by support and by label, and updates all nodes when the selection changes", () => {
+  scenario.runAll("nodes w3", `create web ${route("a.test")}`);
+  expect(listServingNodes()).toEqual(["m1", "w1", "w2"]);
+  scenario.run("label m1 skein.ingress=false");
+  expect(listServingNodes()).toEqual(["w1", "w2"]);
+  scenario.run("label w2 skein.ingress=true");
+  expect([listServingNodes(), affected.affectsAll]).toEqual([["w2"], true]);
+  scenario.run("label w2");
+  expect([listServingNodes(), affected.affectsAll]).toEqual([["w1", "w2"], true]);
+});
+
+test("adds the route's port to running tasks without replacing them", () => {
+  scenario.runAll("create web constraint=node.hostname==w1", "work");
+  const [before] = listItems("task");
+  scenario.run(`update web ${route("a.test")}`);
+  expect(listItems("task")).toEqual([
+    { ...before, ports: [{ Protocol: "tcp", TargetPort: 3000, PublishMode: "ingress" }] },
+  ]);
+  expect(listItems("routes")[0]?.routes[0]?.backends).toEqual([
+    { taskId: before?.id, address: before?.gatewayAddress, port: 3000 },
+  ]);
+});
+
+test("keeps the previous port for old tasks only if the update replaces them", () => {
+  scenario.runAll(`create web order=start-first ${route("a.test")}`, "work", "update web skein.http.port=4000");
+  expect(listBackendPorts()).toEqual([4000]);
+  scenario.run("update web image=web:2 skein.http.port=5000");
+  expect(listBackendPorts()).toEqual([4000]);
+  scenario.run("work");
+  expect(listBackendPorts()).toEqual([5000]);
+});
+
+test("assigns only the certificates and secrets in use, until their last route is gone", () => {
+  const listFiles = () => Object.fromEntries(listItems("proxyFile").map(({ id, content }) => [id, content]));
+  issue("unused.test", "UNUSED");
+  scenario.createFile("createSecret", "users", passwordFile);
+  scenario.runAll(`create a ${route("a.test", "auth=secret:users")}`, `create b ${route("a.test", "path=/b")}`);
+  issue("a.test", "FIRST");
+  expect(listFiles()).toEqual({ "secret/users": passwordFile, "certificate/acme/a.test": "FIRST\nKEY" });
+  issue("a.test", "RENEWED");
+  scenario.run("rm a");
+  expect(listFiles()).toEqual({ "certificate/acme/a.test": "RENEWED\nKEY" });
+  scenario.run("rm b");
+  expect(listFiles()).toEqual({});
+});
+
+test("reads and changes only the affected service among 1,000 routes", () => {
+  isCompared = false;
+  for (let index = 0; index < 1_000; index += 1) scenario.run(`create s${index} replicas=0 ${route(`s${index}.test`)}`);
+  const { state } = scenario.world;
+  const part = assertPresent(assigner.getAssignments(asId("w1"))?.proxy, "the proxy's items");
+  const { version } = part;
+  const read = new Set<string>();
+  const getService = state.service.bind(state);
+  state.service = (id) => {
+    read.add(id);
+    return getService(id);
+  };
+  issue("s7.test", "CHAIN");
+  scenario.run("scale s7 1");
+  const id = state.serviceByName("s7")?.id;
+  expect([...read]).toEqual([id]);
+  expect(part.changedSince(version)).toEqual(new Set([`routes/${id}`, "proxyFile/certificate/acme/s7.test"]));
+});

@@ -1,0 +1,187 @@
+import { beforeEach, describe, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { SkeinError } from "../../../base/error.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { passwordFile, RouteScenario, route } from "../../plan/scenario/routes.ts";
+import { serviceSpec } from "../../plan/scenario/spec.ts";
+
+let scenario: RouteScenario;
+beforeEach(() => {
+  scenario = new RouteScenario();
+});
+
+const inStack = (stack: string): string => `skein.stack-name=${stack}`;
+const getService = (name: string) => assertPresent(scenario.world.state.serviceByName(name), name);
+
+function toSpec(name: string, options: string): ServiceSpec {
+  const spec = serviceSpec(name, options.split(" ").filter(Boolean));
+  const { "skein.stack-name": stack, ...labels } = spec.Labels;
+  if (stack === undefined) return spec;
+  return { ...spec, Labels: { ...labels, "com.docker.stack.namespace": stack, "com.docker.stack.image": "web" } };
+}
+
+/** Returns the warnings, or the status and message of the error. A rejected command must change nothing. */
+function submit(command: Command): string {
+  const {
+    results: [result],
+    changes,
+  } = scenario.world.turn([command]);
+  if (!(result instanceof SkeinError)) return ["ok", ...(result?.warnings ?? [])].join(": ");
+  expect(changes).toEqual([]);
+  return `${result.http} ${result.message}`;
+}
+
+const create = (name: string, options: string): string =>
+  submit({ kind: "createService", spec: toSpec(name, options) });
+
+function update(name: string, options: string, rollback = false): string {
+  const { id, meta } = getService(name);
+  return submit({
+    kind: "updateService",
+    id,
+    version: meta.version,
+    spec: toSpec(name, options),
+    registryAuthFrom: "spec",
+    rollback,
+  });
+}
+
+describe("hosts", () => {
+  test.each([
+    [route("a.shop.test"), route("a.shop.test", "path=/other")],
+    [route("a.shop.test"), route("*.shop.test")],
+    [route("*.shop.test"), route("secret.shop.test")],
+    [route("a.test", "redirect-from=www.test"), route("www.test", "path=/other")],
+    [route("www.test"), route("a.test", "redirect-from=www.test")],
+  ])("rejects a host of another stack without naming that stack: %s, then %s", (first, second) => {
+    expect(create("bank_web", `${inStack("bank")} ${first}`)).toBe("ok");
+    for (const stack of [inStack("mall"), ""]) {
+      const result = create("web", `${stack} ${second}`);
+      expect(result).toMatch(/^400 .*label skein.http.* is in use/);
+      expect(result).not.toContain("bank");
+    }
+    scenario.run("rm bank_web");
+    expect(create("web", second)).toBe("ok");
+  });
+
+  test("accepts hosts that a wildcard of another stack does not cover", () => {
+    create("bank_web", `${inStack("bank")} ${route("*.shop.test")}`);
+    expect(create("web", route("shop.test,a.b.shop.test,*.b.shop.test"))).toBe("ok");
+  });
+
+  test("lets services share a host if the paths differ and tls is the same", () => {
+    create("web", route("a.test", "path=/api"));
+    expect(create("b", route("a.test", "path=/API"))).toMatch(/^400 .*already in use by service web/);
+    expect(create("b", route("a.test", "tls=off"))).toMatch(/^400 .*tls=off here, but tls=auto in service web/);
+    expect(create("b", route("a.test,*.test"))).toBe("ok");
+  });
+
+  test("checks the hosts again when a service moves to another stack", () => {
+    create("a", route("a.test"));
+    create("b", route("a.test", "path=/b"));
+    expect(update("b", `${inStack("mall")} ${route("a.test", "path=/b")}`)).toMatch(/^400 .*is in use/);
+  });
+
+  test.each(["", inStack("bank")])("rejects a rollback to a host that has been taken (%s)", (stack) => {
+    create("web", route("a.test"));
+    update("web", route("b.test"));
+    create("other", `${stack} ${route("a.test")}`);
+    expect(update("web", "", true)).toMatch(/^400 .*in use/);
+    expect(submit({ kind: "rollBackService", id: getService("web").id, revision: 1 })).toMatch(/^400 .*in use/);
+  });
+
+  test.each(["", inStack("bank")])("pauses an automatic rollback to a host that has been taken (%s)", (stack) => {
+    create("web", route("a.test"));
+    scenario.run("work");
+    update("web", `image=web:2 onfail=rollback order=start-first ${route("b.test")}`);
+    create("other", `${stack} ${route("a.test")}`);
+    const { id } = getService("web");
+    scenario.fail(
+      assertPresent(
+        [...scenario.world.state.tasksOfService(id)].find(({ specVersion }) => specVersion === 2),
+        "the new task",
+      ),
+    );
+    expect(getService("web").updateStatus).toMatchObject({
+      state: "paused",
+      message: expect.stringMatching(/failed to roll back.*in use/),
+    });
+  });
+
+  test("lets a deploy swap the hosts of two services", () => {
+    scenario.run("network blue");
+    const deployed = (host: string): string => `${inStack("shop")} network=blue ${route(host)}`;
+    create("shop_a", deployed("a.test"));
+    create("shop_b", deployed("b.test"));
+    expect(update("shop_a", deployed("b.test"))).toMatch(/^ok: .*already in use by service shop_b/);
+    expect(scenario.run("scale shop_b 2")).not.toContain("in use");
+    expect(update("shop_b", deployed("a.test"))).toBe("ok");
+    expect(create("mall_a", `${inStack("mall")} network=blue ${route("a.test")}`)).toMatch(/^400 /);
+  });
+});
+
+test.each(["job", "network=host", "network=none"])("rejects a route with %s", (option) => {
+  expect(create("web", `${option} ${route("a.test")}`)).toMatch(/^400 .*HTTP routes/);
+});
+
+describe("ports 80 and 443", () => {
+  test.each(["port=80:80", "port=443:80:host"])("rejects %s while a route exists, and the reverse", (port) => {
+    expect(create("web", `${port} ${route("a.test")}`)).toMatch(/^400 .*reserved for HTTP routes/);
+    create("web", route("a.test"));
+    expect(create("traefik", port)).toMatch(/^400 .*reserved for HTTP routes/);
+    scenario.run("rm web");
+    expect(create("traefik", port)).toBe("ok");
+    expect(create("web", route("a.test"))).toMatch(/^400 .*in use by service 'traefik'/);
+  });
+
+  test("lets a service switch between a published port and a route", () => {
+    create("web", "port=80:3000");
+    expect(update("web", route("a.test"))).toBe("ok");
+    expect(update("web", "port=80:3000")).toBe("ok");
+  });
+
+  test("warns about a host process on the port, and about nodes that cannot serve routes", () => {
+    scenario.describe("w1", { listening: [443] });
+    expect(create("a", route("a.test"))).toMatch(/^ok: a host process on w1 /);
+    scenario.runAll("nodes m2", "label m2 skein.ingress=true");
+    expect(create("b", route("b.test"))).toMatch(/^ok: .*upgrade m2: no node serves routes/);
+  });
+});
+
+describe("secrets and configs", () => {
+  test("rejects a missing or unsuitable secret", () => {
+    expect(create("web", route("a.test", "auth=secret:users"))).toMatch(
+      /^400 .*skein.http.auth: secret not found: users/,
+    );
+    scenario.createFile("createSecret", "users", passwordFile);
+    expect(create("web", route("a.test", "tls=secret:users"))).toMatch(
+      /^400 .*skein.http.tls: secret users must contain/,
+    );
+  });
+
+  test("rejects their removal until no route uses them", () => {
+    scenario.createFile("createSecret", "users", passwordFile);
+    scenario.createFile("createConfig", "page", "<p>");
+    create("web", route("a.test", "auth=secret:users", "maintenance=config:page"));
+    const { state } = scenario.world;
+    const removals: readonly Command[] = [
+      ...[...state.secrets()].map(({ id }) => ({ kind: "removeSecret", id }) as const),
+      ...[...state.configs()].map(({ id }) => ({ kind: "removeConfig", id }) as const),
+    ];
+    const inUse = expect.stringMatching(/^400 .*is in use by the following service: web/);
+    expect(removals.map(submit)).toEqual([inUse, inUse]);
+    update("web", route("a.test"));
+    expect(removals.map(submit)).toEqual(["ok", "ok"]);
+    expect(update("web", "", true)).toMatch(/^400 .*not found/);
+  });
+});
+
+test("places no routed task on a node that the routing mesh cannot reach", () => {
+  scenario.describe("w1", { meshReach: "none" });
+  create("plain", "constraint=node.hostname==w1");
+  create("web", `constraint=node.hostname==w1 ${route("a.test")}`);
+  const nodesOf = (name: string) =>
+    [...scenario.world.state.tasksOfService(getService(name).id)].map(({ nodeId }) => nodeId);
+  expect([nodesOf("plain"), nodesOf("web")]).toEqual([["w1"], [undefined]]);
+});

@@ -1,0 +1,185 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { asId } from "../../../base/id.ts";
+import type { ProxyState } from "../../../ingress/proxy-state.ts";
+import { accessLogTopic, type ProxyHealth, proxyStatusTopic } from "../../../model/http/node-status.ts";
+import type { RoutesItem } from "../../../model/http/proxy-items.ts";
+import { parseRoutes } from "../../../model/http/route.ts";
+import { type AssignmentItem, type Assignments, getItemKey } from "../../../model/task/assignment.ts";
+import { proxyDrainTopic } from "../../../model/task/drain.ts";
+import { ProxyController, type ProxyDriver } from "./controller.ts";
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+const assign = (...items: readonly AssignmentItem[]): Assignments =>
+  new Map(items.map((item) => [getItemKey(item), item]));
+
+function createRoutes(
+  addresses: readonly string[],
+  labels: Record<string, string> = {},
+  more: Partial<RoutesItem> = {},
+): RoutesItem {
+  const backends = addresses.map((address) => ({ taskId: asId<"task">(address), address, port: 80 }));
+  const routes = parseRoutes({ "skein.http.host": "a.test", "skein.http.port": "80", ...labels }).map((route) => ({
+    ...route,
+    backends,
+  }));
+  return { kind: "routes", serviceId: asId("web"), createdAt: 1, replicas: 2, certificates: [], routes, ...more };
+}
+
+function createController({ isRunning = false } = {}) {
+  const fake = {
+    isRunning,
+    failure: "",
+    busy: new Set<string>(),
+    applied: [] as ProxyState[],
+    health: [] as ProxyHealth[],
+  };
+  const driver: ProxyDriver = {
+    async apply(state) {
+      if (fake.failure !== "") throw new Error(fake.failure);
+      fake.applied.push(state);
+      fake.isRunning = true;
+      return [];
+    },
+    isHealthy: async () => fake.isRunning,
+    listBusyAddresses: async () => fake.busy,
+    getStatistics: async () => new Map(),
+    getAccessLog: async () =>
+      ["web/", "web/", "web/api", "web2/"].map((routeId, time) => ({
+        routeId,
+        time,
+        client: "",
+        status: 200,
+        bytes: 0,
+        durationMs: 0,
+        taskAddress: undefined,
+        method: "GET",
+        url: "",
+      })),
+    async remove() {
+      fake.isRunning = false;
+    },
+  };
+  const load = vi.fn(async () => driver);
+  const controller = new ProxyController({
+    loader: { hasLeftovers: () => fake.isRunning, load },
+    log: () => undefined,
+    signal: new AbortController().signal,
+    onHealth: (health) => fake.health.push(health),
+  });
+  const update = async (...items: readonly AssignmentItem[]): Promise<ProxyState | undefined> => {
+    controller.update(assign(...items));
+    await vi.advanceTimersByTimeAsync(0);
+    return fake.applied.at(-1);
+  };
+  return { controller, fake, load, update };
+}
+
+test("loads no proxy and sets no timer without routes", async () => {
+  const { update, load } = createController();
+  await update();
+  expect([load.mock.calls.length, vi.getTimerCount()]).toEqual([0, 0]);
+});
+
+test.each([[[]], [[createRoutes(["10.0.1.2"])]]])(
+  "leaves a running proxy unchanged until the leader's assignments arrive (%#)",
+  async (saved) => {
+    const { controller, fake, update } = createController({ isRunning: true });
+    controller.restore(assign(...saved));
+    await vi.advanceTimersByTimeAsync(60_000);
+    expect(fake).toMatchObject({ isRunning: true, applied: [] });
+    await update();
+    expect(fake.isRunning).toBe(false);
+  },
+);
+
+test("starts the proxy from saved assignments, and restarts it when it exits", async () => {
+  const { controller, fake } = createController();
+  controller.restore(assign(createRoutes(["10.0.1.2"])));
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(fake.applied).toHaveLength(1);
+  fake.isRunning = false;
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(fake.applied).toHaveLength(2);
+});
+
+test("coalesces updates that arrive during an update", async () => {
+  const { controller, fake, update } = createController();
+  for (let last = 2; last < 50; last += 1) controller.update(assign(createRoutes([`10.0.1.${last}`])));
+  expect((await update(createRoutes(["10.0.2.2"])))?.routes[0]?.endpoints).toEqual([{ address: "10.0.2.2", port: 80 }]);
+  expect(fake.applied).toHaveLength(2);
+});
+
+test("reports a failure once, and recovers automatically", async () => {
+  const { fake, update } = createController();
+  fake.failure = "port 80 is in use";
+  await update(createRoutes([]));
+  await vi.advanceTimersByTimeAsync(10_000);
+  fake.failure = "";
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(fake.health).toEqual([{ error: "port 80 is in use" }, {}]);
+});
+
+test("omits tasks on unresponsive nodes unless no other task is left", async () => {
+  const { controller, fake, update } = createController();
+  await update(createRoutes(["10.0.1.2", "10.0.2.2"]));
+  for (const addresses of [["10.0.1.2"], ["10.0.1.2", "10.0.2.2"]]) {
+    controller.setUnresponsive(new Set(addresses));
+    await vi.advanceTimersByTimeAsync(0);
+  }
+  expect(fake.applied.map(({ routes }) => routes[0]?.endpoints.map(({ address }) => address).join())).toEqual([
+    "10.0.1.2,10.0.2.2",
+    "10.0.2.2",
+    "10.0.1.2,10.0.2.2",
+  ]);
+});
+
+test("denies everyone while the password file is missing", async () => {
+  const { fake, update } = createController();
+  const routes = createRoutes([], { "skein.http.auth": "secret:users" });
+  expect((await update(routes))?.routes[0]?.users).toEqual([]);
+  expect(fake.health.at(-1)?.rejections).toMatchObject([{ kind: "route", id: "web/" }]);
+  expect(
+    (await update(routes, { kind: "proxyFile", id: "secret/users", content: "ann:$1$x\n" }))?.routes[0]?.users,
+  ).toEqual(["ann:$1$x"]);
+  expect(fake.health.at(-1)).toEqual({});
+});
+
+test("gives a host that two services claim to the older service, and adds a route for redirects", async () => {
+  const newer = createRoutes(
+    [],
+    { "skein.http.host": "a.test,b.test", "skein.http.redirect-from": "www.test" },
+    { serviceId: asId("new"), createdAt: 2 },
+  );
+  expect((await createController().update(newer, createRoutes([])))?.routes).toMatchObject([
+    { id: "web/", hosts: ["a.test"] },
+    { id: "new/", hosts: ["b.test"] },
+    { id: "new//redirect", hosts: ["www.test"], redirectTo: "a.test" },
+  ]);
+});
+
+test("reports a task as busy while it is in a route or has a request in progress", async () => {
+  const { controller, fake, update } = createController();
+  const query = () => controller.topics[proxyDrainTopic]?.({ tasks: [{ id: "10.0.1.2", address: "10.0.1.2" }] });
+  await update(createRoutes(["10.0.1.2"]));
+  expect(await query()).toEqual(["10.0.1.2"]);
+  fake.busy.add("10.0.1.2");
+  await update(createRoutes([]));
+  expect(await query()).toEqual(["10.0.1.2"]);
+  fake.busy.clear();
+  expect(await query()).toEqual([]);
+});
+
+test("replies with the applied thumbprint, and with the newest log entries of one service", async () => {
+  const { controller, update } = createController();
+  await update(createRoutes([]), { kind: "proxySettings", trustedProxies: [], acmeThumbprint: "print" });
+  expect(await controller.topics[proxyStatusTopic]?.(null)).toEqual({ routes: {}, acmeThumbprint: "print" });
+  const query = (since: number, limit: number) =>
+    controller.topics[accessLogTopic]?.({ serviceId: "web", since, limit });
+  expect([await query(1, 9), await query(0, 1), await query(0, 0)]).toMatchObject([
+    [{ time: 1 }, { time: 2 }],
+    [{ time: 2 }],
+    [],
+  ]);
+});
