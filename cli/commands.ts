@@ -42,7 +42,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Reconnect this node to a manager at a new address",
         async () => (await import("./swarm/reconnect.ts")).reconnect,
       ),
-      resume: entry("Resume scheduled jobs after a restore", async () => (await import("./swarm/resume.ts")).resume),
+      resume: entry(
+        "Resume scheduled jobs and certificate orders after a restore",
+        async () => (await import("./swarm/resume.ts")).resume,
+      ),
       leave: entry("Leave the swarm", async () => (await import("./swarm/leave.ts")).leave),
     },
   },

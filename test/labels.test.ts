@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { loadCompose } from "../cli/compose/load/loader.ts";
 import { toSkeinLabels } from "../cli/compose/schema/skein-keys.ts";
+import { getRouteLabel, routeKeys } from "../model/http/route.ts";
 
 /* Checks that docs/reference/labels.md lists exactly the labels that the code uses. */
 
@@ -55,5 +56,6 @@ function findLabelsInCode(): readonly string[] {
   const labels = sources.flatMap((source) =>
     [...source.matchAll(/"(skein\.[a-z][a-z.-]*[a-z]\d?)"/g)].map(([, label = ""]) => label),
   );
-  return [...new Set(labels)].filter((label) => label !== "skein.sock").sort();
+  const routeLabels = routeKeys.map((key) => getRouteLabel("", key));
+  return [...new Set([...labels, ...routeLabels])].filter((label) => label !== "skein.sock").sort();
 }

@@ -17,7 +17,7 @@ export const restore = command({
   summary: "Restore a swarm from a backup, with this node as its only manager",
   about:
     'Restore a swarm from FILE, or from stdin if FILE is "-", on a node that is not part of a swarm. Stop the previous ' +
-    "managers first. The key is read from --key-file, from standard input, or from a prompt. Scheduled jobs stay suspended until " +
+    "managers first. The key is read from --key-file, from standard input, or from a prompt. Scheduled jobs and certificate orders stay suspended until " +
     "you run 'skein swarm resume'.",
   examples: [
     ["skein swarm restore --advertise-addr 10.0.0.11 swarm.age", "Restore a backup and enter the key at the prompt"],

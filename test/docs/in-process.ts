@@ -1,3 +1,4 @@
+import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -14,6 +15,8 @@ import { retryFunction, type Script } from "./plan.ts";
 
 /** After this time, `timeout` kills the shell and its children, so that a hanging command leaves no process behind. */
 const scriptTimeoutSeconds = 180;
+/** The header flags of a DNS response that reports NXDOMAIN. */
+const nxdomainFlags = 0x8183;
 const taskNameLabel = "com.docker.swarm.task.name";
 const defaultCompose = "services:\n  web:\n    image: busybox\n";
 /** A fake `ssh` that runs the remote command locally. The docker CLI passes "--" before the hostname. */
@@ -132,11 +135,29 @@ export class ExampleCluster {
     this.apiAddress = `127.0.0.1:${api.port}`;
     if (withoutSwarm) return;
     await manager.request("POST", "/swarm/init", {});
+    await this.#useLocalCa(manager);
     const { Worker } = (await manager.request("GET", "/swarm")).body.JoinTokens;
     for (const name of ["w1", "w2"]) await joinSwarm(this.machine(name), manager, Worker);
     await until("all nodes to be ready", async () =>
       [...(manager.node.appliedRows()?.nodes() ?? [])].every(({ status }) => status.state === "ready"),
     );
+  }
+
+  /** Keeps the certificate orders of examples on this host, where the CA is unavailable and no host name exists. */
+  async #useLocalCa(manager: TestNode): Promise<void> {
+    const resolver = createSocket("udp4", (query, { address, port }) => {
+      query.writeUInt16BE(nxdomainFlags, 2);
+      resolver.send(query, port, address);
+    }).bind(0, "127.0.0.1");
+    const ca = createServer().listen(0, "127.0.0.1");
+    this.#cleanups.defer(() => void resolver.close());
+    this.#cleanups.defer(() => ca.close().closeAllConnections());
+    await Promise.all([once(resolver, "listening"), once(ca, "listening")]);
+    const { status } = await manager.request("POST", "/skein/v1/ingress", {
+      AcmeDirectory: `https://127.0.0.1:${(ca.address() as AddressInfo).port}/dir`, // A TCP server always has an AddressInfo.
+      DnsResolver: `127.0.0.1:${resolver.address().port}`,
+    });
+    if (status !== 200) throw new Error(`failed to set the ACME directory: status ${status}`);
   }
 
   /** Starts a webhook server for alerts. A request to /restart restarts m1, and a request to /print makes every container log a line. */

@@ -1,7 +1,7 @@
 import { parse } from "yaml";
 import { type CodeBlock, splitCommands, tutorialPage } from "./code-blocks.ts";
 import { excludedBlocks, excludedCommands } from "./exclusions.ts";
-import { recipes } from "./recipes.ts";
+import { composeFiles, recipes } from "./recipes.ts";
 
 export interface Script {
   readonly before: readonly string[];
@@ -90,6 +90,7 @@ function buildComposeScript(compose: string): Script {
       object?.external === true ? [object.name ?? key] : [],
     );
   const before = [
+    ...Object.entries(composeFiles).flatMap(([name, command]) => (compose.includes(`file: ${name}`) ? [command] : [])),
     ...["secret", "config"].flatMap((kind) =>
       listExternalNames(`${kind}s`).map((name) => `echo x | docker ${kind} create ${name} -`),
     ),

@@ -33,6 +33,16 @@ const createVolumeWithData = (node: string, volume: string): string =>
 const waitForCopies = (volume: string, copies: number): string =>
   `retry sh -c 'test "$(skein volume ls | grep ^${volume} | grep -vc empty)" = ${copies}'`;
 
+const addRoute = (tls: string): string =>
+  `docker service update --detach --no-resolve-image --label-add skein.http.host=shop.test --label-add skein.http.port=80 --label-add skein.http.tls=${tls}`;
+
+/** The commands that create the files that compose examples refer to. */
+export const composeFiles: Readonly<Record<string, string>> = {
+  "users.txt": 'echo "ann:$(openssl passwd -6 secret)" >users.txt',
+  "site.pem":
+    "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -subj /CN=shop.example.com -addext subjectAltName=DNS:shop.example.com | cat - key.pem >site.pem",
+};
+
 export const recipes: readonly Recipe[] = [
   {
     matches: /^(skein|docker) (service (?!create)|exec ).* (web|NAME)\b/,
@@ -68,6 +78,23 @@ export const recipes: readonly Recipe[] = [
   { matches: /^skein node promote w1 w2/, after: ["retry sh -c 'test $(skein node ls | grep -c Reachable) = 2'"] },
   { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(docker service ls -q)"'] },
   { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
+
+  // HTTP routes. An example that changes the ACME directory or the DNS provider must have no route with `tls: auto`.
+  { matches: /--label skein\.http\.host=/, after: ["grep ^https://shop.example.com output"] },
+  {
+    matches: /^skein route logs .* web$/,
+    before: [`${addRoute("off")} web`],
+    after: ["grep '^http://shop.test .* ready$' output"],
+  },
+  {
+    matches: /^skein ingress ca /,
+    before: [`${createService} --name web ${idleContainer}`, `${addRoute("internal")} web`, "retry skein ingress ca"],
+    after: ["openssl x509 -noout -in ingress-ca.pem"],
+  },
+  {
+    matches: /\$(CLOUDFLARE_TOKEN|TSIG_KEY)/,
+    before: ["CLOUDFLARE_TOKEN=token", "TSIG_KEY=$(openssl rand -base64 32)"],
+  },
 
   // Creating, joining and restoring a swarm.
   {

@@ -1,3 +1,4 @@
+import { isHttpLabel } from "../../../model/http/route.ts";
 import { splitRouteKey } from "../schema/skein-keys.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -34,11 +35,7 @@ export function renameRouteReferences(keys: Labels, getName: (reference: RouteRe
 export function toRouteKeys(labels: Labels): Labels {
   return Object.fromEntries(
     Object.entries(labels).flatMap(([label, value]) =>
-      label.startsWith("skein.http.") ? [[label.slice("skein.".length), value]] : [],
+      isHttpLabel(label) ? [[label.slice("skein.".length), value]] : [],
     ),
   );
-}
-
-export function listRouteReferences(keys: Labels): readonly RouteReference[] {
-  return Object.entries(keys).flatMap(([key, value]) => parseRouteReference(key, value) ?? []);
 }

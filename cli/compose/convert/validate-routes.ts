@@ -1,18 +1,19 @@
 import { SkeinError } from "../../../base/error.ts";
-import { getRouteLabel, parseRoutes } from "../../../model/http/route.ts";
+import { findClaimConflict, listClaims } from "../../../model/http/claims.ts";
+import { getRouteLabel, parseRoutes, parseStoredRoutes } from "../../../model/http/route.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import { splitRouteKey, toSkeinLabels } from "../schema/skein-keys.ts";
 import { addError, type Path, type SourceLocation } from "../source-location.ts";
 import { parseRouteReference } from "./route-references.ts";
+import { toServiceSpec } from "./service-spec.ts";
 
 type Labels = Readonly<Record<string, string>>;
-/** Returns the location of a path within the service. */
 type Locate = (path: Path) => SourceLocation;
 
 /** Valid values for the required keys, so that every other key can be validated on its own. */
 const requiredKeys = { host: "placeholder.invalid", port: "80" } as const;
 
-/** Records an error at the line of each invalid key under `x-skein.http`. */
+/** Records an error at the line of each invalid key under `x-skein.http`. `locate` takes a path within the service. */
 export function checkRoutes(service: Service, compose: Compose, locate: Locate): void {
   const keys = service["x-skein"] ?? {};
   const labels = { ...toSkeinLabels(keys), ...service.deploy?.labels };
@@ -36,6 +37,31 @@ export function checkRoutes(service: Service, compose: Compose, locate: Locate):
     if (labels[getRouteLabel(name, "host")] === undefined) addError(location, "requires host: the route's host name");
     if (labels[getRouteLabel(name, "port")] === undefined)
       addError(location, "requires port: the port that the container listens on");
+  }
+}
+
+/**
+ * Records an error for each route that conflicts with an earlier route of the file. Managers only warn about conflicts
+ * within a stack, because a deploy updates its services one by one.
+ */
+export function checkRouteConflicts(stack: string, compose: Compose, locate: Locate): void {
+  const claims = Object.keys(compose.services ?? {}).flatMap((key) => {
+    const { Labels } = toServiceSpec(stack, key, compose, { secrets: [], configs: [] });
+    return listClaims(parseStoredRoutes(Labels)).map((claim) => ({ ...claim, key }));
+  });
+  for (const sameHost of Map.groupBy(claims, ({ host }) => host).values()) {
+    for (const [index, { key, ...claim }] of sameHost.entries()) {
+      const [conflict] = sameHost
+        .slice(0, index)
+        .flatMap((other) => findClaimConflict(claim, other, `service ${other.key}`) ?? []);
+      if (conflict === undefined) continue;
+      const locateInService: Locate = (path) => locate(["services", key, ...path]);
+      const location =
+        compose.services?.[key]?.deploy?.labels?.[claim.label] === undefined
+          ? locateKey(claim.label.slice("skein.".length), locateInService)
+          : locateInService(["deploy", "labels", claim.label]);
+      addError(location, conflict);
+    }
   }
 }
 

@@ -9,7 +9,7 @@ import { getAllVolumes } from "../schema/tmpfs.ts";
 import { addError, attempt, fail, findLocation, type Path, type SourceLocation } from "../source-location.ts";
 import { getRequestedFiles, toServiceSpec } from "./service-spec.ts";
 import { getObjectName, planStack, type StackPlan } from "./stack-plan.ts";
-import { checkRoutes } from "./validate-routes.ts";
+import { checkRouteConflicts, checkRoutes } from "./validate-routes.ts";
 import { findSpecError } from "./validate-spec.ts";
 
 /*
@@ -46,6 +46,7 @@ export function checkStack({ compose, diagnostics }: LoadResult, name: string, r
   for (const kind of ["secret", "config"] as const) checkFiles(kind, stack, read);
   throwIfErrors(diagnostics);
   for (const key of Object.keys(compose.services ?? {})) checkSpec(key, stack);
+  checkRouteConflicts(name, compose, stack.locate);
   const plan = planStack(name, compose, read);
   for (const { Name } of plan.networks) {
     const problem = getNameError(Name);

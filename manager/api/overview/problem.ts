@@ -48,7 +48,10 @@ function checkRestore(view: View): readonly Problem[] {
   const since = view.cluster()?.schedulesSuspendedAt;
   if (since === undefined) return [];
   const about = { kind: "swarm", id: "", name: "restore" } as const;
-  const [title, cause] = ["Scheduled jobs are suspended", "the cluster was restored from a backup"];
+  const [title, cause] = [
+    "Scheduled jobs and certificate orders are suspended",
+    "the cluster was restored from a backup",
+  ];
   return [{ id: "restore", level: "warning", about, title, cause, since, command: "skein swarm resume" }];
 }
 
