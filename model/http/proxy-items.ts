@@ -35,7 +35,7 @@ export interface ProxyFileItem {
 }
 
 /** Key "proxySettings". */
-export interface ProxySettingsItem {
+interface ProxySettingsItem {
   readonly kind: "proxySettings";
   readonly trustedProxies: readonly string[];
   readonly acmeThumbprint?: string;
