@@ -28,5 +28,5 @@ test("selects only tasks that have no network and belong to a service with a pub
 test("selects a task without a network when its service has a route, also on a node without a proxy", () => {
   const ports = [{ Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" }] as const;
   const task = { ...taskWith("routed", {}), attachments: [], ports };
-  expect(publishedWithoutNetwork(new Map([[getItemKey(task), task]]))).toEqual([task]);
+  expect(findPublishedTasksWithoutOverlay(new Map([[getItemKey(task), task]]))).toEqual([task]);
 });

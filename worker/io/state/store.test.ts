@@ -127,7 +127,7 @@ test("keeps the proxy's keys off the disk, and its routes out of the assignments
   const memory = join(directory, "memory");
   const key: AssignmentItem = { kind: "proxyFile", id: "secret/site", content: "PRIVATE" };
   const settings: AssignmentItem = { kind: "proxySettings", trustedProxies: [] };
-  const state = stateOf([sampleTask("t1"), settings, key]);
+  const state = createState([sampleTask("t1"), settings, key]);
   const store = new StateStore(directory, nodeId, memory);
   const reload = (): Promise<SavedState> => new StateStore(directory, nodeId, memory).load();
   await store.load();
@@ -140,5 +140,5 @@ test("keeps the proxy's keys off the disk, and its routes out of the assignments
   expect(readFileSync(file, "utf8")).not.toContain("PRIVATE");
   expect(JSON.parse(readFileSync(file, "utf8")).assignments).toEqual([sampleTask("t1")]);
   rmSync(memory, { recursive: true }); // As after a reboot.
-  expect(await reload()).toEqual(stateOf([sampleTask("t1"), settings]));
+  expect(await reload()).toEqual(createState([sampleTask("t1"), settings]));
 });
