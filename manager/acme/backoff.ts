@@ -9,6 +9,8 @@ import { type CertificateState, dayMs, getDirectory, hourMs, isFromFuture, minut
 export type Setback = Diagnosis &
   (
     | /** The CA was not contacted, because the HTTP probe failed. */ { readonly kind: "probe" }
+    /** The CA was not contacted, because no proxy is running. */
+    | { readonly kind: "no-proxy" }
     /** A temporary error. The order remains usable. */
     | { readonly kind: "error"; readonly retryAfterMs?: number | undefined }
     /** The CA rejected the order. `isProbeFailing` is set if the probe shows the cause. */
@@ -21,6 +23,7 @@ type Settings = Pick<Ingress, "settings" | "settingsChangedAt">;
 /** The probe can fail although the CA reaches the cluster, for example behind NAT. It delays an order by this long. */
 export const probeDelayMs = 10 * minuteMs;
 const errorBackoff = { first: 5_000, max: hourMs } as const;
+const proxyBackoff = { first: 5_000, max: 2 * minuteMs } as const;
 const rejectionBackoff = { first: 2 * minuteMs, max: dayMs } as const;
 
 /** Returns the row's backoff, unless it concerns another CA or the clock has been set back. */
@@ -32,8 +35,9 @@ export function getBackoff({ backoff }: CertificateState, ingress: Settings, now
 export function getRetryTime(row: CertificateState, ingress: Settings, now: number): number {
   const backoff = getBackoff(row, ingress, now);
   if (backoff === undefined) return 0;
-  const mayBeFixed = backoff.settingsChangedAt !== (ingress.settingsChangedAt ?? 0) && backoff.isRateLimited !== true;
-  return mayBeFixed ? 0 : backoff.retryAt;
+  const waitedForUser = row.failure !== undefined && row.failure.retryAt === row.failure.at;
+  const mayBeFixed = waitedForUser || backoff.settingsChangedAt !== (ingress.settingsChangedAt ?? 0);
+  return mayBeFixed && backoff.isRateLimited !== true ? 0 : backoff.retryAt;
 }
 
 /** Whether a failed probe postpones the order. The first attempt of a renewal is not postponed. */
@@ -77,6 +81,8 @@ function schedule(
     return { retryAt: Math.min(now + Math.ceil(intervalMs), orderAt), probe: { failingSince, orderAt } };
   };
   if (setback.kind === "probe") return probeUntil(probe?.orderAt ?? now + probeDelayMs);
+  if (setback.kind === "no-proxy")
+    return { errors: errors + 1, retryAt: now + backoffDelay(proxyBackoff, errors), ...(probe && { probe }) };
   if (setback.kind === "error") {
     const delayMs = Math.max(backoffDelay(errorBackoff, errors), Math.min(setback.retryAfterMs ?? 0, dayMs));
     return { errors: errors + 1, retryAt: now + delayMs, ...(probe && { probe }) };

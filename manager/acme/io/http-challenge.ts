@@ -16,7 +16,7 @@ export async function checkHttpChallenge(context: JobContext, host: string): Pro
   const { thumbprint } = account;
   if (!(await proxies.wait(thumbprint))) {
     const message = `no ingress node serves port 80 for the validation of ${host}: run "skein doctor" to check the nodes`;
-    throw new SetbackError({ kind: "error", code: "port-closed", message });
+    throw new SetbackError({ kind: "no-proxy", code: "port-closed", message });
   }
   let addresses: readonly string[];
   try {

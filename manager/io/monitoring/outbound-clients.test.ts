@@ -9,8 +9,13 @@ import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { promisify } from "node:util";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import { realClock, realRandom } from "../../../base/io/real.ts";
 import { version } from "../../../base/version.ts";
+import { AcmeClient } from "../../acme/io/acme-client.ts";
+import { createRoot, Issuer } from "../../ca/io/certificate.ts";
+import { generateKey, getPublicKey } from "../../ca/io/key.ts";
 import { postJson } from "../../ca/io/post-json.ts";
+import { getNodeValidity } from "../../ca/renewal.ts";
 import { post } from "./webhook.ts";
 
 const run = promisify(execFile);
@@ -65,6 +70,36 @@ describe.each([
 test("fails a request when the proxy does not respond to CONNECT", async () => {
   onConnect = (socket) => socket.resume().once("end", () => socket.destroy());
   await expect(postJson("https://hooks.invalid/", {}, { timeoutMs: 100 })).rejects.toThrow("through proxy");
+});
+
+test("reaches an ACME directory with a private CA through the proxy", async () => {
+  const root = createRoot(realClock.now(), realRandom);
+  const key = generateKey();
+  const subject = {
+    names: ["ca.invalid"],
+    addresses: [],
+    publicKey: getPublicKey(key),
+    validity: getNodeValidity(realClock.now(), 0),
+  };
+  const server = createTlsServer({ cert: new Issuer(root).signServer(subject, realRandom), key }, record);
+  onConnect = (socket) => {
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    server.emit("connection", socket);
+  };
+  const options = {
+    directory: "https://ca.invalid/dir",
+    key,
+    email: undefined,
+    extraCa: root.certificate,
+    clock: realClock,
+  };
+  const client = new AcmeClient({
+    ...options,
+    getExternalAccount: () => undefined,
+    signal: new AbortController().signal,
+  });
+  await expect(client.register()).rejects.toThrow("is not an ACME directory");
+  expect(received).toEqual([`CONNECT ca.invalid:443 Basic ${btoa("joe:secret")}`, `GET /dir Skein/${version}`]);
 });
 
 test("trusts a webhook's certificate only if its CA is in the host's trust store", async () => {

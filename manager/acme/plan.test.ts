@@ -1,0 +1,253 @@
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { never } from "../../base/clock.ts";
+import type { Attempt, AttemptKind } from "../../model/http/certificate.ts";
+import { defaultAcmeDirectory as directory, stagingAcmeDirectory } from "../../model/http/ingress.ts";
+import { recordSetback, type Setback } from "./backoff.ts";
+import { addAttempt, getIssuanceKind, getRegisteredDomain } from "./budget.ts";
+import {
+  backgroundJobsMax,
+  type CertificatePlan,
+  type Job,
+  jobsMax,
+  type PlanInput,
+  planCertificates,
+} from "./plan.ts";
+import { getRenewalTime, updateSchedule } from "./renewal.ts";
+import { type CertificateState, dayMs, hourMs, minuteMs } from "./state.ts";
+
+const now = 1000 * dayMs;
+const ingress = { settings: {} };
+const rejection: Setback = { kind: "rejection", isProbeFailing: false, code: "port-closed", message: "closed" };
+
+function createRow(host: string, fields: Partial<CertificateState> = {}): CertificateState {
+  return { id: `acme/${host}`, issuer: "acme", host, ...fields };
+}
+
+function createIssued(notBefore: number, days = 90): NonNullable<CertificateState["issued"]> {
+  return { chain: "", key: "", notBefore, notAfter: notBefore + days * dayMs, directory, obtainedAt: notBefore };
+}
+
+const createAttempts = (kind: AttemptKind, count: number, at: number): readonly Attempt[] =>
+  Array.from({ length: count }, () => ({ kind, directory, at }));
+const createRows = (count: number, prefix: string, fields: Partial<CertificateState> = {}): CertificateState[] =>
+  Array.from({ length: count }, (_, index) => createRow(`${prefix}${index}.shop.com`, fields));
+const listOrdered = ({ jobs }: CertificatePlan): readonly string[] =>
+  jobs.filter(({ kind }) => kind === "order").map(({ row }) => row.host);
+
+function plan(rows: readonly CertificateState[], input: Partial<PlanInput> = {}): CertificatePlan {
+  return planCertificates({ now, ingress, rows, required: rows, isSuspended: false, running: new Map(), ...input });
+}
+
+test("plans nothing and needs no timer without routes", () => {
+  expect(plan([])).toEqual({ jobs: [], internal: [], saved: [], removed: [], wakeAt: never });
+});
+
+test.each(["shop.example.com", "example.org", "shop.test", "db.internal", "intranet"])(
+  "stores one failure instead of ordering %s from Let's Encrypt",
+  (host) => {
+    const first = plan([createRow(host)]);
+    expect(first).toMatchObject({ jobs: [], saved: [{ failure: { message: expect.stringContaining("internal") } }] });
+    expect(plan(first.saved, { now: now + dayMs })).toMatchObject({ jobs: [], saved: [], wakeAt: never });
+  },
+);
+
+test("issues internal certificates but checks no renewal information while suspended", () => {
+  const rows = [createRow("shop.com", { issued: createIssued(now) }), createRow("a.test", { issuer: "internal" })];
+  expect(plan(rows, { isSuspended: true })).toMatchObject({ jobs: [], saved: [], internal: [{ host: "a.test" }] });
+});
+
+test("leaves slots for new hosts when many hosts are failing", () => {
+  const failing = createRows(40, "bad").map((row) => recordSetback(row, rejection, ingress, now - hourMs));
+  const { jobs } = plan(failing);
+  expect(jobs).toHaveLength(backgroundJobsMax);
+  const running = new Map<string, Job>(jobs.map((job) => [job.row.id, job]));
+  const fresh = createRows(40, "new");
+  expect(listOrdered(plan([...failing, ...fresh], { running }))).toEqual(
+    fresh.slice(0, jobsMax - backgroundJobsMax).map(({ host }) => host),
+  );
+});
+
+describe("renewal", () => {
+  const issued = createIssued(now);
+  const at = { now, fraction: 0.5 };
+
+  test("keeps the chosen time while the window is unchanged or unavailable", () => {
+    const info = { start: now + 10 * dayMs, end: now + 12 * dayMs, retryAfterMs: 0 };
+    const first = updateSchedule(undefined, info, at);
+    expect(first.checkAt).toBe(now + minuteMs);
+    for (const next of [info, undefined])
+      expect(getRenewalTime(issued, updateSchedule(first, next, { now, fraction: 0 }), now)).toBe(now + 11 * dayMs);
+  });
+
+  test.each([
+    ["is in the past on arrival", -5 * dayMs, hourMs],
+    ["is after the expiry", 200 * dayMs, 81 * dayMs],
+  ])("bounds the renewal time when the window %s", (_title, start, expected) => {
+    const schedule = updateSchedule(
+      undefined,
+      { start: now + start, end: now + start + 1, retryAfterMs: undefined },
+      at,
+    );
+    expect(getRenewalTime(issued, schedule, now)).toBe(now + expected);
+  });
+
+  test.each([
+    [59, 0],
+    [60, 1],
+    [-5, 1],
+  ])("plans an internal certificate that is %i days old %i times", (age, count) => {
+    expect(
+      plan([createRow("a.test", { issuer: "internal", issued: createIssued(now - age * dayMs) })]).internal,
+    ).toHaveLength(count);
+  });
+
+  test("drops the failure when the directory is changed back to the certificate's issuer", () => {
+    const staging = { settings: { acmeDirectory: stagingAcmeDirectory } };
+    const row = createRow("shop.com", { issued });
+    expect(plan([recordSetback(row, rejection, staging, now)]).saved).toEqual([row]);
+  });
+});
+
+describe("backoff", () => {
+  test("doubles the delay after each rejection up to a day", () => {
+    let row = createRow("shop.com");
+    const delays = Array.from({ length: 12 }, () => {
+      row = recordSetback(row, rejection, ingress, now);
+      return (plan([row]).wakeAt - now) / minuteMs;
+    });
+    expect(delays).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 512, 1024, 1440, 1440]);
+  });
+
+  test("ignores the backoff and the attempts when the clock has been set back", () => {
+    const future = now + 365 * dayMs;
+    const row = recordSetback(
+      createRow("shop.com", { attempts: createAttempts("validation", 4, future) }),
+      rejection,
+      ingress,
+      future,
+    );
+    expect(listOrdered(plan([row]))).toEqual(["shop.com"]);
+  });
+
+  test("retries immediately when a suspension ends", () => {
+    const { saved } = plan([recordSetback(createRow("shop.com"), rejection, ingress, now)], { isSuspended: true });
+    expect(listOrdered(plan(saved))).toEqual(["shop.com"]);
+  });
+});
+
+describe("budgets", () => {
+  const used = createRows(50, "old", { attempts: createAttempts("issuance", 1, now - dayMs) });
+
+  test("counts removed hosts against the registered domain, but exempts renewals and other domains", () => {
+    const required = [
+      createRow("new.shop.com"),
+      createRow("due.shop.com", { issued: createIssued(now - 70 * dayMs) }),
+      createRow("blog.com"),
+    ];
+    const result = plan([...used, ...required], { required });
+    expect(listOrdered(result)).toEqual(["due.shop.com", "blog.com"]);
+    expect(result.saved).toMatchObject([
+      { host: "new.shop.com", failure: { code: "rate-limited", retryAt: now + 6 * dayMs } },
+    ]);
+    expect(plan([...used, ...result.saved], { required: result.saved, now: now + 1 }).saved).toEqual([]);
+  });
+
+  test("starts no more concurrent orders than the budget has left", () => {
+    const required = createRows(10, "new");
+    const first = plan(used.slice(2), { required });
+    expect(first.jobs).toHaveLength(2);
+    expect(
+      plan(used.slice(2), { required, running: new Map(first.jobs.map((job) => [job.row.id, job])) }).jobs,
+    ).toEqual([]);
+  });
+
+  test("finishes an order whose own attempt used up the budget", () => {
+    const order = { directory, key: "", url: "url", recorded: ["order", "validation", "issuance"] } as const;
+    const row = createRow("shop.com", { order, attempts: createAttempts("issuance", 5, now) });
+    expect(listOrdered(plan([row]))).toEqual(["shop.com"]);
+  });
+
+  test("limits new orders for the whole account", () => {
+    const busy = createRows(300, "old", { attempts: createAttempts("order", 1, now - hourMs) });
+    expect(plan(busy, { required: [createRow("blog.com")] })).toMatchObject({ jobs: [], wakeAt: now + 2 * hourMs });
+  });
+
+  test("does not apply the limits of Let's Encrypt to a private CA", () => {
+    const acmeDirectory = "https://ca.test/directory";
+    const attempts = createAttempts("issuance", 60, now).map((attempt) => ({ ...attempt, directory: acmeDirectory }));
+    expect(plan([createRow("shop.com", { attempts })], { ingress: { settings: { acmeDirectory } } }).jobs).toHaveLength(
+      1,
+    );
+  });
+
+  test.each([
+    ["a.b.shop.com", "shop.com"],
+    ["*.shop.co.uk", "shop.co.uk"],
+    ["www.shop.de", "shop.de"],
+  ])("finds the registered domain of %s", (host, domain) => {
+    expect(getRegisteredDomain(host)).toBe(domain);
+  });
+
+  test("stays within the limits for any sequence of deploys, failures and settings changes", () => {
+    const step = fc.record({
+      first: fc.constantFrom(0, 0, 0, 10, 20, 30, 40, 50, 60),
+      count: fc.constantFrom(0, 1, 12),
+      delayMs: fc.constantFrom(1, minuteMs, 2 * hourMs),
+      succeeds: fc.boolean(),
+    });
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 60, maxLength: 80 }), (steps) => {
+        const hosts = createRows(72, "host");
+        const rows = new Map<string, CertificateState>();
+        const sent: (Attempt & { host: string })[] = [];
+        let time = now;
+        for (const { first, count, delayMs, succeeds } of steps) {
+          time += delayMs;
+          const changed = { settings: {}, settingsChangedAt: time };
+          const result = plan([...rows.values()], {
+            now: time,
+            ingress: changed,
+            required: hosts.slice(first, first + count),
+          });
+          for (const row of result.saved) rows.set(row.id, row);
+          for (const id of result.removed) rows.delete(id);
+          for (const { row } of result.jobs.filter(({ kind }) => kind === "order")) {
+            const attempt = { kind: succeeds ? getIssuanceKind(row, directory) : "validation", directory, at: time };
+            sent.push({ ...attempt, host: row.host });
+            const next = { ...row, attempts: addAttempt(row, attempt) };
+            // These certificates expire within an hour, so the hosts keep renewing.
+            rows.set(
+              row.id,
+              succeeds
+                ? { ...next, issued: createIssued(time, 1 / 24) }
+                : recordSetback(next, rejection, changed, time),
+            );
+          }
+        }
+        const failed = sent.filter(({ kind }) => kind === "validation");
+        const issued = sent.filter(({ kind }) => kind !== "validation");
+        // The steps take less than a week in total.
+        expect(issued.filter(({ kind }) => kind === "issuance").length).toBeLessThanOrEqual(50);
+        expect(
+          Math.max(0, ...[...Map.groupBy(issued, ({ host }) => host).values()].map(({ length }) => length)),
+        ).toBeLessThanOrEqual(5);
+        const recent = failed.map(
+          ({ host, at }) =>
+            failed.filter((other) => other.host === host && other.at >= at && other.at < at + hourMs).length,
+        );
+        expect(Math.max(0, ...recent)).toBeLessThanOrEqual(4);
+      }),
+      { numRuns: 30 },
+    );
+  });
+});
+
+test.each([
+  ["an unexpired certificate", { issued: createIssued(now - 80 * dayMs) }, now + 10 * dayMs],
+  ["recent attempts", { attempts: createAttempts("order", 1, now - dayMs) }, now + 6 * dayMs],
+])("keeps an unused row with %s, without renewing it", (_title, fields, until) => {
+  const rows = [createRow("shop.com", fields)];
+  expect(plan(rows, { required: [] })).toMatchObject({ jobs: [], removed: [], wakeAt: until });
+  expect(plan(rows, { required: [], now: until }).removed).toEqual(["acme/shop.com"]);
+});

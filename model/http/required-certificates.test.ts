@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import type { SiteCertificate } from "./certificate.ts";
+import type { Ingress } from "./ingress.ts";
+import { listRequiredCertificates } from "./required-certificates.ts";
+import { parseRoutes } from "./route.ts";
+
+const [wildcard, covered, deeper] = ["*.shop.test", "www.shop.test", "a.b.shop.test"];
+
+test.each([
+  ["a DNS provider is configured", "cloudflare", [], [wildcard, deeper]],
+  ["the wildcard cannot be ordered", undefined, [], [wildcard, covered, deeper]],
+  ["only the host's own certificate is issued", "cloudflare", [covered], [wildcard, covered, deeper]],
+  ["both certificates are issued", "cloudflare", [covered, wildcard], [wildcard, deeper]],
+])("selects the certificates for a wildcard and its hosts when %s", (_title, dnsProvider, issued: string[], hosts) => {
+  const view = {
+    ingress: () => ({ settings: { dnsProvider } }) as Ingress,
+    certificate: (id: string) =>
+      issued.includes(id.replace("acme/", "")) ? ({ issued: {} } as SiteCertificate) : undefined,
+  };
+  const routes = parseRoutes({ "skein.http.host": [wildcard, covered, deeper].join(), "skein.http.port": "80" });
+  expect(listRequiredCertificates(view, routes).map(({ host }) => host)).toEqual(hosts);
+});
