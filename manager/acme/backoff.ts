@@ -27,7 +27,7 @@ const proxyBackoff = { first: 5_000, max: 2 * minuteMs } as const;
 const rejectionBackoff = { first: 2 * minuteMs, max: dayMs } as const;
 
 /** Returns the row's backoff, unless it concerns another CA or the clock has been set back. */
-export function getBackoff({ backoff }: CertificateState, ingress: Settings, now: number): OrderBackoff | undefined {
+function getBackoff({ backoff }: CertificateState, ingress: Settings, now: number): OrderBackoff | undefined {
   const isCurrent = backoff?.directory === getDirectory(ingress.settings) && !isFromFuture(backoff.failedAt, now);
   return isCurrent ? backoff : undefined;
 }

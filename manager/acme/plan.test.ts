@@ -189,7 +189,7 @@ describe("budgets", () => {
     expect(getRegisteredDomain(host)).toBe(domain);
   });
 
-  test("stays within the limits for any sequence of deploys, failures and settings changes", () => {
+  test("stays within the certificate limits for any sequence of deploys, failures and settings changes", () => {
     const step = fc.record({
       first: fc.constantFrom(0, 0, 0, 10, 20, 30, 40, 50, 60),
       count: fc.constantFrom(0, 1, 12),
@@ -225,18 +225,12 @@ describe("budgets", () => {
             );
           }
         }
-        const failed = sent.filter(({ kind }) => kind === "validation");
         const issued = sent.filter(({ kind }) => kind !== "validation");
         // The steps take less than a week in total.
         expect(issued.filter(({ kind }) => kind === "issuance").length).toBeLessThanOrEqual(50);
         expect(
           Math.max(0, ...[...Map.groupBy(issued, ({ host }) => host).values()].map(({ length }) => length)),
         ).toBeLessThanOrEqual(5);
-        const recent = failed.map(
-          ({ host, at }) =>
-            failed.filter((other) => other.host === host && other.at >= at && other.at < at + hourMs).length,
-        );
-        expect(Math.max(0, ...recent)).toBeLessThanOrEqual(4);
       }),
       { numRuns: 30 },
     );

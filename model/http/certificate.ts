@@ -68,7 +68,7 @@ export interface RenewalSchedule {
   readonly window?: { readonly start: number; readonly end: number; readonly renewAt: number };
 }
 
-export interface ChallengeRecord {
+interface ChallengeRecord {
   readonly name: string;
   readonly value: string;
   readonly createdAt: number;

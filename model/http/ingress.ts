@@ -46,7 +46,7 @@ export const stagingAcmeDirectory = "https://acme-staging-v02.api.letsencrypt.or
 export const challengeTypes = ["http-01", "dns-01"] as const;
 export type ChallengeType = (typeof challengeTypes)[number];
 export const dnsProviderNames = ["rfc2136", "cloudflare"] as const;
-export type DnsProviderName = (typeof dnsProviderNames)[number];
+type DnsProviderName = (typeof dnsProviderNames)[number];
 export const tsigAlgorithms = ["hmac-sha256", "hmac-sha384", "hmac-sha512"] as const;
 export type TsigAlgorithm = (typeof tsigAlgorithms)[number];
 

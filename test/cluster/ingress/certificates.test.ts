@@ -2,6 +2,8 @@ import type { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:tls";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { realClock } from "../../../base/io/real.ts";
+import { createApi } from "../../../manager/api/api.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { nextLoopbackAddress } from "../../../ingress/io/test/harness.ts";
 import { startCa, startResolver } from "../../../manager/acme/io/test/servers.ts";
@@ -66,6 +68,13 @@ test("serves internal certificates that verify with `skein ingress ca`, which is
   const replies = await Promise.all(
     ["ingress", "ingress/ca", "audit"].map((path) => manager.request("GET", `/skein/v1/${path}`)),
   );
+  const log = { warn: () => undefined, error: () => undefined };
+  const api = createApi({ node: manager.node, engineSocket: manager.engineSocket, version: "test", log, clock: realClock });
+  onTestFinished(() => api.close());
+  const socket = `${manager.socket}.viewer`;
+  await api.listen(socket, () => ({ name: "viewer", role: "view", stacks: ["other"] }));
+  expect((await skein(["ingress", "ca"], { host: `unix://${socket}` })).stdout).toBe(ca);
+  expect((await skein(["ingress", "inspect"], { host: `unix://${socket}` })).stderr).toContain("admin role");
   expect(JSON.stringify([replies, cluster.logs])).not.toContain("PRIVATE KEY");
 });
 

@@ -119,7 +119,7 @@ zone:
   return { ...server, address: `${dnsHost}:${port}`, port };
 }
 
-export interface Exchange {
+interface Exchange {
   readonly path: string;
   /** The decoded payload of a signed request. */
   readonly payload: Readonly<Record<string, unknown>> | undefined;
