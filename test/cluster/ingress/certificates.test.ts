@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { connect } from "node:tls";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { realClock } from "../../../base/io/real.ts";
-import { createApi } from "../../../manager/api/api.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { nextLoopbackAddress } from "../../../ingress/io/test/harness.ts";
 import { startCa, startResolver } from "../../../manager/acme/io/test/servers.ts";
+import { createApi } from "../../../manager/api/api.ts";
 import { freePort, TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { startSwarm } from "../harness/rotation.ts";
 
@@ -69,7 +69,13 @@ test("serves internal certificates that verify with `skein ingress ca`, which is
     ["ingress", "ingress/ca", "audit"].map((path) => manager.request("GET", `/skein/v1/${path}`)),
   );
   const log = { warn: () => undefined, error: () => undefined };
-  const api = createApi({ node: manager.node, engineSocket: manager.engineSocket, version: "test", log, clock: realClock });
+  const api = createApi({
+    node: manager.node,
+    engineSocket: manager.engineSocket,
+    version: "test",
+    log,
+    clock: realClock,
+  });
   onTestFinished(() => api.close());
   const socket = `${manager.socket}.viewer`;
   await api.listen(socket, () => ({ name: "viewer", role: "view", stacks: ["other"] }));
