@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import { nodeStatus } from "../../manager/plan/scenario/leader.ts";
 import { getCompletions } from "../compose/schema/completion.ts";
 import { Cluster } from "../test/cluster.ts";
 import { skein } from "../test/session.ts";
@@ -12,6 +14,9 @@ let cluster: Cluster;
 let directory: string;
 beforeEach(async () => {
   cluster = await Cluster.start();
+  const { description } = cluster.world.state.node(asId("m1")) ?? {};
+  if (description !== undefined)
+    cluster.world.observe({ ...nodeStatus(asId("m1"), "ready"), description: { ...description, proxy: {} } });
   directory = mkdtempSync(join(tmpdir(), "skein-routes-"));
 });
 afterEach(async () => {
@@ -67,14 +72,21 @@ test("points a route at the newest version of a config, and keeps the previous v
   expect((await deploy(createFile("three"), "--dry-run")).stdout).toMatch(/^change +service shop_web/m);
   await deploy(createFile("three"), "--prune");
   expect(getLabels()?.["skein.http.maintenance"]).toBe("config:shop_page.3");
-  expect([...cluster.world.state.configs()].map(({ spec }) => spec.Name).sort()).toEqual(["shop_page.2", "shop_page.3"]);
+  expect([...cluster.world.state.configs()].map(({ spec }) => spec.Name).sort()).toEqual([
+    "shop_page.2",
+    "shop_page.3",
+  ]);
 });
 
 test("prunes a secret only when no route uses it", async () => {
   await deploy(createFile("one"));
-  const labels = "skein.http.host: a.test, skein.http.port: 80, skein.http.tls: internal, skein.http.auth: 'secret:shop_users'";
+  const labels =
+    "skein.http.host: a.test, skein.http.port: 80, skein.http.tls: internal, skein.http.auth: 'secret:shop_users'";
   const { stdout, stderr } = await deploy(`services: {web: {image: shop, deploy: {labels: {${labels}}}}}`, "--prune");
-  expect({ removed: stdout.match(/^Removing .*/gm), stderr }).toEqual({ removed: ["Removing config shop_page"], stderr: "" });
+  expect({ removed: stdout.match(/^Removing .*/gm), stderr }).toEqual({
+    removed: ["Removing config shop_page"],
+    stderr: "",
+  });
 });
 
 test.each([["config"], ["export", "shop"]])("deploying the output of stack %s changes no route", async (...args) => {

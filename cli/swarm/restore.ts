@@ -98,6 +98,8 @@ function formatRestoreReport(result: RestoreResult): string {
       `This node has inherited the labels of the previous node with its hostname. Remove the previous entry once it is down:\n\n    skein node rm ${replaced.map(({ ID }) => ID).join(" ")}`,
     SuspendedJobs.length > 0 &&
       `Scheduled jobs are suspended (${escapeLine(SuspendedJobs.join(", "))}). Unless this is a drill, resume them:\n\n    skein swarm resume`,
+    result.SuspendedOrders === true &&
+      "Certificate orders and renewals are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
     result.Autolock && 'Autolock is on. Run "skein swarm unlock-key" and store the key before you restart this node.',
     "Join tokens and access grants are as they were at the time of the backup. Repeat any later rotation or revocation.",
   ];

@@ -19,6 +19,8 @@ export interface RestoreResult {
   readonly Services: number;
   /** The scheduled jobs that are suspended until `skein swarm resume` is run. */
   readonly SuspendedJobs: readonly string[];
+  /** Present if ACME certificate orders are suspended until `skein swarm resume` is run. */
+  readonly SuspendedOrders?: true;
   /** Whether restarting the manager requires the unlock key that was current when the backup was taken. */
   readonly Autolock: boolean;
   /**

@@ -30,7 +30,7 @@ export function adoptBackup(
 }
 
 /** A restored copy of a cluster must not order certificates while the original may still run. */
-function usesAcme(view: View): boolean {
+export function usesAcme(view: View): boolean {
   const hasAutoRoute = ({ spec }: Service): boolean =>
     getServiceSettings(spec).routes.some(({ tls }) => tls.kind === "auto");
   return view.ingress()?.acmeAccount !== undefined || [...view.services()].some(hasAutoRoute);
