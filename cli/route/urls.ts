@@ -1,11 +1,15 @@
-import { parseStoredRoutes } from "../../model/http/route.ts";
-import { getRouteUrls } from "../../model/http/route-url.ts";
+import type { RouteSummary } from "../../model/api/route-responses.ts";
+import type { Api } from "../api/client.ts";
+import { encodeFilters } from "../api/filters.ts";
 
-type Labels = Readonly<Record<string, string>>;
+export function formatRouteUrl(url: string, service: string): string {
+  return `Route ${url} -> ${service}`;
+}
 
-/** Returns a line for each URL of a service. It needs no request, so it also works while a certificate is pending. */
-export function formatRouteUrls(service: string, labels: Labels): readonly string[] {
-  return parseStoredRoutes(labels)
-    .flatMap(getRouteUrls)
-    .map((url) => `Route ${url} -> ${service}`);
+/** Returns a line for each URL of a service. Sends no request for a service without route labels. */
+export async function fetchServiceUrls(api: Api, id: string, labels: object): Promise<readonly string[]> {
+  if (!Object.keys(labels).some((label) => label.startsWith("skein.http."))) return [];
+  const filters = encodeFilters([], { service: [id] });
+  const routes = await api.get<readonly RouteSummary[]>("/skein/v1/routes", { filters });
+  return routes.flatMap(({ URLs, ServiceName }) => URLs.map((url) => formatRouteUrl(url, ServiceName)));
 }

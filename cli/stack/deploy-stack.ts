@@ -1,8 +1,7 @@
 import type { Service } from "../../model/api/responses.ts";
 import type { Context } from "../command.ts";
-import { toServiceSpec } from "../compose/convert/service-spec.ts";
+import { formatStackUrls } from "../compose/convert/route-urls.ts";
 import { namespaceLabel } from "../compose/convert/stack-plan.ts";
-import { formatRouteUrls } from "../route/urls.ts";
 import { reportKeptImages } from "../service/kept-images.ts";
 import { waitForServices } from "../service/wait.ts";
 import { applyStack, type DeployRequest } from "./apply.ts";
@@ -40,15 +39,8 @@ export async function deployStack(context: Context, request: StackRequest): Prom
   // Prune only after a successful deploy, because a rollback after a failure may need the objects of the previous
   // compose file.
   if (exitCode === 0 && options.prune === true) await pruneObjects(context, request);
-  if (exitCode === 0) for (const line of listRouteUrls(request)) terminal.printLine(line);
+  if (exitCode === 0) for (const line of formatStackUrls(stack, request.compose)) terminal.printLine(line);
   return exitCode;
-}
-
-function listRouteUrls({ stack, compose }: StackRequest): readonly string[] {
-  return Object.keys(compose.services ?? {}).flatMap((key) => {
-    const { Name, Labels } = toServiceSpec(stack, key, compose, { secrets: [], configs: [] });
-    return formatRouteUrls(Name, Labels);
-  });
 }
 
 /**

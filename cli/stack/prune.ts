@@ -1,8 +1,7 @@
 import type { Service } from "../../model/api/responses.ts";
-import { listRouteReferences } from "../../model/http/claims.ts";
-import { parseStoredRoutes } from "../../model/http/route.ts";
 import { type Api, ApiError } from "../api/client.ts";
 import type { Context } from "../command.ts";
+import { listLabelReferences } from "../compose/convert/route-references.ts";
 import { getObjectName } from "../compose/convert/stack-plan.ts";
 import { CliError } from "../error.ts";
 import { indentContinuationLines } from "../text/escape.ts";
@@ -36,7 +35,7 @@ export async function findUnusedObjects(
   const users = (await api.get<readonly Service[]>("/services")).filter(isUser);
   const specs = users.flatMap(getActiveSpecs);
   const used = new Set(specs.flatMap(getReferencedIds));
-  const usedByRoutes = specs.flatMap(({ Labels }) => listRouteReferences(parseStoredRoutes(Labels)));
+  const usedByRoutes = specs.flatMap(({ Labels }) => listLabelReferences(Labels));
   return candidates.filter(
     ({ id, kind, name }) => !used.has(id) && !usedByRoutes.some((other) => other.kind === kind && other.name === name),
   );

@@ -39,3 +39,8 @@ export function toRouteKeys(labels: Labels): Labels {
     ),
   );
 }
+
+/** Returns the secrets and configs that a service's route labels name. */
+export function listLabelReferences(labels: Labels): readonly RouteReference[] {
+  return Object.entries(toRouteKeys(labels)).flatMap(([key, value]) => parseRouteReference(key, value) ?? []);
+}

@@ -5,7 +5,7 @@ import { getRegistryAuthHeader } from "../../api/registry-auth.ts";
 import { type Context, command } from "../../command.ts";
 import { CliError } from "../../error.ts";
 import { readFileLimited } from "../../read-limited.ts";
-import { formatRouteUrls } from "../../route/urls.ts";
+import { fetchServiceUrls } from "../../route/urls.ts";
 import { indentContinuationLines } from "../../text/escape.ts";
 import { isImageReference, withTag } from "../../text/image.ts";
 import type { RequestedConfig } from "../spec/attachment.ts";
@@ -62,7 +62,7 @@ export const create = command({
     const exitCode = values.detach === true ? 0 : await waitForServices(context, [response.ID], values);
     if (exitCode !== 0 || values.quiet === true) return exitCode;
     // Scripts read the service's ID from standard output.
-    for (const line of formatRouteUrls(spec.Name || response.ID, spec.Labels)) terminal.warn(`${line}\n`);
+    for (const line of await fetchServiceUrls(api, response.ID, spec.Labels)) terminal.warn(`${line}\n`);
     return 0;
   },
 });

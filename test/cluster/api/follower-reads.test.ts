@@ -33,7 +33,8 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/ingress/ca": () => ["/skein/v1/ingress/ca"],
   "/skein/v1/routes": () => ["/skein/v1/routes"],
   "/skein/v1/routes/traffic": () => ["/skein/v1/routes/traffic"],
-  "/skein/v1/services/:id/access-log": ({ service }) => [`/skein/v1/services/${service}/access-log`],
+  // The services of this test have no routes.
+  "/skein/v1/services/:id/access-log": () => [],
   "/nodes": () => ["/nodes", `/nodes?filters=${filter({ role: ["manager"] })}`],
   "/nodes/:id": ({ node }) => [`/nodes/${node}`, "/nodes/nobody"],
   "/skein/v1/nodes/:id/outage": ({ node }) => [`/skein/v1/nodes/${node}/outage`],
