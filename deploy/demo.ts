@@ -72,7 +72,14 @@ export async function waitForRoute(manager: HostPlan): Promise<void> {
   let state = "";
   const options = { what: `the route for ${routeHost}`, timeoutMs: responseTimeoutMs, everyMs: 200 };
   const wait = until(options, async () => {
-    state = await skein(manager, ["route", "ls", "--filter", `host=${routeHost}`, "--format", "{{.Status}} {{.Problems}}"]);
+    state = await skein(manager, [
+      "route",
+      "ls",
+      "--filter",
+      `host=${routeHost}`,
+      "--format",
+      "{{.Status}} {{.Problems}}",
+    ]);
     return state.trim() === "ready";
   });
   await wait.catch((error: Error) => {

@@ -25,7 +25,9 @@ const problem = "Failed to obtain a certificate for shop.test: open port 80";
 
 test("route ls prints a table, and the problems as warnings", async () => {
   const { stdout, stderr } = await run("route", "ls");
-  expect(stdout.replace(/ +/g, " ")).toBe("URL SERVICE BACKENDS TLS EXPIRES STATUS\nhttps://shop.test web 0/2 auto - failed\n");
+  expect(stdout.replace(/ +/g, " ")).toBe(
+    "URL SERVICE BACKENDS TLS EXPIRES STATUS\nhttps://shop.test web 0/2 auto - failed\n",
+  );
   expect(stderr).toBe(`warning: ${problem}\n`);
   expect(await run("route", "ls", "-q")).toMatchObject({ stdout: "https://shop.test\n", stderr: "" });
   expect((await run("route", "ls", "-q", "-f", "status=ready")).stdout).toBe("");
@@ -44,7 +46,10 @@ test("route logs prints the requests since a time, without control characters", 
 });
 
 test("route logs --follow prints each request once, and exits when the service is removed", async () => {
-  const replies = [[entry(1), entry(2)], [entry(1), entry(2), entry(3)]];
+  const replies = [
+    [entry(1), entry(2)],
+    [entry(1), entry(2), entry(3)],
+  ];
   respond = () => {
     if (replies.length === 1) endpoint.manager.tables.service.clear();
     return replies.shift();
