@@ -37,7 +37,10 @@ export function addRoutes(cluster: MemoryCluster): void {
   ]);
   let elapsedSeconds = 0;
   // Each call advances the clock, so that the leader never reuses a sample.
-  manager.now = () => sample.at + 1_000 * (elapsedSeconds += 2);
+  manager.now = () => {
+    elapsedSeconds += 2;
+    return sample.at + 1_000 * elapsedSeconds;
+  };
   const ask = async (topic: string): Promise<unknown> => {
     if (topic !== proxyStatusTopic) return [200, 404, 503].map(createEntry);
     const seconds = elapsedSeconds;
