@@ -29,7 +29,20 @@ export function updateIngress(draft: Draft, update: IngressUpdate, { now }: Cont
     draft.put("ingress", { ...row, settings, settingsChangedAt: now });
   const trustsAll = update.addedProxies.some((block) => block.endsWith("/0"));
   const warning = "every client is now a trusted proxy, so any client can forge its address in X-Forwarded-For";
-  return { id: ingressId, warnings: trustsAll ? [warning] : [] };
+  return { id: ingressId, warnings: [...(trustsAll ? [warning] : []), ...listExposedSecrets(draft, update)] };
+}
+
+/** Only an admin can mount these secrets from now on, but existing mounts remain. */
+function listExposedSecrets(draft: Draft, { values }: IngressUpdate): readonly string[] {
+  const secrets = getIngressSecretNames(values).flatMap((name) => draft.find("secret", "name", nameKey(name)));
+  return [...new Set(secrets)].flatMap(({ id, spec }) =>
+    draft
+      .find("service", "secret", id)
+      .map(
+        (service) =>
+          `service ${service.spec.Name} mounts secret ${spec.Name}, so users who can deploy that service can read the credential: use a separate secret with a new credential`,
+      ),
+  );
 }
 
 /** Lists the changes for the audit log. No setting is secret, but CA certificates are too long. */

@@ -86,6 +86,17 @@ test.each([
   expect(await inspect()).toEqual(before);
 });
 
+test("warns if a service mounts the DNS credential", async () => {
+  const { body } = await manager.request("POST", "/secrets/create", { Name: "token", Data: btoa("token") });
+  const Secrets = [{ SecretID: body.ID, SecretName: "token", File: { Name: "token", UID: "0", GID: "0", Mode: 256 } }];
+  const TaskTemplate = { ContainerSpec: { Image: "busybox", Secrets } };
+  expect((await manager.request("POST", "/services/create", { Name: "web", TaskTemplate })).status).toBe(201);
+  expect(await run("ingress update --dns-provider cloudflare --dns-secret token")).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining("service web mounts secret token"),
+  });
+});
+
 test("explains that the internal CA does not exist yet", async () => {
   expect(await run("ingress ca")).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("tls: internal") });
 });
