@@ -19,7 +19,7 @@ const pemBlock = /-----BEGIN [A-Z ]+-----[A-Za-z0-9+/=\s]+?-----END [A-Z ]+-----
 /** HAProxy keeps a fixed response in a single 16 KiB buffer, together with its headers. */
 const maxPageBytes = 14_000;
 
-/** Removes invalid routes and certificates, and returns the reason for each. */
+/** Closes invalid routes, removes invalid certificates, and returns the reason for each. */
 export function validateState(state: ProxyState): {
   readonly state: ProxyState;
   readonly rejections: readonly Rejection[];
@@ -33,7 +33,9 @@ export function validateState(state: ProxyState): {
   return {
     rejections,
     state: {
-      routes: state.routes.filter((route) => accept("route", route.id, findRouteError(route))),
+      routes: state.routes.flatMap((route) =>
+        accept("route", route.id, findRouteError(route)) ? [route] : closeRoute(route),
+      ),
       certificates: state.certificates
         .map(({ host, pem }) => ({ host, pem: normalizePem(pem) }))
         .filter((certificate) => accept("certificate", certificate.host, findCertificateError(certificate))),
@@ -41,6 +43,15 @@ export function validateState(state: ProxyState): {
       ...(/^[\w-]{43}$/.test(acmeThumbprint) && { acmeThumbprint }),
     },
   };
+}
+
+/**
+ * Returns a route that responds with status 503, unless the hosts or the path are invalid. If a rejected route were
+ * removed, its requests would match a shorter prefix or a wildcard, and bypass its allow list and authentication.
+ */
+export function closeRoute({ id, hosts, path, isHttps }: ProxyRoute): readonly ProxyRoute[] {
+  const closed = { id, hosts, path, isHttps, endpoints: [], replicas: 0 };
+  return findRouteError(closed) === undefined ? [closed] : [];
 }
 
 function findRouteError(route: ProxyRoute): string | undefined {

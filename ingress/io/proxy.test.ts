@@ -209,3 +209,23 @@ test("reports a port that is in use, and starts once it is free", async () => {
   await apply(routes);
   expect((await get("http://shop.test/")).status).toBe(200);
 });
+
+test("does not pass the requests of a rejected route to a route with a shorter prefix", async () => {
+  const { options, get } = createProxy();
+  const binary = `${dirname(options.directory)}/haproxy`;
+  const script = `#!/bin/sh\ngrep -qs 203.0.113.66 "$2" && exit 1\nexec ${options.binary} "$@"\n`;
+  writeFileSync(binary, script, { mode: 0o755 });
+  const tasks = [await startTask("shop")];
+  const routes = [
+    createRoute("shop.test", tasks),
+    createRoute("shop.test", tasks, { id: "invalid", path: "/invalid", users: ["ops:$apr1$salt$hash"] }),
+    createRoute("shop.test", tasks, { id: "refused", path: "/refused", allow: ["203.0.113.66"] }),
+  ];
+  const proxy = new IngressProxy({ ...options, binary });
+  // The first call starts HAProxy, and the second call updates it at runtime.
+  for (let call = 0; call < 2; call += 1) {
+    expect((await proxy.apply({ ...empty, routes })).map(({ id }) => id)).toEqual(["invalid", "refused"]);
+    const responses = await Promise.all(["/", "/invalid", "/refused"].map((path) => get(`http://shop.test${path}`)));
+    expect(responses.map(({ status }) => status)).toEqual([200, 503, 503]);
+  }
+});

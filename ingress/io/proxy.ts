@@ -12,7 +12,7 @@ import { createLayout, type Layout, updateLayout } from "../layout.ts";
 import type { ProxyCertificate, ProxyRoute, ProxyState } from "../proxy-state.ts";
 import { createRouteMap, diffRouteMaps } from "../route-map.ts";
 import { parseAccessLogLine, parseBackendStatistics, parseBusySlots } from "../statistics.ts";
-import { validateState } from "../validate.ts";
+import { closeRoute, validateState } from "../validate.ts";
 import { HaproxyProcess, type HaproxyProcessOptions } from "./haproxy-process.ts";
 import { type AppliedSnapshot, ProxyFiles, type Snapshot } from "./proxy-files.ts";
 import { runCommand, runCommands, sendCommand } from "./runtime-api.ts";
@@ -235,7 +235,10 @@ export class IngressProxy {
 
   #withoutRefused(state: ProxyState): ProxyState {
     const isAccepted = (item: Item): boolean => this.#findRefusal(item) === undefined;
-    return { ...state, routes: state.routes.filter(isAccepted), certificates: state.certificates.filter(isAccepted) };
+    const routes = state.routes.flatMap((route) =>
+      isAccepted(route) ? [route] : closeRoute(route).filter(isAccepted),
+    );
+    return { ...state, routes, certificates: state.certificates.filter(isAccepted) };
   }
 
   #findRefusal(item: Item): string | undefined {

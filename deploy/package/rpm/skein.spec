@@ -63,7 +63,7 @@ systemctl disable --quiet skeind.socket skeind.service || :
 if ! grep -qs ^X-Ingress= /usr/lib/systemd/system/skeind.service; then
   setpriv --reuid skein-proxy --regid skein-proxy --clear-groups \
     sh -c 'read -r pid </run/skein/ingress/run/haproxy.pid && kill "$pid"' 2>/dev/null || :
-  rm -rf /run/skein/ingress
+  rm -rf /run/skein/ingress /run/skein/proxy-*
 fi
 [ "$1" = 0 ] || exit 0
 rm -rf /run/skein
