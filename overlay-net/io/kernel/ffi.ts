@@ -1,4 +1,4 @@
-import { closeSync, openSync } from "node:fs";
+import { closeSync, openSync, readdirSync } from "node:fs";
 import { createRequire } from "node:module";
 
 /*
@@ -70,6 +70,9 @@ export const libc = lazy(() => {
       "int ioctl(int socket, unsigned long request, _Inout_ uint8_t *value)",
     ),
     close: lib.func<[number], number>("int close(int file)"),
+    syscall: lib.func<[number, number, number, number], number>(
+      "long syscall(long number, long first, long second, long third)",
+    ),
     unshare: lib.func<[number], number>("int unshare(int flags)"),
     mount: lib.func<[string, string, null, number, null], number>(
       "int mount(const char *source, const char *target, const char *type, unsigned long flags, const void *data)",
@@ -340,9 +343,25 @@ export function createNft(): NftContext {
   const placeholder = placeholders.pop();
   if (placeholder !== undefined) free(placeholder);
   const context = create(0);
+  preventInheritance();
   keepErrors(context);
   keepOutput(context);
   return context;
+}
+
+const closeRange = { syscall: 436, lastDescriptor: 0x7fffffff, setCloseOnExec: 4 } as const;
+const ioctlCloseOnExec = 0x5451;
+
+/**
+ * Sets close-on-exec on all descriptors but the standard streams, because libnftables neither sets it nor exposes its
+ * socket. A child that outlives skeind, such as HAProxy, would keep the socket's namespace and owned tables alive.
+ */
+function preventInheritance(): void {
+  const { syscall, ioctl } = libc();
+  if (syscall(closeRange.syscall, 3, closeRange.lastDescriptor, closeRange.setCloseOnExec) === 0) return;
+  // close_range(2) has that flag since Linux 5.11. The ioctl fails only for a descriptor that has just been closed.
+  for (const descriptor of readdirSync("/proc/self/fd").map(Number))
+    if (descriptor > 2) ioctl(descriptor, ioctlCloseOnExec, new Uint8Array(1));
 }
 
 /** Runs the commands as one transaction in a worker thread. Resolves to the error output, or "" on success. */

@@ -1,0 +1,10 @@
+import { execFileSync } from "node:child_process";
+import { expect, test } from "vitest";
+import { createNft, freeNft } from "./ffi.ts";
+
+test("does not pass the socket of a libnftables context on to child processes", async () => {
+  const context = createNft();
+  const inherited = execFileSync("ls", ["/proc/self/fd"], { encoding: "utf8" });
+  await freeNft(context);
+  expect(inherited.trim().split("\n")).toEqual(["0", "1", "2", "3"]); // 3 is the directory that ls reads.
+});
