@@ -12,6 +12,8 @@ export interface Drain {
   readonly callers: ReadonlySet<NodeId>;
   /** The callers are ingress nodes, whose proxies must also finish the requests in progress. */
   readonly isProxy?: true;
+  /** The service has no other backend, so the proxies hold new requests until the replacement task runs. */
+  readonly holdsRequests?: boolean;
 }
 
 /** The tasks that these changes remove from the load balancers in order to stop them. */
@@ -38,7 +40,12 @@ export function planDrains(view: IndexedView, stopping: readonly Task[]): readon
 function planProxyDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {
   const routed = stopping.filter(({ serviceId }) => getRoutes(view.service(serviceId)).length > 0);
   const callers = new Set(routed.length === 0 ? [] : listIngressNodes(view).map(({ id }) => id));
-  return callers.size === 0 ? [] : routed.map((task) => ({ tasks: [task], callers, isProxy: true }));
+  if (callers.size === 0) return [];
+  return [...Map.groupBy(routed, ({ serviceId }) => serviceId)].flatMap(([serviceId, tasks]) => {
+    const all = [...view.tasksOfService(serviceId)];
+    const holdsRequests = all.some(isDesiredAlive) && !all.some(isBackend);
+    return tasks.map((task): Drain => ({ tasks: [task], callers, isProxy: true, holdsRequests }));
+  });
 }
 
 function planLoadBalancerDrains(view: IndexedView, stopping: readonly Task[]): readonly Drain[] {

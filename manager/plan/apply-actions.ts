@@ -14,7 +14,7 @@ import type { ServiceSpec, TaskSpec } from "../../model/service/spec.ts";
 import { type DesiredState, isAssigned, type Task } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
 import { resolveSpec } from "../store/references.ts";
-import { listRouteConflicts } from "../store/routes.ts";
+import { findBlockingConflict } from "../store/routes.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { TasksBySlot } from "./index/tasks-by-slot.ts";
 import { withAttachments } from "./place/allocate.ts";
@@ -215,7 +215,7 @@ function rollBack(
 function findRollbackObstacle(draft: Draft, spec: ServiceSpec, service: Service): string | undefined {
   try {
     resolveSpec(draft, spec, service);
-    return listRouteConflicts(draft, spec, service)[0];
+    return findBlockingConflict(draft, spec, service);
   } catch (error) {
     if (error instanceof SkeinError) return error.message;
     throw error;

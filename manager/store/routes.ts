@@ -31,8 +31,30 @@ export function requireUsableRoutes(view: IndexedView, spec: ServiceSpec, own: S
 
 /** Returns the conflicts with other services of the same stack: the same host and path, or another `tls` value. */
 export function listRouteConflicts(view: IndexedView, spec: ServiceSpec, own: Service | undefined): readonly string[] {
+  return listClaimConflicts(view, listNewClaims(spec, own), own);
+}
+
+/**
+ * Like `listRouteConflicts`, but ignores routes that only change `tls`. Services that share a host are updated one at a
+ * time, so they could otherwise never switch to a renewed certificate.
+ */
+export function findBlockingConflict(
+  view: IndexedView,
+  spec: ServiceSpec,
+  own: Service | undefined,
+): string | undefined {
+  const held = new Set(listHeldClaims(spec, own).map(({ host, path }) => host + path));
+  const claims = listNewClaims(spec, own).filter(({ host, path }) => !held.has(host + path));
+  return listClaimConflicts(view, claims, own)[0];
+}
+
+function listClaimConflicts(
+  view: IndexedView,
+  claims: readonly HostClaim[],
+  own: Service | undefined,
+): readonly string[] {
   const claimsOf = new Map<Service, ReadonlyMap<string, readonly HostClaim[]>>();
-  return listNewClaims(spec, own).flatMap((claim) =>
+  return claims.flatMap((claim) =>
     view.find("service", "host", claim.host).flatMap((other) => {
       if (other.id === own?.id) return [];
       const byHost = claimsOf.get(other) ?? Map.groupBy(listClaims(getRoutes(other)), ({ host }) => host);
@@ -63,9 +85,13 @@ export function getRoutes(service: Service | undefined): readonly HttpRoute[] {
 /** Claims that the service already holds are not checked again, so that an unrelated update never fails because of them. */
 function listNewClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
   const getKey = ({ host, path, tls }: HostClaim): string => `${host} ${path} ${tls}`;
-  const isSameStack = own !== undefined && getStack(own.spec) === getStack(spec);
-  const held = new Set(isSameStack ? listClaims(getRoutes(own)).map(getKey) : []);
+  const held = new Set(listHeldClaims(spec, own).map(getKey));
   return listClaims(getServiceSettings(spec).routes).filter((claim) => !held.has(getKey(claim)));
+}
+
+/** A service that moves to another stack holds no claims there. */
+function listHeldClaims(spec: ServiceSpec, own: Service | undefined): readonly HostClaim[] {
+  return own !== undefined && getStack(own.spec) === getStack(spec) ? listClaims(getRoutes(own)) : [];
 }
 
 /** The error names neither the other stack nor its hosts, because the caller may not be allowed to see them. */

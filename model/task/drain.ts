@@ -25,3 +25,8 @@ export interface ProxyDrainRequest {
 
 /** How long the leader waits for the requests that the proxies have sent to a stopping task. */
 export const proxyDrainTimeoutMs = 30_000;
+/**
+ * The timeout if the service has no other backend. The proxies hold new requests for only ten seconds, and one open
+ * WebSocket would otherwise delay the replacement task until these requests fail.
+ */
+export const lastBackendDrainTimeoutMs = 3_000;

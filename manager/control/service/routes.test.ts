@@ -77,6 +77,15 @@ describe("hosts", () => {
     expect(create("b", route("a.test,*.test"))).toBe("ok");
   });
 
+  test("lets the services of a shared host change tls one at a time, and roll back", () => {
+    create("a", route("a.test"));
+    create("b", route("a.test", "path=/b"));
+    expect(update("a", route("a.test", "tls=internal"))).toMatch(/^ok: .*tls=auto in service b/);
+    expect(update("b", route("a.test", "path=/b", "tls=internal"))).toBe("ok");
+    expect(update("b", "", true)).toMatch(/^ok: .*tls=internal in service a/);
+    expect(update("b", route("a.test", "path=/c"))).toMatch(/^400 .*tls=internal in service a/);
+  });
+
   test("checks the hosts again when a service moves to another stack", () => {
     create("a", route("a.test"));
     create("b", route("a.test", "path=/b"));

@@ -10,7 +10,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks } from "../../store/index.ts";
-import { findReferenced, getRoutes, hasRoutes, listRouteConflicts } from "../../store/routes.ts";
+import { findBlockingConflict, findReferenced, getRoutes, hasRoutes, listRouteConflicts } from "../../store/routes.ts";
 import type { Context } from "../context.ts";
 
 export interface RouteCheck {
@@ -29,12 +29,13 @@ export function checkRoutes(draft: Draft, spec: ServiceSpec, check: RouteCheck):
   if (getServiceSettings(spec).routes.length === 0) return [];
   rejectExclusiveNetwork(draft, spec);
   requireMatchingCertificates(draft, spec, check);
+  const blocking = check.isDeploy === true ? undefined : findBlockingConflict(draft, spec, check.service);
+  if (blocking !== undefined) throw invalid(blocking);
   const [conflict] = listRouteConflicts(draft, spec, check.service);
-  if (conflict !== undefined && check.isDeploy !== true) throw invalid(conflict);
   return [
     ...(conflict === undefined
       ? []
-      : [`${conflict}. Unless this deploy changes that service too, the older service takes precedence`]),
+      : [`${conflict}. Until that service changes too, the older service takes precedence`]),
     ...(getRoutes(check.service).length > 0 ? [] : listNodeWarnings(draft)),
   ];
 }

@@ -12,10 +12,10 @@ type Reply = (request: ProxyDrainRequest) => unknown;
 const busy: Reply = ({ tasks }) => tasks.map(({ id }) => id);
 const silent: Reply = () => new Promise(() => undefined);
 
-/** Stops two tasks on w1. The proxy on w2 replies with `w2.reply`, and all other proxies are idle. */
-function stopTasks(reply: Reply, options = route("a.test")) {
+/** Stops tasks on w1, two by default. The proxy on w2 replies with `w2.reply`, and all other proxies are idle. */
+function stopTasks(reply: Reply, options = route("a.test"), { replicas = 3, change = "scale web 1" } = {}) {
   const scenario = new RouteScenario();
-  scenario.runAll(`create web replicas=3 constraint=node.hostname==w1 ${options}`.trim(), "work");
+  scenario.runAll(`create web replicas=${replicas} constraint=node.hostname==w1 ${options}`.trim(), "work");
   const w2 = { reply };
   const assigner = new Assigner(() => scenario.world.state);
   const questionsOf = (node: NodeId) => ({
@@ -27,7 +27,7 @@ function stopTasks(reply: Reply, options = route("a.test")) {
     assigner.onCommit(changes);
     drains.committed(changes);
   };
-  scenario.run("scale web 1");
+  scenario.run(change);
   const countDrainingAfter = async (ms: number): Promise<number> => {
     await vi.advanceTimersByTimeAsync(ms);
     const items = [...(assigner.getAssignments(asId("w1"))?.own.values() ?? [])];
@@ -75,4 +75,16 @@ test("does not query the proxies for a service without routes", async () => {
   const reply = vi.fn(busy);
   expect(await stopTasks(reply, "").countDrainingAfter(500)).toBe(0);
   expect(reply).not.toHaveBeenCalled();
+});
+
+test.each([
+  [1, "update web image=web:2", 3_000],
+  [1, "restart web", 3_000],
+  [2, "update web image=web:2", proxyDrainTimeoutMs],
+  [1, "update web image=web:2 order=start-first", proxyDrainTimeoutMs],
+  [1, "stop web", proxyDrainTimeoutMs],
+])("shortens the drain only if new requests wait for a replacement: %i replicas, %s", async (replicas, change, ms) => {
+  const { scenario, countDrainingAfter } = stopTasks(busy, route("a.test"), { replicas, change });
+  scenario.run("work");
+  expect([await countDrainingAfter(ms - 1), await countDrainingAfter(1)]).toEqual([replicas, 0]);
 });

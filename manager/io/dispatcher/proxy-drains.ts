@@ -1,6 +1,7 @@
 import type { NodeId } from "../../../base/id.ts";
 import {
   drainTimeoutMs,
+  lastBackendDrainTimeoutMs,
   type ProxyDrainRequest,
   proxyDrainTimeoutMs,
   proxyDrainTopic,
@@ -66,7 +67,8 @@ export class ProxyDrainCoordinator {
   #checkTimeouts(): void {
     const now = performance.now();
     for (const pending of this.#pending) {
-      const isOverdue = now - pending.startedAt >= proxyDrainTimeoutMs;
+      const timeoutMs = pending.drain.holdsRequests === true ? lastBackendDrainTimeoutMs : proxyDrainTimeoutMs;
+      const isOverdue = now - pending.startedAt >= timeoutMs;
       for (const [node, repliedAt] of pending.unconfirmed)
         if (isOverdue || now - repliedAt >= drainTimeoutMs) this.#confirm(node, pending);
     }
