@@ -17,8 +17,8 @@ const root = fileURLToPath(new URL("../", import.meta.url));
  */
 const mayImport: Record<string, readonly string[]> = Object.fromEntries(
   [...(read("docs/internals/directories.md") ?? "").matchAll(/^- \*\*`([a-z/-]+)\/`\*\*: .* Imports (.*)\.$/gm)].map(
-    ([, folder = "", imports = ""]) => [
-      folder,
+    ([, directory = "", imports = ""]) => [
+      directory,
       imports === "anything" ? ["*"] : [...imports.matchAll(/`([^`]+)`/g)].map((match) => match[1] ?? ""),
     ],
   ),

@@ -131,8 +131,8 @@ export type SetupPlan =
  * Plans the setup. Packages are installed only on Debian and Ubuntu, and only as root. In all other cases the plan
  * contains the command to run.
  */
-export function planSetup(machine: HostInfo): SetupPlan {
-  const { linux, root, manager, missing } = machine;
+export function planSetup(host: HostInfo): SetupPlan {
+  const { linux, root, manager, missing } = host;
   if (!linux) return failSetup(["The lab requires Linux, because its hosts are Linux namespaces."]);
   if (missing.length === 0 && root) return { kind: "ready" };
   if (manager === "apt" && root) return { kind: "install", packages: getPackageNames(missing, manager) };

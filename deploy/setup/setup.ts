@@ -20,19 +20,19 @@ export class SetupError extends Error {
 
 /** Installs what the lab needs, on Debian and Ubuntu as root. Elsewhere throws SetupError and changes nothing. */
 export async function setUp(steps: Steps, more: readonly Requirement[] = []): Promise<void> {
-  const machine = await inspectHost(more);
-  const plan = planSetup(machine);
+  const host = await inspectHost(more);
+  const plan = planSetup(host);
   if (plan.kind === "refuse") throw new SetupError(plan.reason);
   if (plan.kind === "install") await install(plan.packages, { more, steps });
 }
 
 /** Throws SetupError if the lab cannot run on this machine. Installs nothing. */
 export async function requireReady(): Promise<void> {
-  const machine = await inspectHost();
-  const plan = planSetup(machine);
+  const host = await inspectHost();
+  const plan = planSetup(host);
   if (plan.kind === "refuse") throw new SetupError(plan.reason);
   if (plan.kind !== "install") return;
-  const packages = getPackageNames(machine.missing, "apt").join(" ");
+  const packages = getPackageNames(host.missing, "apt").join(" ");
   throw new SetupError(
     `Required packages are missing. Run \`npm start\` to install them, or run: apt-get install ${packages}`,
   );

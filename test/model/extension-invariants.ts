@@ -47,25 +47,27 @@ export class ExtensionInvariants {
     const service = state.service(task.serviceId);
     if (service === undefined || service.removedAt !== undefined || task.nodeId === undefined) return;
     checkAffinity(state, service, task, task.nodeId);
-    const home = isNumbered(service) ? this.#volumeNodes.get(service.id)?.get(task.slot) : undefined;
-    const exists = home === undefined || home.nodeId === task.nodeId;
-    assertInvariant(exists, `${task.id} was placed on ${task.nodeId}, but its volume is on ${home?.nodeId}`);
+    const volumeNode = isNumbered(service) ? this.#volumeNodes.get(service.id)?.get(task.slot) : undefined;
+    const exists = volumeNode === undefined || volumeNode.nodeId === task.nodeId;
+    assertInvariant(exists, `${task.id} was placed on ${task.nodeId}, but its volume is on ${volumeNode?.nodeId}`);
   }
 
   #recordVolumeNode(state: State, { id, meta, serviceId, slot, nodeId, status }: Task): void {
     const service = state.service(serviceId);
     if (service === undefined || nodeId === undefined || status.runningAt === undefined) return;
     if (!isNumbered(service) || !keepsVolumes(service.spec) || state.node(nodeId) === undefined) return;
-    const homes = this.#volumeNodes.get(serviceId) ?? new Map<number, VolumeNode>();
-    const known = homes.get(slot);
+    const volumeNodesBySlot = this.#volumeNodes.get(serviceId) ?? new Map<number, VolumeNode>();
+    const known = volumeNodesBySlot.get(slot);
     const isNewer =
       known === undefined || known.at < meta.createdAt || (known.at === meta.createdAt && known.task <= id);
-    if (isNewer) this.#volumeNodes.set(serviceId, homes.set(slot, { nodeId, at: meta.createdAt, task: id }));
+    if (isNewer)
+      this.#volumeNodes.set(serviceId, volumeNodesBySlot.set(slot, { nodeId, at: meta.createdAt, task: id }));
   }
 
   #leave(node: string): void {
-    for (const homes of this.#volumeNodes.values()) {
-      for (const [slot, home] of homes) if (home.nodeId === node) homes.delete(slot);
+    for (const volumeNodesBySlot of this.#volumeNodes.values()) {
+      for (const [slot, volumeNode] of volumeNodesBySlot)
+        if (volumeNode.nodeId === node) volumeNodesBySlot.delete(slot);
     }
   }
 

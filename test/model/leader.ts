@@ -85,12 +85,12 @@ export class Leader {
   /** Runs all planning cycles that the planner requests within `untilMs`, and returns how many ran. */
   runUntilIdle(untilMs = 0): number {
     const until = this.now + untilMs;
-    let turns = 0;
-    for (; this.wakeAt !== never && this.wakeAt <= until && turns < 1_000; turns += 1) {
+    let cycles = 0;
+    for (; this.wakeAt !== never && this.wakeAt <= until && cycles < 1_000; cycles += 1) {
       this.now = Math.max(this.now, this.wakeAt);
       this.turn();
     }
-    return turns;
+    return cycles;
   }
 
   #updateAssignments(changes: readonly AppliedChange[]): void {

@@ -154,8 +154,8 @@ export class ClusterSimulation {
     const world = this.#world;
     const until = world.now + ms;
     let entries = 0;
-    for (let turns = 0; world.wakeAt <= until; turns += 1) {
-      assertInvariant(turns < 300, "the planner requests cycles endlessly while time passes");
+    for (let cycles = 0; world.wakeAt <= until; cycles += 1) {
+      assertInvariant(cycles < 300, "the planner requests cycles endlessly while time passes");
       world.now = Math.max(world.now, world.wakeAt);
       if (world.turn([]).changes.length > 0) entries += 1;
     }

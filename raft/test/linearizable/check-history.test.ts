@@ -80,8 +80,8 @@ function findClient(lines: readonly string[], culprit: string): number {
 
 test("explains a violation in readable form", () => {
   const lines = ["write a 1-2", "write b 3-4", "read a 5-6", "read b 7-8"];
-  const verdict = checkHistory(history(...lines));
-  expect(verdict).toEqual({
+  const result = checkHistory(history(...lines));
+  expect(result).toEqual({
     kind: "violation",
     key: "k",
     explanation: `key k: no order of the operations has a place for (client 3: read -> "a" [5..6])
@@ -128,14 +128,14 @@ test.each([
   ["append lists", ["append"], 0],
   ["values written twice", ["write", "append"], 2],
 ] as const)("agrees with the brute-force checker: %s", (_name, kinds, values) => {
-  const verdicts = { linearizable: 0, violation: 0, undecided: 0 };
+  const resultCounts = { linearizable: 0, violation: 0, undecided: 0 };
   for (let seed = 1; seed <= 6_000; seed += 1) {
     const operations = smallHistory(new Random(seed), kinds, values);
-    const verdict = checkHistory(operations);
+    const result = checkHistory(operations);
     const expected = isLinearizable(operations) ? "linearizable" : "violation";
-    expect({ seed, operations, kind: verdict.kind }).toEqual({ seed, operations, kind: expected });
-    verdicts[verdict.kind] += 1;
+    expect({ seed, operations, kind: result.kind }).toEqual({ seed, operations, kind: expected });
+    resultCounts[result.kind] += 1;
   }
-  expect(verdicts.linearizable).toBeGreaterThan(300);
-  expect(verdicts.violation).toBeGreaterThan(300);
+  expect(resultCounts.linearizable).toBeGreaterThan(300);
+  expect(resultCounts.violation).toBeGreaterThan(300);
 });

@@ -3,7 +3,7 @@ import { formatOperation, getEndTime, type Operation } from "./operation.ts";
 import { checkRegister } from "./register.ts";
 import { searchOrder } from "./search.ts";
 
-export type HistoryVerdict =
+export type HistoryCheckResult =
   | { readonly kind: "linearizable" }
   | { readonly kind: "violation"; readonly key: string; readonly explanation: string }
   | { readonly kind: "undecided"; readonly key: string; readonly reason: string };
@@ -18,9 +18,9 @@ export type HistoryVerdict =
 export function checkHistory(
   operations: readonly Operation[],
   options: { readonly maxStates?: number } = {},
-): HistoryVerdict {
+): HistoryCheckResult {
   const maxStates = options.maxStates ?? 200_000;
-  let undecided: HistoryVerdict | undefined;
+  let undecided: HistoryCheckResult | undefined;
   for (const [key, keyOperations] of Map.groupBy(operations, (operation) => operation.key)) {
     const check = selectChecker(keyOperations, maxStates);
     const fault = check(keyOperations);

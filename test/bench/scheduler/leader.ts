@@ -46,10 +46,10 @@ export class Leader {
 
   /** Runs planning cycles without inputs, for as long as the planner requests an immediate follow-up cycle. */
   settle(): readonly Measurement[] {
-    const turns: Measurement[] = [];
-    do turns.push(this.turn());
+    const cycles: Measurement[] = [];
+    do cycles.push(this.turn());
     while (this.wakeAt <= this.now);
-    return turns;
+    return cycles;
   }
 
   /** Plans, encodes and applies an entry. As on a real leader, the store does not decode its own proposal. */

@@ -62,13 +62,13 @@ function run(item: Case, through: ApplyMode) {
   const layout: ClusterLayout = { ...item, services: item.tasks / replicas, replicas, tasks: "waiting" };
   const store = createStore(layout);
   globalThis.gc?.();
-  const turns = new Leader(store, through).settle();
-  const sum = (pick: (turn: Measurement) => number) => turns.reduce((total, turn) => total + pick(turn), 0);
+  const cycles = new Leader(store, through).settle();
+  const sum = (pick: (turn: Measurement) => number) => cycles.reduce((total, turn) => total + pick(turn), 0);
   return {
     seconds: sum(({ ms }) => ms) / 1_000,
     cpuSeconds: sum(({ cpuMs }) => cpuMs) / 1_000,
-    count: turns.length,
-    worstMs: Math.max(...turns.map(({ ms }) => ms)),
+    count: cycles.length,
+    worstMs: Math.max(...cycles.map(({ ms }) => ms)),
     megabytes: sum(({ bytes }) => bytes) / 1e6,
     outcome: verifyPlacement(store, layout),
   };

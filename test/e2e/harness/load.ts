@@ -18,8 +18,8 @@ process.stdin.on("end", () => {
 });
 process.stdin.resume();
 
-for (let turn = 0; !stopping; turn += 1) {
-  const url = urls[turn % urls.length] ?? "";
+for (let iteration = 0; !stopping; iteration += 1) {
+  const url = urls[iteration % urls.length] ?? "";
   try {
     const body = await get(url);
     answered += 1;

@@ -21,8 +21,23 @@ beforeAll(async () => {
   const images = (await buildDemoImages(() => {})).filter(({ name }) => name.startsWith("busybox"));
   await lab.up({ managers: 1, workers: 1, agents: true, images });
   for (const host of ["w1", "m1"]) await sh(host, "docker swarm leave --force");
-  const [router, home] = [lab.host("client").netns, lab.host("w1").netns];
-  await run(["ip", "-n", router, "link", "add", "home", "up", "type", "veth", "peer", "name", "eth1", "netns", home]);
+  const [router, workerNetns] = [lab.host("client").netns, lab.host("w1").netns];
+  await run([
+    "ip",
+    "-n",
+    router,
+    "link",
+    "add",
+    "home",
+    "up",
+    "type",
+    "veth",
+    "peer",
+    "name",
+    "eth1",
+    "netns",
+    workerNetns,
+  ]);
   await sh(
     "client",
     `ip address add 192.168.74.1/24 dev home

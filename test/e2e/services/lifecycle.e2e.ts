@@ -94,17 +94,17 @@ describe("the stock docker CLI", () => {
   test("starts a global task on a new node without affecting other nodes", async () => {
     await docker("m1", "service", "create", "--quiet", "--name", "g", "--mode", "global", ...sleeper);
     const before = await waitForContainers("g", 5);
-    const former = await docker("m1", "node", "ls", "--quiet", "--filter", "name=w1");
+    const previousNodeId = await docker("m1", "node", "ls", "--quiet", "--filter", "name=w1");
     await docker("w1", "swarm", "leave");
     const without = await waitForContainers("g", 4);
     await eventually("w1 to be marked down", async () => (await docker("m1", "node", "ls")).includes("Down"));
-    await docker("m1", "node", "rm", former);
+    await docker("m1", "node", "rm", previousNodeId);
     const token = await docker("m1", "swarm", "join-token", "--quiet", "worker");
     await docker("w1", "swarm", "join", "--token", token, `${lab.host("m1").address}:2377`);
     const joined = await waitForContainers("g", 5);
     expect(joined.filter(({ host }) => host !== "w1")).toEqual(before.filter(({ host }) => host !== "w1"));
     expect(without).toEqual(before.filter(({ host }) => host !== "w1"));
-    expect(await docker("m1", "node", "ls", "--quiet", "--filter", "name=w1")).not.toBe(former);
+    expect(await docker("m1", "node", "ls", "--quiet", "--filter", "name=w1")).not.toBe(previousNodeId);
     await docker("m1", "service", "rm", "g");
     await eventually("no container of g", async () => (await runningContainers("g")).length === 0);
   });

@@ -169,8 +169,8 @@ describe("the counter stack", () => {
 
   test("replays missed events from any manager", async () => {
     const past = ["--since", "1h", "--until", "0s", "--filter", "type=service"];
-    const told = await docker("m2", "events", ...past, "--format", "{{.Action}} {{.Actor.Attributes.name}}");
-    expect(splitLines(told)).toContain("create counter_web");
+    const replayedEvents = await docker("m2", "events", ...past, "--format", "{{.Action}} {{.Actor.Attributes.name}}");
+    expect(splitLines(replayedEvents)).toContain("create counter_web");
   });
 
   test("lets managers reach task containers on every node", async () => {

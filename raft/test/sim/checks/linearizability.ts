@@ -5,9 +5,9 @@ import { checkInvariant } from "../invariant.ts";
 
 /** Checks that the history of client calls is linearizable. */
 export function assertLinearizable(calls: readonly Call[]): void {
-  const verdict = checkHistory(calls.map(toOperation));
-  checkInvariant(verdict.kind !== "violation", 0, () => `not linearizable: ${JSON.stringify(verdict, undefined, 1)}`);
-  checkInvariant(verdict.kind === "linearizable", 0, () => `linearizability is undecided: ${JSON.stringify(verdict)}`);
+  const result = checkHistory(calls.map(toOperation));
+  checkInvariant(result.kind !== "violation", 0, () => `not linearizable: ${JSON.stringify(result, undefined, 1)}`);
+  checkInvariant(result.kind === "linearizable", 0, () => `linearizability is undecided: ${JSON.stringify(result)}`);
 }
 
 function toOperation({ client, kind, key, value, called, returned, result }: Call): Operation {
