@@ -18,7 +18,7 @@ function running(service: Row | undefined, ContainerID: string, Slot: number): R
   return { ID: `task${Slot}`, ServiceID: service?.["ID"] ?? "", Slot, NodeID, DesiredState: "running", Status };
 }
 
-test("sorts tasks by CPU usage, falls back to engine stats, and lists unresponsive tasks last", async () => {
+test("sorts tasks by CPU usage", async () => {
   const { exitCode, stdout } = await skein(["top", "web"], { host: stub.host });
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,

@@ -16,7 +16,7 @@ const directory = mkdtempSync(join(tmpdir(), "skein-socket-"));
 const socket = join(directory, "api.sock");
 afterAll(() => rmSync(directory, { recursive: true }));
 
-test("keeps a systemd-activated socket open across a restart, and serves clients that connected during the restart", async () => {
+test("serves clients that connect to the systemd socket during a restart", async () => {
   const systemd = await holdSocket(socket);
   const { ino } = statSync(socket);
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
@@ -62,20 +62,17 @@ test.each([
   ["a component fails to start", { SKEIND_PLUGIN_DIR: "/dev/null" }, /skeind failed to start: .*\/dev\/null/],
 ])("reports the startup error to clients when %s", expectStartupError);
 
-test.runIf(process.getuid?.() === 0)(
-  "sends clients the name of a required command that is missing on the host",
-  async () => {
-    const programs = mkdtempSync(join(directory, "programs-"));
-    for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
-      symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
-    }
-    await expectStartupError(
-      "",
-      { PATH: programs },
-      /skeind failed to start: this host is missing the nft command.* install or upgrade nftables/,
-    );
-  },
-);
+test.runIf(process.getuid?.() === 0)("reports a missing host command to clients", async () => {
+  const programs = mkdtempSync(join(directory, "programs-"));
+  for (const name of ["sh", "unshare", "uname", "ip", "bridge"]) {
+    symlinkSync(execFileSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).trim(), join(programs, name));
+  }
+  await expectStartupError(
+    "",
+    { PATH: programs },
+    /skeind failed to start: this host is missing the nft command.* install or upgrade nftables/,
+  );
+});
 
 async function expectStartupError(
   _: string,

@@ -20,6 +20,6 @@ function countFullCollections(setup: string): number {
   return output.slice(output.indexOf("start\n")).split("Mark-Compact").length - 1;
 }
 
-test("tuning the garbage collector more than halves the number of full collections when large buffers are allocated", () => {
+test("garbage collector tuning reduces the number of full collections", () => {
   expect(countFullCollections("configureGarbageCollector();")).toBeLessThan(countFullCollections("") / 2);
 }, 120_000);

@@ -69,7 +69,7 @@ test("serves current cluster metrics on the leader only", async () => {
   expect((await scrape("/")).status).toBe(404);
 });
 
-test("reports the flag and the port number when the metrics port is already in use", async () => {
+test("reports a clear error when the metrics port is in use", async () => {
   const server = await serveMetrics("127.0.0.1:0", new FakeNode(), "1.2.3");
   cleanups.push(() => once(server.close(), "close"));
   const { port } = server.address() as AddressInfo; // The cast is safe because the server listens on a TCP port, not on a Unix socket.
@@ -78,7 +78,7 @@ test("reports the flag and the port number when the metrics port is already in u
   );
 });
 
-test("does not run an event loop timer between scrapes, so that an idle node is not woken 100 times per second", async () => {
+test("runs no event loop timer between scrapes", async () => {
   const monitor = vi.spyOn(hooks, "monitorEventLoopDelay");
   cleanups.push(async () => monitor.mockRestore());
   const scrape = await scraper(new FakeNode());

@@ -84,7 +84,7 @@ describe("certificate directory", () => {
     });
   });
 
-  test("is readable only by its owner, and the managers store only a hash of the client's key", async () => {
+  test("keeps the client's private key secret", async () => {
     await runOnManager("access", "grant", "alice", "--role", "view", "--expires", "1d12h", "-o", "new/certs");
     const read = (name: string): string => readFileSync(join(certDirectory, "new/certs", name), "utf8");
     expect(statSync(join(certDirectory, "new/certs/key.pem")).mode & 0o777).toBe(0o600);
@@ -99,7 +99,7 @@ describe("certificate directory", () => {
     expect([...remote.endpoint.manager.tables.grant.values()]).toMatchObject([{ credential: { kind: "key", digest } }]);
   });
 
-  test("leaves existing credential files and the previous grant unchanged, and fails", async () => {
+  test("is not overwritten when it already contains credentials", async () => {
     await runOnManager("access", "grant", "alice", "--role", "view");
     const before = [...remote.endpoint.manager.tables.grant.values()];
     const again = await runOnManager("access", "grant", "alice", "--role", "deploy");
@@ -110,7 +110,7 @@ describe("certificate directory", () => {
     expect(elsewhereToo).toMatchObject({ exitCode: 0, stderr: "there was one before\n" });
   });
 
-  test("contains a ca.pem that copies only the certificates from the --ca file, not its comments or private key", async () => {
+  test("contains only the certificates from the --ca file in ca.pem", async () => {
     const grant = ["access", "grant", "alice", "--role", "view", "--ca", "own-ca.pem"];
     expect((await runOnManager(...grant)).stderr).toContain(`no PEM certificate found in ${certDirectory}/own-ca.pem`);
     const certificate = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----";
@@ -130,22 +130,19 @@ describe("certificate directory", () => {
 });
 
 describe("docker context", () => {
-  test.runIf(existsSync(docker))(
-    "can be imported from a pipe or a file, and then works with both `docker` and `skein`",
-    async () => {
-      const piped = await runOnManager("access", "grant", "alice", "--role", "view", "--context", "-");
-      expect(piped).toMatchObject({ exitCode: 0, stderr: "alice has the role view.\n" });
-      const imported = await runDockerRemotely({}, ["context", "import", "shop", "-"], piped.stdout);
-      expect(imported).toMatchObject({ exitCode: 0 });
-      expect(await runDockerRemotely({}, ["--context", "shop", ...names])).toEqual(seen);
-      expect(
-        await skein(["--context", "shop", ...names], { host: remote.host, environment: { HOME: certDirectory } }),
-      ).toEqual(seen);
-      await runOnManager("access", "grant", "bob", "--role", "view", "--context", "bob.tar");
-      expect(await runDockerRemotely({}, ["context", "import", "bobs", "bob.tar"])).toMatchObject({ exitCode: 0 });
-      expect(await runDockerRemotely({ DOCKER_CONTEXT: "bobs" }, names)).toEqual(seen);
-    },
-  );
+  test.runIf(existsSync(docker))("works with both `docker` and `skein` after it is imported", async () => {
+    const piped = await runOnManager("access", "grant", "alice", "--role", "view", "--context", "-");
+    expect(piped).toMatchObject({ exitCode: 0, stderr: "alice has the role view.\n" });
+    const imported = await runDockerRemotely({}, ["context", "import", "shop", "-"], piped.stdout);
+    expect(imported).toMatchObject({ exitCode: 0 });
+    expect(await runDockerRemotely({}, ["--context", "shop", ...names])).toEqual(seen);
+    expect(
+      await skein(["--context", "shop", ...names], { host: remote.host, environment: { HOME: certDirectory } }),
+    ).toEqual(seen);
+    await runOnManager("access", "grant", "bob", "--role", "view", "--context", "bob.tar");
+    expect(await runDockerRemotely({}, ["context", "import", "bobs", "bob.tar"])).toMatchObject({ exitCode: 0 });
+    expect(await runDockerRemotely({ DOCKER_CONTEXT: "bobs" }, names)).toEqual(seen);
+  });
 
   test("reports the context name in the error when the context does not exist", async () => {
     const outcome = await skein(["--context", "shop", ...names], {
@@ -156,7 +153,7 @@ describe("docker context", () => {
   });
 });
 
-test("--token prints only the token on stdout, and both `docker` and `skein` can authenticate with that token", async () => {
+test("--token prints only a usable token on stdout", async () => {
   const { stdout, stderr } = await runOnManager("access", "grant", "ci", "--role", "view", "--token");
   expect(stdout).toMatch(/^skein_[0-9a-f]{64}\n$/);
   expect(stderr).toContain("skein swarm ca > ca.pem");
@@ -182,7 +179,7 @@ describe("manager addresses for the client", () => {
     expect(input.stdout).toContain("DOCKER_HOST=tcp://swarm.example:2376");
   });
 
-  test("fails and suggests enabling the remote API when no manager serves that API", async () => {
+  test("suggests enabling the remote API when no manager serves it", async () => {
     remote.endpoint.manager.put("node", listeningManager(""));
     const { exitCode, stderr } = await runOnManager(...grant);
     expect(exitCode).toBe(1);

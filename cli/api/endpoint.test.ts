@@ -7,7 +7,7 @@ import { chooseEndpoint } from "./endpoint.ts";
 
 const verified = { DOCKER_TLS_VERIFY: "1" };
 
-test("enables TLS and defaults to port 2376 when DOCKER_TLS_VERIFY or --tlsverify is set", () => {
+test("defaults to TLS on port 2376 when TLS verification is enabled", () => {
   expect(chooseEndpoint("tcp://m1", {})).toEqual({ kind: "tcp", host: "m1", port: 2375, text: "tcp://m1" });
   expect(chooseEndpoint("tcp://m1", verified)).toMatchObject({ port: 2376, tls: expect.any(Function) });
   expect(chooseEndpoint("tcp://m1:99", {}, { tlsverify: true })).toMatchObject({ port: 99, tls: expect.any(Function) });
@@ -67,7 +67,7 @@ describe("context selection without --context", () => {
     expect(selectEndpoint("shop", {}, false, "default")).toBe(own);
   });
 
-  test("prefers a node's local skeind to a Docker context unless DOCKER_CONTEXT is set", () => {
+  test("prefers the local skeind to the default Docker context", () => {
     expect(selectEndpoint("shop", {}, true)).toBe(own);
     expect(selectEndpoint("shop", { DOCKER_CONTEXT: "bank" }, true)).toBe(hosts.bank);
     expect(() => selectEndpoint("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('docker context "gone" not found');

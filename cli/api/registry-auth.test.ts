@@ -59,14 +59,14 @@ test("finds Docker Hub's credentials under its index URL", async () => {
   expect(decode(await getHeader(config, {}, "docker.io/joe/app"))).toMatchObject({ username: "joe" });
 });
 
-test("prefers DOCKER_AUTH_CONFIG, and falls back to the config file for other registries", async () => {
+test("prefers DOCKER_AUTH_CONFIG to the config file", async () => {
   const variables = { DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { [host]: joe } }) };
   const config = { credsStore: "store" };
   expect(decode(await getHeader(config, variables))).toMatchObject({ username: "joe" });
   expect(decode(await getHeader(config, variables, "other.example/app"))).toMatchObject({ username: "from-store" });
 });
 
-test("uses the platform's default credential store when the config file has no credential settings", async () => {
+test("falls back to the platform's default credential store", async () => {
   await installHelper("secretservice", `echo '{"Username":"<token>","Secret":"t"}'`);
   expect(decode(await getHeader({}))).toEqual({ identitytoken: "t", serveraddress: host });
   expect(await getHeader({ auths: { other: joe } })).toBe("e30=");

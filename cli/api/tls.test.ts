@@ -48,7 +48,7 @@ test("reuses one connection for all requests of a command", async () => {
   expect(remote.connections).toBe(1);
 });
 
-test("explains the mismatch when only the client or only the server uses TLS", async () => {
+test("explains a TLS mismatch between the client and the server", async () => {
   expect(await getConnectionError(remote.host, {})).toContain("set DOCKER_TLS_VERIFY=1");
   writeFileSync(join(directory, "ca.pem"), createRoot(Date.now(), realRandom).certificate);
   const server = await remote.endpoint.api.listen({ host: "localhost", port: 0 });

@@ -146,7 +146,7 @@ test("does not wait for a scheduled job", () => {
   expect(verdicts).toEqual(["working", "settled"]);
 });
 
-test("shows both attempts as a single slot when a job's task is retried on another node", () => {
+test("shows a retried job task as a single slot", () => {
   const job = service({ ReplicatedJob: { TotalCompletions: 1 } }, "on-failure");
   const tasks = [task("0 shutdown failed boom"), { ...task("0 complete running"), NodeID: "n2" }];
   const {
@@ -157,7 +157,7 @@ test("shows both attempts as a single slot when a job's task is retried on anoth
   expect([verdict.kind, targetState, slots.map(({ name }) => name)]).toEqual(["working", "complete", ["web.0"]]);
 });
 
-test("shows the error of a task that is waiting to retry because its image was not found", () => {
+test("shows the image error of a task that is waiting to retry", () => {
   const tasks = [task("1 ready rejected missing")];
   const { slots } = computeConvergence({ target: { id: "s" }, service: service(two), tasks, nodes });
   expect(slots).toMatchObject([{ name: "web.1", error: "missing", hasFailedPermanently: false }]);

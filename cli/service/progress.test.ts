@@ -13,7 +13,7 @@ const view = (error: string): Convergence => ({
   slots: [{ name: "web.1", state: "ready", error, isRunning: false, hasFailedPermanently: false }],
 });
 
-test("logs each restart attempt once, not on every countdown tick", () => {
+test("logs each restart attempt only once", () => {
   const errors = ["", "restarting in 1m5s, attempt 1: boom", "restarting in 59s, attempt 1: boom"];
   const views = [...errors, "restarting in 2m, attempt 2: boom"].map(view);
   const lines = views.flatMap((after, at) => formatProgressChanges(at === 0 ? [] : [views[at - 1] ?? after], [after]));

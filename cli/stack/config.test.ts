@@ -178,7 +178,7 @@ networks: { back: , front: , own: }`;
   });
 });
 
-describe("reports the source location and sends no API request when it rejects the file", () => {
+describe("reports the source location when it rejects a file", () => {
   const web = (lines: string) => `services:\n  web:\n    image: a\n    ${lines}\n`;
   const other = "\n  b:\n    image: a";
 
@@ -272,7 +272,7 @@ describe("reports the source location and sends no API request when it rejects t
     expect(stderr.trim().split("\n")).toEqual([expect.stringContaining(`compose.yml:${message}`)]);
   });
 
-  test("reports each error in the file that contains the invalid value when several files are merged", async () => {
+  test("attributes each error to the right file when files are merged", async () => {
     const files = {
       "compose.yml": "services: { web: { image: a } }",
       "compose.override.yml":

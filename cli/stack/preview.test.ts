@@ -63,7 +63,7 @@ test.each([
   expect(state.task(task.id).desiredState).toBe(line.startsWith("restart") ? "shutdown" : "running");
 });
 
-test("a dry run lists the objects that would be created and removed, and fails when the deploy would fail", async () => {
+test("a dry run predicts the outcome of a deploy", async () => {
   expect(await deploy(shop(), "--dry-run")).toEqual([
     "create service shop_web: web:1",
     "create network shop_default",
@@ -110,7 +110,7 @@ test("deploying an exported stack changes nothing", async () => {
   expect(specs()).toEqual(before);
 });
 
-test("an export includes changes made after the deploy, and lists the settings that a compose file cannot express", async () => {
+test("an export includes changes made after the deploy", async () => {
   const job = ["--name=shop_job", "--mode=replicated-job", "--replicas=4", "--max-concurrent=2"];
   const labels = ["--label=com.docker.stack.namespace=shop", "--label=com.docker.stack.image=job:1"];
   await run("service", "create", "-d", "--no-resolve-image", ...job, ...labels, "job:1");
@@ -157,7 +157,7 @@ test.each([
   expect((await deploy(file(after), "--dry-run"))[1]).toContain("differs from the file");
 });
 
-test("a user with the view role can export a stack with its values hidden, but cannot use --dry-run", async () => {
+test("a read-only user can export a stack with its values hidden", async () => {
   const file = shop({ environment: { TOKEN: "secret" } });
   await deploy(file);
   cluster.callAs({ name: "ann", role: "view" });

@@ -52,19 +52,16 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     ["rejected", 1],
     ["complete", 0],
     ["running", 0],
-  ])(
-    "is rerun by `skein stack deploy` only if its last task failed or was rejected (last task %s, %i new runs)",
-    async (state, runs) => {
-      await deployUntil("skein", state);
-      const plan = await deploy("skein", file(), "--dry-run");
-      expect(plan).toContain(
-        runs === 1 ? "restart service shop_migrate: the last run failed" : "keep service shop_migrate",
-      );
-      await deploy("skein", file());
-      expect(iteration()).toBe(runs);
-      expect([...cluster.world.state.tasks()]).toHaveLength(1 + runs);
-    },
-  );
+  ])("is rerun by `skein stack deploy` only after a failure (last task %s, %i new runs)", async (state, runs) => {
+    await deployUntil("skein", state);
+    const plan = await deploy("skein", file(), "--dry-run");
+    expect(plan).toContain(
+      runs === 1 ? "restart service shop_migrate: the last run failed" : "keep service shop_migrate",
+    );
+    await deploy("skein", file());
+    expect(iteration()).toBe(runs);
+    expect([...cluster.world.state.tasks()]).toHaveLength(1 + runs);
+  });
 
   test.runIf(hasDocker).each(["failed:1", "complete", "running"])(
     "is always rerun by `docker stack deploy`, as in Swarm (last task %s)",
@@ -75,23 +72,20 @@ describe.each(["replicated-job", "global-job"])("an unchanged %s", (mode) => {
     },
   );
 
-  test.runIf(hasDocker)(
-    "has a PreviousSpec equal to its Spec after a second `docker stack deploy`, as in Swarm",
-    async () => {
-      await deployUntil("docker", "complete");
-      await deploy("docker", file());
-      const [{ Spec, PreviousSpec }] = JSON.parse(await run("docker", "service", "inspect", "shop_migrate"));
-      expect(PreviousSpec).toEqual(Spec);
-    },
-  );
+  test.runIf(hasDocker)("has identical Spec and PreviousSpec after a second `docker stack deploy`", async () => {
+    await deployUntil("docker", "complete");
+    await deploy("docker", file());
+    const [{ Spec, PreviousSpec }] = JSON.parse(await run("docker", "service", "inspect", "shop_migrate"));
+    expect(PreviousSpec).toEqual(Spec);
+  });
 
-  test("does not run again when the request has no rerun parameter, as with older skein clients", async () => {
+  test("is not rerun when the request has no rerun parameter", async () => {
     await deployUntil("skein", "complete");
     await run("skein", "service", "update", "-d", "shop_migrate");
     expect(iteration()).toBe(0);
   });
 
-  test.runIf(hasDocker)("is rerun once, not twice, when two deploys overlap", async () => {
+  test.runIf(hasDocker)("is rerun only once when two deploys overlap", async () => {
     await deployUntil("docker", "failed:1");
     const args = ["stack", "deploy", "-d", "--resolve-image=never", "-c", "compose.yml", "shop"];
     const outcomes = await cluster.runConcurrently([1, 2].map(() => () => cluster.docker(args, directory)));
@@ -117,7 +111,7 @@ describe("a deploy right after `stack rm`", () => {
 
   describe.each(["skein", "docker"] as const)("with %s", (client) => {
     test.runIf(client === "skein" || hasDocker).each(networks)(
-      "starts the new tasks only after the old tasks have stopped (network with %s)",
+      "waits for the old tasks to stop before starting new tasks (network with %s)",
       async (_, network) => {
         const file = { services: { web: { image: "web:1" } }, networks: { default: network } };
         const states = (): string[] => [...cluster.world.state.tasks()].map(({ status }) => status.state);
@@ -188,7 +182,7 @@ describe("--prune", () => {
     expect(names()).toEqual(["shop_front", "shop_site", "shop_site.2"]);
   });
 
-  test("keeps the objects that an automatic rollback needs when --detach is set", async () => {
+  test("keeps the objects that an automatic rollback may need", async () => {
     await deploy("skein", before);
     await cluster.pauseUntilServiceExists("shop_web");
     const web = { ...after.services.web, deploy: { update_config: { failure_action: "rollback" } } };
@@ -202,7 +196,7 @@ describe("--prune", () => {
     expect(names()).toEqual(all);
   });
 
-  test("keeps objects that are used by another service, are now external, or belong to no stack", async () => {
+  test("keeps objects that are in use or not owned by the stack", async () => {
     await deploy("skein", before);
     await run("skein", "network", "create", "-d", "overlay", "shop_manual");
     await run(

@@ -50,7 +50,7 @@ configs:
 `;
 beforeEach(() => writeFileSync(join(directory, "users.txt"), `ann:$6$salt$${"a".repeat(86)}\n`));
 
-test("converts routes to labels, creates what they reference, and prints the URLs", async () => {
+test("deploys a stack with routes and prints their URLs", async () => {
   const { stdout, stderr } = await deploy(createFile("one"));
   expect(stderr).toBe("");
   expect(stdout.match(/^Route .*/gm)).toEqual([
@@ -66,7 +66,7 @@ test("converts routes to labels, creates what they reference, and prints the URL
   });
 });
 
-test("points a route at the newest version of a config, and keeps the previous version for a rollback", async () => {
+test("points a route at the newest version of a config", async () => {
   for (const page of ["one", "two"]) await deploy(createFile(page));
   expect((await deploy(createFile("two"), "--dry-run")).stdout).toMatch(/^keep +service shop_web$/m);
   expect((await deploy(createFile("three"), "--dry-run")).stdout).toMatch(/^change +service shop_web/m);
@@ -98,7 +98,7 @@ test.each([["config"], ["export", "shop"]])("deploying the output of stack %s ch
   expect(getLabels()).toEqual(before);
 });
 
-test("service create prints only the ID on standard output, and the URL on standard error", async () => {
+test("service create prints the route's URL on standard error", async () => {
   const labels = ["host=a.test", "port=80", "tls=off"].map((label) => `--label=skein.http.${label}`);
   const outcome = await run("service", "create", "-d", "--no-resolve-image", "--name=web", ...labels, "shop");
   expect(outcome).toMatchObject({ stdout: expect.stringMatching(/^\w+\n$/), stderr: "Route http://a.test -> web\n" });
@@ -124,7 +124,7 @@ test.each([
   expect([exitCode, [...cluster.world.state.secrets()]]).toEqual([1, []]);
 });
 
-test("offers the keys and values of routes to the editor", () => {
+test("suggests route keys and values in the editor", () => {
   const http = ["services", "web", "x-skein", "http"];
   expect(getCompletions(http, "key")).toContain("redirect-from");
   expect(getCompletions([...http, "api"], "key")).toContain("host");

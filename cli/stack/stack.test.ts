@@ -95,7 +95,7 @@ describe("profiles", () => {
     expect(await readStackConfig("--profile", "test")).toHaveProperty("services", { web: { image: "nginx" } });
   });
 
-  test("prunes services removed from the file but keeps services in inactive profiles", async () => {
+  test("does not prune services in inactive profiles", async () => {
     write({ "compose.yaml": withShell, "old.yaml": "services: { old: { image: nginx } }" });
     await deploy("-c", "old.yaml", "shop");
     await deploy("--profile", "debug", "shop");
@@ -133,7 +133,7 @@ describe("secrets and configs", () => {
     ]);
   });
 
-  test("get a new version when their content changes, and only the last two versions are kept", async () => {
+  test("get a new version when their content changes", async () => {
     write({ "compose.yaml": "services: { web: { image: a, configs: [app] } }\nconfigs: { app: { file: app.conf } }" });
     const deployed = async (content: string) => {
       write({ "app.conf": content });
@@ -150,7 +150,7 @@ describe("secrets and configs", () => {
     expect(await deployed("four")).toEqual(["shop_app.4", ["shop_app.3", "shop_app.4"]]);
   });
 
-  test("appear in `stack config` with the environment variable's name, not its value", async () => {
+  test("do not reveal their environment variable's value in `stack config`", async () => {
     write({ "compose.yaml": text, ".env": "TOKEN=hush\nUSER_NAME=me" });
     expect(await readStackConfig()).toMatchObject({
       secrets: { token: { environment: "TOKEN" } },
@@ -159,7 +159,7 @@ describe("secrets and configs", () => {
     expect((await run("config")).stdout).not.toContain("hush");
   });
 
-  test("make the deploy fail before it changes anything when their environment variable is unset", async () => {
+  test("make the deploy fail early when their environment variable is unset", async () => {
     write({ "compose.yaml": text, ".env": "USER_NAME=me" });
     const { exitCode, stderr } = await deploy("shop");
     expect(exitCode).toBe(1);

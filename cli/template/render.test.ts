@@ -56,7 +56,7 @@ test.each([
   expect(() => render(template, data)).toThrow(message);
 });
 
-test("rejects a template that uses an unknown field, and lists the available fields", () => {
+test("lists the available fields when a template uses an unknown field", () => {
   expect(() => render("{{.Nope}}", { Name: "x" }, { strict: true })).toThrow(
     "unknown field .Nope; available fields: Name",
   );

@@ -47,7 +47,7 @@ describe("waiting for convergence", () => {
     expect(stdout.split("\n").slice(1, -1)).toEqual(["web: 1/2 running", "web: 2/2 running", "Service converged"]);
   });
 
-  test("exits with code 1 and lists the tasks that are not running when --timeout expires", async () => {
+  test("exits with code 1 when --timeout expires", async () => {
     stub.state.tasks = (services) => buildTasks(services, ["running", "pending"], "no suitable node (…)");
     const { exitCode, stderr } = await run(...create, "--timeout", "2s", "nginx");
     expect(exitCode).toBe(1);
@@ -135,7 +135,7 @@ describe("request order", () => {
     expect(update).toBe(updateSwarm.replace("UnlockKey=false", "UnlockKey=true"));
   });
 
-  test("`stack deploy` reads before it writes, and creates networks, secrets and configs before services", async () => {
+  test("`stack deploy` creates networks, secrets and configs before services", async () => {
     const environment = { FROM_SHELL: "x", HOME: "/home/user" };
     await skein(["stack", "deploy", "-d", "-c", "full.yml", "full"], { host: stub.host, directory, environment });
     const calls = stub.requests.map(({ call }) => call.replace(/\?.*/, ""));
@@ -213,7 +213,7 @@ describe("errors", () => {
     );
   });
 
-  test("`stack rm` and --prune remove only objects with the stack's label, even if the daemon ignores the label filter", async () => {
+  test("`stack rm` and --prune remove only objects with the stack's label", async () => {
     await run("stack", "deploy", "-d", "--resolve-image", "never", "-c", "counter.yml", "counter");
     await run(...create, "-d", "nginx");
     const response = stub.state.respond;
@@ -242,7 +242,7 @@ describe("errors", () => {
   });
 });
 
-test("`service explain` shows whether each node is eligible, and lists all reasons for an ineligible node", async () => {
+test("`service explain` lists the reasons why each node is ineligible", async () => {
   const { exitCode, stdout } = await run("service", "explain", "web");
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,
@@ -256,7 +256,7 @@ test("`service explain` shows whether each node is eligible, and lists all reaso
   expect(stub.requests.map(({ call }) => call)).toContain("GET /skein/v1/services/web/explain");
 });
 
-test("`node outage` shows where tasks would move, which tasks could not be rescheduled, and whether quorum would be lost", async () => {
+test("`node outage` shows the effect of a node failure on tasks and quorum", async () => {
   const { exitCode, stdout, stderr } = await run("node", "outage", "m1");
   expect({ exitCode, lines: stdout.split("\n").map((line) => line.split(/ {2,}/)) }).toEqual({
     exitCode: 0,
@@ -303,7 +303,7 @@ describe("CLI process", () => {
   });
   afterEach(() => rmSync(tempDirectory, { recursive: true, force: true }));
 
-  test("reads DOCKER_HOST, .env and standard input, and exits with the command's code", async () => {
+  test("reads DOCKER_HOST, .env and standard input", async () => {
     writeFileSync(join(tempDirectory, ".env"), "IMAGE=nginx:from-dotenv\nSHELL_WINS=dotenv\n");
     const compose = `services: {web: {image: '\${IMAGE}', environment: {A: $SHELL_WINS}}}`;
     const args = ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "-", "s"];
@@ -315,7 +315,7 @@ describe("CLI process", () => {
     });
   });
 
-  test("exits with code 130 on Ctrl-C and reports that the operation continues", async () => {
+  test("exits with code 130 on Ctrl-C", async () => {
     stub.state.tasks = () => [];
     const options = { cwd: tempDirectory, env: { SKEIN_HOST: stub.host } };
     const outcome = await new Promise<Outcome>((resolve) => {

@@ -78,7 +78,7 @@ describe("escapes control characters and newlines from responses in every comman
   });
 });
 
-test("keeps the CLI's own cursor movements in progress output, but prints no control characters from API responses", async () => {
+test("escapes control characters from API responses in progress output", async () => {
   stub.transformString = (text) => text + hostile;
   const args = ["service", "scale", "--timeout", "1s", "web=2"];
   const { stdout } = await skein(args, { host: stub.host, isInteractive: true });
@@ -90,7 +90,7 @@ test("keeps the CLI's own cursor movements in progress output, but prints no con
 describe("user-supplied template", () => {
   const args = (format: string): readonly string[] => ["service", "ls", "--format", format];
 
-  test("prints data unchanged to a pipe, but escapes the data on a terminal", async () => {
+  test("escapes data only on a terminal", async () => {
     stub.transformString = (text) => text + hostile;
     const piped = await skein(args("{{.Name}}"), { host: stub.host });
     expect(piped.stdout).toContain(`web${hostile}\n`);
@@ -127,7 +127,7 @@ describe("service logs", () => {
     stub.state.logLine = line;
   });
 
-  test("keep colors on a terminal but escape other control sequences", async () => {
+  test("keep only color escape sequences on a terminal", async () => {
     const { stdout } = await skein(["service", "logs", "web"], { host: stub.host, isInteractive: true });
     expect(stdout).toContain("| \u001b[1;31mred\u001b[0m \\u001b]52;c;b3duZWQ=\\u0007\\rweb.9@m9 | x\n");
   });
@@ -136,7 +136,7 @@ describe("service logs", () => {
     { args: ["--raw"], isInteractive: true },
     { args: [], isInteractive: false },
   ])(
-    "are printed unchanged with --raw or when output is not a terminal (args: $args, interactive: $isInteractive)",
+    "are printed unchanged in raw or non-interactive mode (args: $args, interactive: $isInteractive)",
     async ({ args, isInteractive }) => {
       const { stdout } = await skein(["service", "logs", ...args, "web"], { host: stub.host, isInteractive });
       expect(stdout).toContain(`${line}\n`);

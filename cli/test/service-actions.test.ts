@@ -12,7 +12,7 @@ afterEach(() => stub.stop());
 const run = (...args: readonly string[]): Promise<Outcome> => skein(args, { host: stub.host });
 const create = ["service", "create", "--no-resolve-image", "--name", "web", "--replicas", "2"];
 
-test("`service stop` waits until all tasks have exited, and `service start` and `service restart` wait until all tasks are running", async () => {
+test("`service stop`, `service start` and `service restart` wait for all tasks", async () => {
   await run(...create, "-d", "nginx");
   expect(await run("service", "start", "web")).toMatchObject({
     exitCode: 0,
@@ -32,7 +32,7 @@ test("`service stop` waits until all tasks have exited, and `service start` and 
 });
 
 describe("history", () => {
-  test("`service history` marks the current revision, and `service rollback --to` selects a revision", async () => {
+  test("lists revisions and rolls back to a selected revision", async () => {
     await run(...create, "-d", "nginx");
     const { stdout } = await skein(["service", "history", "web"], { host: stub.host, now: Date.now });
     expect(stdout.split("\n").map((line) => line.trimEnd())).toEqual([

@@ -49,7 +49,7 @@ test("decodes the same frames regardless of chunk boundaries", () => {
   );
 });
 
-test("keeps only the last entry of a duplicate environment variable, without moving that entry", () => {
+test("keeps only the last entry of a duplicate environment variable", () => {
   const line = fc
     .tuple(fc.constantFrom("A", "B", "C"), fc.constantFrom("", "=", "=1", "=2"))
     .map((parts) => parts.join(""));

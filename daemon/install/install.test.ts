@@ -28,7 +28,7 @@ describe("renderUnit", () => {
   });
 });
 
-test("rejects `--install-systemd` when other flags are given, because the systemd units would not include them", () => {
+test("rejects `--install-systemd` combined with other flags", () => {
   expect(parseFlags(["--install-systemd"], {})).toEqual({ kind: "install-systemd" });
   expect(() => parseFlags(["--install-systemd", "--log-level", "debug"], {})).toThrow("/etc/default/skeind");
 });

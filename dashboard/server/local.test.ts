@@ -60,7 +60,7 @@ function open() {
   return sendRequest("/open", {}, { method: "POST", body: new URL(dashboard.link).hash.replace("#open=", "") });
 }
 
-test("serves static files to any browser, but the API only to the first browser that opens the link", async () => {
+test("grants API access only to the first browser that opens the link", async () => {
   const page = await sendRequest("/services/abc");
   expect(page).toMatchObject({ status: 200, text: "<title>Skein</title>" });
   expect(page.policy).toContain("default-src 'none'; script-src 'self'");

@@ -44,7 +44,7 @@ async function sendRequest(path, headers = {}, { method = "GET", body = "", ...m
   return { status: reply.statusCode, text };
 }
 
-test("serves the dashboard to browsers and the API to other clients on the same address", async () => {
+test("serves the dashboard and the API on the same address", async () => {
   endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
   const page = await sendRequest("/services", { "sec-fetch-dest": "document", "sec-fetch-site": "none" });
   expect(page).toMatchObject({ status: 200, text: "<title>Skein</title>" });
@@ -55,7 +55,7 @@ test("serves the dashboard to browsers and the API to other clients on the same 
   expect((await sendRequest("/services")).status).toBe(401);
 });
 
-test("signs a user in with a token, and applies the token's permissions until it is revoked", async () => {
+test("signs a user in with a token", async () => {
   const grant = endpoint.grant("alice", { kind: "token", digest: sha256("skein_1") }, { role: "view" });
   expect((await sendRequest("/api/services", fromPage)).status).toBe(401);
   expect((await sendRequest("/api/services", { ...fromPage, ...signedIn })).status).toBe(200);
@@ -65,7 +65,7 @@ test("signs a user in with a token, and applies the token's permissions until it
   expect((await sendRequest("/api/services", { ...fromPage, ...signedIn })).status).toBe(401);
 });
 
-test("signs a browser in automatically with its client certificate, but only for requests from the dashboard's origin", async () => {
+test("accepts a browser's client certificate only from the dashboard's origin", async () => {
   const bob = endpoint.client("bob");
   endpoint.grant("bob", { kind: "key", digest: bob.digest });
   const clientTls = { cert: readFileSync(bob.cert), key: readFileSync(bob.key) };

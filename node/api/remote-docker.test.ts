@@ -44,7 +44,7 @@ async function waitForExit(child: ChildProcess, input = ""): Promise<CommandResu
 }
 
 describe.runIf(hasDocker)("the docker CLI over TLS", () => {
-  test("connects with the TLS files of an access grant, and prints an explanation when the files are missing", async () => {
+  test("connects with the TLS files of an access grant", async () => {
     const [alice, mallory] = [endpoint.client("alice"), endpoint.client("mallory")];
     endpoint.grant("alice", { kind: "key", digest: alice.digest });
     expect(await waitForExit(start(alice, "info", "--format", "{{.Swarm.LocalNodeState}}"))).toMatchObject({

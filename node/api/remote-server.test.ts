@@ -55,7 +55,7 @@ function bearer(token: string): { readonly headers: Record<string, string> } {
 const hint = "`skein access grant`";
 
 describe("over TLS", () => {
-  test("gives a client certificate the permissions of its access grant, regardless of the certificate's issuer", async () => {
+  test("gives a client certificate the permissions of its access grant", async () => {
     const port = await endpoint.listen({});
     const alice = endpoint.client("alice");
     endpoint.grant("alice", { kind: "key", digest: alice.digest }, { role: "view" });
@@ -67,7 +67,7 @@ describe("over TLS", () => {
     expect(rejected).toMatchObject({ status: 403, text: expect.stringContaining("alice has the role view") });
   });
 
-  test("gives a bearer token the permissions of its access grant, and does not forward the token", async () => {
+  test("gives a bearer token the permissions of its access grant", async () => {
     const port = await endpoint.listen({});
     endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
     const reply = await requestOverTls(port, "/images/json", bearer("skein_1"));
@@ -76,7 +76,7 @@ describe("over TLS", () => {
     expect(reply.text).not.toContain("skein_1");
   });
 
-  test("rejects clients without a valid certificate or token, and returns a hint in Docker's error format", async () => {
+  test("rejects clients without a valid certificate or token", async () => {
     const port = await endpoint.listen({});
     const unknownClient = endpoint.client("stranger");
     endpoint.grant("former", { kind: "token", digest: sha256("skein_2") }, { expiresAt: Date.UTC(2020, 0, 1) });
@@ -99,7 +99,7 @@ describe("over TLS", () => {
     expect(endpoint.base.engine.requests).toEqual([]);
   });
 
-  test("gives the admin role to a client whose certificate is signed by the `--tlscacert` CA, even when there is no leader", async () => {
+  test("gives the admin role to a certificate signed by the `--tlscacert` CA", async () => {
     const companyCa = endpoint.client("company");
     const port = await endpoint.listen({ clientCa: companyCa.cert });
     const [bob, other] = [endpoint.client("bob", companyCa), endpoint.client("other")];
@@ -131,12 +131,12 @@ describe("over TLS", () => {
     expect(reply).toMatchObject({ status: 503, text: expect.stringContaining(reason) });
   });
 
-  test("tells a plain HTTP client that TLS is required", async () => {
+  test("responds to plain HTTP with an error that TLS is required", async () => {
     const reply = await requestWithoutTls(await endpoint.listen({}), "/_ping");
     expect(reply).toMatchObject({ status: 400, text: expect.stringContaining("requires TLS at this address") });
   });
 
-  test("makes a follower catch up with the leader before it checks access grants", async () => {
+  test("checks access grants against up-to-date state on a follower", async () => {
     const port = await endpoint.listen({});
     const { manager } = endpoint.base;
     endpoint.node.route = () => ({
@@ -154,23 +154,20 @@ describe("over TLS", () => {
   test.each([
     ["with Upgrade", "POST /exec/e1/start", "Connection: Upgrade\r\nUpgrade: tcp\r\n", "101 UPGRADED"],
     ["without Upgrade, as old clients do", "POST /containers/c1/attach", "", "200 OK"],
-  ])(
-    "keeps streaming the output of a hijacked connection after its input ends: %s",
-    async (_, line, upgrade, status) => {
-      const port = await endpoint.listen({});
-      endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
-      const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate, allowHalfOpen: true });
-      const headers = `Host: x\r\n${upgrade}Authorization: Bearer skein_1\r\nContent-Length: 2`;
-      socket.write(`${line} HTTP/1.1\r\n${headers}\r\n\r\n{}`);
-      let text = "";
-      for await (const part of socket) {
-        text += String(part);
-        if (text.endsWith("body:{};")) socket.end("input");
-      }
-      expect(text).toContain(status);
-      expect(text).toMatch(/body:\{\};inputafter the end$/);
-    },
-  );
+  ])("keeps streaming output after a hijacked connection's input ends: %s", async (_, line, upgrade, status) => {
+    const port = await endpoint.listen({});
+    endpoint.grant("ci", { kind: "token", digest: sha256("skein_1") });
+    const socket = tls.connect({ host: "127.0.0.1", port, ca: endpoint.root.certificate, allowHalfOpen: true });
+    const headers = `Host: x\r\n${upgrade}Authorization: Bearer skein_1\r\nContent-Length: 2`;
+    socket.write(`${line} HTTP/1.1\r\n${headers}\r\n\r\n{}`);
+    let text = "";
+    for await (const part of socket) {
+      text += String(part);
+      if (text.endsWith("body:{};")) socket.end("input");
+    }
+    expect(text).toContain(status);
+    expect(text).toMatch(/body:\{\};inputafter the end$/);
+  });
 });
 
 test("reports an error and suggests a fix when it cannot listen on the address", async () => {
@@ -243,7 +240,7 @@ describe("when a grant becomes invalid", () => {
     },
   );
 
-  test("closes a connection used by two callers when the first caller's grant is revoked", async () => {
+  test("closes a shared connection when the first caller's grant is revoked", async () => {
     const port = await endpoint.listen();
     const [first] = ["skein_1", "skein_2"].map((token) =>
       endpoint.grant(token, { kind: "token", digest: sha256(token) }),
@@ -270,14 +267,14 @@ describe("when a grant becomes invalid", () => {
     expect(other.socket.destroyed).toBe(false);
   });
 
-  test("closes a caller's connections when a Raft snapshot no longer contains the caller's grant", async () => {
+  test("closes a caller's connections when a Raft snapshot removes the grant", async () => {
     const { grant, cut } = await openConnection();
     endpoint.base.manager.tables.grant.delete(grant.id);
     for (const listener of endpoint.node.commitListeners) listener([]);
     await cut;
   });
 
-  test("closes a caller's connections when the grant expires or when the cluster stays leaderless for longer than a normal election", async () => {
+  test("closes a caller's connections when the grant expires or cannot be verified", async () => {
     vi.useFakeTimers({ toFake: ["setInterval"] });
     const expiring = await openConnection("GET /slow", { expiresAt: Date.now() + 60_000 });
     endpoint.clock.now = () => Date.now() + 60_001;

@@ -51,7 +51,7 @@ describe("--host accepts dockerd's formats", () => {
       "[",
       "://",
     ],
-  ])("rejects an invalid address with an error that shows the flag and an example (%s)", (host) => {
+  ])("rejects an invalid address and shows an example (%s)", (host) => {
     expect(() => parseHosts(["--host", host])).toThrow(
       /^--host: ".*" (must have a form such as tcp:|must have a port between)/,
     );
@@ -64,7 +64,7 @@ describe("--host accepts dockerd's formats", () => {
     expect(() => more("/var/run/docker.sock")).toThrow("is the Docker Engine's own socket: choose another path");
   });
 
-  test("accepts several addresses, either from repeated flags or from a comma- or space-separated environment variable", () => {
+  test("accepts several addresses from flags or an environment variable", () => {
     const expected = ["tcp://127.0.0.1:1", "tcp://[::1]:2"];
     expect(parseHosts(["-H", "tcp://127.0.0.1:1", "-H", "tcp://[::1]:2", "-H", "tcp://127.0.0.1:1"])).toEqual(expected);
     expect(parseHosts([], { SKEIND_HOST: "tcp://127.0.0.1:1, tcp://[::1]:2" })).toEqual(expected);

@@ -29,7 +29,7 @@ async function openConnection(port: number, more: tls.ConnectionOptions = {}): P
   return { socket, certificate };
 }
 
-test("issues a certificate from the swarm's CA for all of the host's names and addresses", async () => {
+test("issues a certificate for all of the host's names and addresses", async () => {
   const { certificate } = await openConnection(await endpoint.listen({}));
   for (const name of [hostname(), "localhost"]) expect(certificate.checkHost(name)).toBe(name);
   const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
@@ -79,7 +79,7 @@ test("reuses the certificate, and renews it well before it expires", async () =>
   expect(await serial(80)).toBe(second);
 });
 
-test("stays trusted after a CA rotation by clients that have only the previous root CA", async () => {
+test("remains trusted by existing clients after a CA rotation", async () => {
   const port = await endpoint.listen({});
   const first = await openConnection(port);
   const next = createRoot(realClock.now(), realRandom);
@@ -103,7 +103,7 @@ test("keeps the previous certificate while a new certificate cannot be signed", 
   expect(endpoint.logged.join("")).toContain("failed to renew the API certificate; keeping the current certificate");
 });
 
-test("responds with 401 when the node has no cluster state, no manager is reachable, and the client skips certificate verification", async () => {
+test("responds with 401 when the node has no cluster state to verify access", async () => {
   endpoint.node.rows = undefined;
   const port = await endpoint.listen({});
   await expect(openConnection(port)).rejects.toThrow();

@@ -113,7 +113,7 @@ test("fetches the root CA and requests the certificate on the same connection", 
   expect(connections.size).toBe(1);
 });
 
-test("during a CA rotation, accepts the new root CA if it is cross-signed by the root CA that the join token identifies", async () => {
+test("accepts a cross-signed root CA during a CA rotation", async () => {
   const next = createRoot(now, realRandom);
   const chain = new Issuer(genuine).signRoot(next.certificate, realRandom);
   const trusted = next.certificate + genuine.certificate;

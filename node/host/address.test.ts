@@ -25,7 +25,7 @@ describe("chooseAddresses", () => {
     });
   });
 
-  test("uses the source address of the route to the manager when no address is specified", async () => {
+  test("defaults to the local address that routes to the manager", async () => {
     expect((await choose({ peer: "127.0.0.1:2377" })).advertise).toBe("127.0.0.1:2377");
   });
 
@@ -86,7 +86,7 @@ describe.runIf(process.getuid?.() === 0)("on a host with a stable and a temporar
     { advertise: "eth0", peer: "[fd00::1]:2377" },
   ];
 
-  test("chooses the stable IPv6 address, and reports that an IPv4 manager is unreachable", () => {
+  test("chooses the stable IPv6 address", () => {
     expect(chooseInNamespace("true", [...requests, { peer: "192.0.2.1:2377" }])).toEqual([
       ...requests.map(() => "fd00::7"),
       expect.stringContaining("no route to 192.0.2.1:2377 over IPv4"),

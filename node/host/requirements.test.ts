@@ -63,7 +63,7 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
     expect(lines).toEqual([]);
   });
 
-  test("logs a missing `nft` command once, and fails the check only if the node has not joined a swarm yet", async () => {
+  test("fails on a missing `nft` command only before the node joins a swarm", async () => {
     installCommands("ip");
     vi.stubEnv("PATH", directory);
     const reason =
@@ -74,7 +74,7 @@ describe.runIf(isRoot)("checkHost with stub commands", () => {
     expect(lines).toHaveLength(4);
   });
 
-  test("reports that `nft` is outdated, rather than the kernel, when `nft` prints a syntax error", async () => {
+  test("reports that `nft` is outdated when it prints a syntax error", async () => {
     installCommands("ip", "iptables");
     const old = `[ "$1" = --version ] && echo "nftables v0.9.0 (Fearless Fosdick)" && exit
       case $1 in */24*) echo "Error: syntax error, unexpected /" >&2; exit 1 ;; esac`;

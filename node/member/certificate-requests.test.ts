@@ -130,7 +130,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
   return await promise;
 }
 
-test("sends the certificate requests for a role change and a CA rotation one at a time, each authenticated with the latest certificate", async () => {
+test("sends concurrent certificate requests one at a time", async () => {
   const context = await startMember(await createIdentity("w1", "worker"));
   const other = new Trust(await createIdentity("w2", "worker"));
   const presented: string[] = [];
@@ -151,7 +151,7 @@ test("sends the certificate requests for a role change and a CA rotation one at 
   expect(new Set(presented).size).toBe(2);
 });
 
-test("stores no certificate when the node stops with one request in flight and another queued", async () => {
+test("stores no certificate when the node stops during a request", async () => {
   const requested = Promise.withResolvers<Call>();
   before = async (call) => {
     // The first request replaces the expired certificate, and the second rotates the key.

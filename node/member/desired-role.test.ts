@@ -39,7 +39,7 @@ async function createIdentity(id: string, role: Role, address: string): Promise<
   };
 }
 
-test("does not lose a role change that arrives while a certificate for the previous role is being issued", async () => {
+test("does not lose a role change that arrives during a certificate request", async () => {
   const address = `127.0.0.1:${await freePort()}`;
   const stateDir = mkdtempSync(join(tmpdir(), "skein-role-"));
   let assignRole: (role: Role) => void = () => undefined;

@@ -14,7 +14,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
 
-test("serializes concurrent identity writes, and finishes them before stop() resolves", async () => {
+test("finishes pending identity writes before stop() resolves", async () => {
   const identity = await workerIdentity();
   const member = new Member(identity, {
     stateDir,

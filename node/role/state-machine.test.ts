@@ -49,12 +49,12 @@ describe("promotion", () => {
     expect(nextRoleAction(state, worker)).toBe("none");
   });
 
-  test("requests another certificate when the manager role is assigned again while a request is in flight", () => {
+  test("requests another certificate when the node is promoted again during a request", () => {
     const state = replay("worker", assigned("manager"), requested, assigned("manager"), issued("worker"));
     expect(nextRoleAction(state, worker)).toBe("requestCertificate");
   });
 
-  test("retries a promotion that stored the certificate but failed to start the manager", () => {
+  test("retries the promotion when the manager fails to start", () => {
     const halfway: CurrentRole = { role: "manager", isManagerRunning: false };
     const state = replay("worker", assigned("manager"), requested, issued("manager"), stopped);
     expect(nextRoleAction(state, halfway)).toBe("requestCertificate");
@@ -82,7 +82,7 @@ describe("after a removal from Raft", () => {
     expect(nextRoleAction(replay("manager", joined, removed), manager)).toBe("requestCertificate");
   });
 
-  test("restarts the manager and rejoins Raft when the node still has the manager role", () => {
+  test("rejoins Raft when the node still has the manager role", () => {
     const state = replay("manager", joined, removed, requested, issued("manager"));
     expect(chooseTransition(state, manager, "manager")).toBe("promote");
     expect(nextRoleAction(applyRoleEvent(state, stopped), manager)).toBe("joinRaft");

@@ -18,7 +18,7 @@ function addManager(address: string): Promise<void> {
   return store.update((identity): Identity => ({ ...identity, managers: [...identity.managers, address] }));
 }
 
-test("applies concurrent updates in order, and makes each update visible only after it is on disk", async () => {
+test("makes each update visible only after it is on disk", async () => {
   const updates = Promise.all([addManager("m1"), addManager("m2")]);
   expect(store.current.managers).toEqual([]);
   await store.idle();

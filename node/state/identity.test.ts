@@ -25,7 +25,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-test("saves the identity atomically in a file that only its owner can read, and reads it back", async () => {
+test("saves the identity in a file that only its owner can read", async () => {
   expect(await readIdentity(directory)).toBeUndefined();
   await writeIdentity(directory, identity);
   await writeIdentity(directory, { ...identity, role: "worker" });
@@ -47,7 +47,7 @@ test("leaves no key on disk after an interrupted or failed write", async () => {
   expect(readdirSync(directory)).toEqual(["identity.json"]);
 });
 
-test("fails on an invalid identity file instead of assuming that the node is not in a swarm", async () => {
+test("fails when the identity file is invalid", async () => {
   writeFileSync(join(directory, "identity.json"), '{"nodeId":"n1"}');
   await expect(readIdentity(directory)).rejects.toThrow("identity.json: a required field is missing");
   writeFileSync(join(directory, "identity.json"), "{");

@@ -17,7 +17,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
 
-test("delays a leave request until startup has finished, so that no component is left running", async () => {
+test("delays a leave request until startup has finished", async () => {
   await writeWorkerIdentity();
   const worker = Promise.withResolvers<WorkerHandle>();
   const node = createNode(() => worker.promise);

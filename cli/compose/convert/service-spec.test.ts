@@ -53,12 +53,12 @@ test("maps security_opt and oom_score_adj to spec fields", () => {
   });
 });
 
-test("attaches to the host network and creates no stack network when network_mode is host", () => {
+test("attaches only to the host network when network_mode is host", () => {
   expect(buildSpec("network_mode: host").TaskTemplate.Networks).toEqual([{ Target: "host" }]);
   expect(planStack("shop", loaded("services: { a: { image: a, network_mode: none } }"), () => "").networks).toEqual([]);
 });
 
-test("restricts published ports to a host address only when every port specifies that address", () => {
+test("restricts published ports to a host address that all ports specify", () => {
   const answered = (ports: string) => buildSpec(`ports: [${ports}]`).Labels["skein.publish-on"];
   expect(answered('"127.0.0.1:80:80", { target: 81, host_ip: 127.0.0.1 }')).toBe("127.0.0.1");
   expect(answered('"127.0.0.1:80:80", "81:81"')).toBeUndefined();

@@ -25,11 +25,11 @@ test.each([
   expect(parse(line)).toEqual({ found: { X: value }, warnings: [] });
 });
 
-test("expands variables from earlier lines and files, and prefers the shell's environment variables", () => {
+test("expands variables from the shell and from earlier definitions", () => {
   expect(parse("A=1\nB=2", "C=$A$B\nB=3").found).toEqual({ A: "1", B: "3", C: "shell2" });
 });
 
-test("warns about an unset variable with its line number, and fails on a required variable", () => {
+test("reports an unset variable with its line number", () => {
   expect(parse("\nPASSWORD=abc$def").warnings).toEqual([
     '0.env:2 PASSWORD: the "def" variable is not set. Defaulting to a blank string. Use single quotes to keep a literal $.',
   ]);

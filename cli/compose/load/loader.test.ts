@@ -25,7 +25,7 @@ function problems(text: string, variables: Readonly<Record<string, string>> = {}
 
 const web = (lines: string): string => `services:\n  web:\n    image: nginx\n${lines.replace(/^/gm, "    ")}\n`;
 
-test("flattens nested x-skein keys to dotted names, merges them across files, and ignores other x- keys", () => {
+test("merges nested x-skein keys from several files into dotted names", () => {
   const base = web("x-skein: { restart: { max-delay: 2m, backoff: off }, on-lost: fence }\nx-other: [1]");
   const over = web("x-skein: { restart.max-delay: 1m, min-available: 2 }");
   const labels = { "restart.max-delay": "1m", "restart.backoff": "off", "on-lost": "fence", "min-available": "2" };
@@ -131,14 +131,14 @@ describe("files referenced by a service", () => {
   const readText = (path: string) => files[path.replace("/stack/", "")];
   const service = (lines: string) => load([web(lines)], {}, { readText }).compose.services?.["web"];
 
-  test("lets a later env_file override an earlier env_file, and skips missing optional files", () => {
+  test("lets a later env_file override an earlier env_file", () => {
     const list = "[{ path: a.env, format: raw }, b.env, { path: no.env, required: false }]";
     expect(service(`env_file: ${list}`)?.environment).toEqual({ A: '"1"', B: "b" });
     expect(() => service("env_file: no.env")).toThrow("services.web.env_file: no.env: no such file");
     expect(() => service("env_file: [b.env, { path: no.env }]")).toThrow("web.env_file[1]: no.env: no such file");
   });
 
-  test("keeps quotes in env_file values, and warns that `docker compose` would remove them unless `format` is set", () => {
+  test("keeps quotes in env_file values and warns about them", () => {
     expect(load([web("env_file: a.env")], {}, { readText }).warnings).toEqual([
       "compose.yml:4:5 services.web.env_file: a.env: the value of A is used literally, including any quotes, comments and dollar signs, unlike in docker compose; set format: raw if this is intended",
     ]);
@@ -204,7 +204,7 @@ describe("values", () => {
     expect(read).toMatchObject({ init: true, deploy: { replicas: 3 } });
   });
 
-  test("prefers `environment` to `env_file`, and reads variables without a value from the shell", () => {
+  test("prefers `environment` to `env_file`", () => {
     const read = service("env_file: some.env\nenvironment: { FROM_FILE: 2, SHELL: , NONE: }", { SHELL: "sh" });
     expect(read?.environment).toEqual({ FILE: "/stack/some.env", FROM_FILE: "2", SHELL: "sh", NONE: null });
   });
@@ -216,7 +216,7 @@ describe("values", () => {
     expect(read?.secrets?.map(({ mode }) => mode)).toEqual([288, 288, 288]);
   });
 
-  test("maps shorthand keys such as `scale` to their `deploy` equivalents, and accepts both forms if the values match", () => {
+  test("maps shorthand keys such as `scale` to their `deploy` equivalents", () => {
     const short = 'scale: 3\ncpus: 0.50\nmem_limit: 1g\nmem_reservation: "64m"\npids_limit: 10\n';
     const limits = { cpus: "0.5", memory: 2 ** 30, pids: 10 };
     const deploy = { replicas: 3, resources: { limits, reservations: { memory: 2 ** 26 } } };
@@ -290,7 +290,7 @@ describe("YAML tags in a later file", () => {
     });
   });
 
-  test("can remove a whole service, and can replace or remove values inherited through extends", () => {
+  test("can remove a whole service or an inherited value", () => {
     const text = `services:
       base: { image: nginx, dns: [1.1.1.1], hostname: a }
       web: { extends: base, dns: !override [2.2.2.2], hostname: !reset null }`;
@@ -299,11 +299,11 @@ describe("YAML tags in a later file", () => {
   });
 });
 
-test("prefers `env_file` in a later compose file to `environment` in an earlier file, as `docker stack deploy` does", () => {
+test("lets a later file's `env_file` override an earlier file's `environment`", () => {
   const { compose } = load([web("environment: { FROM_FILE: own, B: 2 }"), web("env_file: a.env")]);
   expect(compose.services?.["web"]?.environment).toEqual({ FILE: "/stack/a.env", FROM_FILE: "1", B: "2" });
 });
 
-test("reports the second file's name when the error is in the second file", () => {
+test("names the file that contains the error", () => {
   expect(() => load([web(""), "services: { web: { portz: [] } }"])).toThrow(/^over1.yml:1:20 services.web.portz/);
 });

@@ -26,7 +26,7 @@ function problem(files: Files): string {
 }
 
 describe("extends", () => {
-  test("merges mappings and lists from a service in the same file, and replaces scalars", () => {
+  test("inherits settings from a service in the same file", () => {
     const text = `services:
       base:
         image: nginx
@@ -68,7 +68,7 @@ describe("extends", () => {
     });
   });
 
-  test("resolves paths relative to the extended file, and ignores that file's other services", () => {
+  test("resolves paths relative to the extended file", () => {
     const files = {
       "main.yml": `services: { web: { extends: { file: common/base.yml, service: web }, env_file: own.env } }`,
       "common/base.yml": `services:
@@ -109,7 +109,7 @@ describe("extends", () => {
 describe("include", () => {
   const db = `services: { db: { image: "postgres:$TAG", volumes: [./data:/data], hostname: $SHELL } }\nnetworks: { back: }`;
 
-  test("uses an included file's own directory and .env file, and lets shell variables override that .env file", () => {
+  test("loads an included file with its own directory and .env file", () => {
     const files = {
       "main.yml": "include: [db/compose.yml]\nservices: { web: { image: nginx, networks: [back] } }",
       "db/compose.yml": db,
@@ -151,7 +151,7 @@ describe("include", () => {
     expect(loadServices(files, "over.yml")).toEqual({ db: { image: "postgres", hostname: "x" } });
   });
 
-  test("warns and uses the including file's definition when an included file defines the same name differently", () => {
+  test("prefers the including file's definition when names conflict", () => {
     const files = {
       "main.yml": "include: [a.yml, b.yml]\nservices: { web: { image: mine } }",
       "a.yml": "include: [b.yml]\nservices: { web: { image: theirs } }",

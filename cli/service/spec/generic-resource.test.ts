@@ -17,7 +17,7 @@ test.each<[readonly string[], readonly string[], readonly string[]]>([
   expect(updateGenericResources(read(before), read(add), [])).toEqual(read(after));
 });
 
-test("removes all generic resources of a given kind, and fails if the service has no resources of that kind", () => {
+test("removes all generic resources of a given kind", () => {
   expect(updateGenericResources(read(["gpu=u1", "gpu=u2", "disk=3"]), [], ["gpu"])).toEqual(read(["disk=3"]));
   expect(() => updateGenericResources(read(["disk=3"]), [], ["gpu"])).toThrow(
     "--generic-resource-rm gpu matches nothing (current values: disk)",

@@ -71,7 +71,7 @@ test.each<[string, () => unknown, string]>([
   expect(read).toThrow(message);
 });
 
-test("skips comments in an env file, and uses the shell's value for a variable that has no value", () => {
+test("parses comments and variables without a value in an env file", () => {
   const lines = parseEnvFile("# c\n\n A=1 # not a comment\nHERE\nABSENT\nQ='q'\n", { HERE: "h" }, "f");
   expect(lines).toEqual(["A=1 # not a comment", "HERE=h", "Q='q'"]);
 });
@@ -80,7 +80,7 @@ test("keeps the last value of a duplicate environment variable", () => {
   expect(dedupeEnvironment(["A=1", "B=2", "A=3", "B=2"])).toEqual(["B=2", "A=3"]);
 });
 
-test("adds, drops and resets capabilities in an update, where adding and dropping a capability cancel out", () => {
+test("adds, drops and resets capabilities in an update", () => {
   const before = { add: ["CAP_A"], drop: ["CAP_B"] };
   expect(updateCapabilities(before, ["b"], [])).toEqual({ add: ["CAP_A"], drop: [] });
   expect(updateCapabilities(before, ["c"], ["a"])).toEqual({ add: ["CAP_C"], drop: ["CAP_B"] });

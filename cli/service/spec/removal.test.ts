@@ -122,7 +122,7 @@ describe("removes only the specified item", () => {
   });
 });
 
-describe("lists the current values and exits with docker's exit code when a removal flag matches nothing", () => {
+describe("lists the current values when a removal flag matches nothing", () => {
   test.each([
     ["--label-rm z", "a, ab, b,c"],
     ["--label-rm a=1", "a, ab, b,c"],
@@ -159,7 +159,7 @@ describe("lists the current values and exits with docker's exit code when a remo
     expect(await change(...line.split(" "), "--label-add", "n=1")).toEqual({ exitCode: 1, stderr, gone: [], come: [] });
   });
 
-  test("warns when asked to remove a network or credential spec that the service does not have", async () => {
+  test("warns when the network or credential spec to remove is missing", async () => {
     await run("update", "--network-rm", "back", "web");
     expect(await change("--network-rm", "back")).toMatchObject({
       exitCode: 0,
@@ -221,7 +221,7 @@ describe("removing and adding the same item in one command", () => {
     });
   });
 
-  test("accepts --generic-resource-rm for a missing resource when the same command adds that resource", async () => {
+  test("accepts removing a generic resource that the same command adds", async () => {
     await run("update", "--generic-resource-rm", "gpu", "web");
     expect(await change("--generic-resource-rm", "gpu", "--generic-resource-add", "gpu=3")).toMatchObject({
       exitCode: 0,
@@ -230,7 +230,7 @@ describe("removing and adding the same item in one command", () => {
   });
 });
 
-test("keeps several named GPUs in the reservation when an unrelated limit is updated", async () => {
+test("keeps reserved GPUs when an unrelated limit is updated", async () => {
   const [id, row = {}] = [...stub.state.services][0] ?? [""];
   const GenericResources = ["one", "two"].map((Value) => ({ NamedResourceSpec: { Kind: "gpu", Value } }));
   const spec = getCurrentSpec();
@@ -248,7 +248,7 @@ describe("`node update --label-rm`", () => {
     return { ...outcome, labels: (sent?.body as Row | undefined)?.["Labels"] };
   };
 
-  test("removes a label, but keeps a label that the same command adds", async () => {
+  test("keeps a label that the same command removes and adds", async () => {
     expect(await update("--label-rm", "disk")).toMatchObject({ exitCode: 0, labels: {} });
     expect(await update("--label-rm", "disk", "--label-add", "disk=hdd")).toMatchObject({ labels: { disk: "hdd" } });
     expect(await update("--label-rm", "zone", "--label-add", "zone=a")).toMatchObject({

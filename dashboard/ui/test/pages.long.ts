@@ -55,7 +55,7 @@ async function open(path = "/") {
 
 const link = (name: string) => page.getByRole("link", { name, exact: true }).first();
 
-test("renders only the visible rows of a thousand services, and re-renders only a changed row", async () => {
+test("renders only the visible rows of a thousand services", async () => {
   cluster.write(largeCluster());
   await open("/services");
   await link("service-0").waitFor();
@@ -86,7 +86,7 @@ test("renders only the visible rows of a thousand services, and re-renders only 
   await link("service-0").waitFor({ state: "detached" });
 });
 
-test("fits a phone screen with long names and has no serious axe violations in either theme", async () => {
+test("fits long names on a phone screen and passes the accessibility checks", async () => {
   cluster.write(edgeCaseCluster());
   await open();
   await page.setViewportSize({ width: 390, height: 844 });
@@ -127,7 +127,7 @@ test("offers no actions to a read-only user", async () => {
   expect(await page.locator("main button").count()).toBe(0);
 });
 
-test("reports a lost connection without a layout shift, and prompts a signed-out user to open a new link", async () => {
+test("reports a lost connection without shifting the layout", async () => {
   cluster.write(edgeCaseCluster());
   const { link: address, close } = await cluster.open();
   await page.goto(address);
@@ -226,7 +226,7 @@ test("shows neither a healthy status nor a leader when the cluster has no leader
 });
 
 describe("routes", () => {
-  test("explains the next step, and then shows certificates, traffic and the access log", async () => {
+  test("shows a route's setup hint, certificates, traffic and access log", async () => {
     await open("/routes");
     await user.waitForText("x-skein: { http:");
     addRoutes(cluster);
@@ -238,7 +238,7 @@ describe("routes", () => {
     await user.waitForText("GET shop.example.com/orders/503/<img src=x>");
   });
 
-  test("fits a phone and passes axe in both themes", async () => {
+  test("fits a phone screen and passes the accessibility checks in both themes", async () => {
     addRoutes(cluster);
     await open();
     await page.setViewportSize({ width: 390, height: 844 });
@@ -290,7 +290,7 @@ describe("logs", () => {
     cluster.endpoint.manager.logs = (_, signal) => addAbortSignal(signal, records);
   });
 
-  test("keep the scroll position when the user scrolls up, and resume following when the user scrolls to the end", async () => {
+  test("stop auto-scrolling while the user is scrolled up", async () => {
     send(0, 100);
     await open("/services/long/logs");
     const log = page.getByRole("log");
@@ -369,7 +369,7 @@ test("does not show a down node as the leader", async () => {
   expect(await page.locator(".cards").textContent()).not.toContain("lead");
 });
 
-test("wraps a long node name to two lines on a card and keeps it on one line in a list", async () => {
+test("wraps a long node name only on a card", async () => {
   cluster.write(edgeCaseCluster());
   for (const [path, lines] of Object.entries({ "/nodes": 2, "/services/paused": 1 })) {
     await open(path);
@@ -381,7 +381,7 @@ test("wraps a long node name to two lines on a card and keeps it on one line in 
   }
 });
 
-test("shows up-to-date relative times when the user returns from a long stay on a page without relative times", async () => {
+test("shows up-to-date relative times after a long stay on another page", async () => {
   cluster.write(edgeCaseCluster());
   await page.clock.install();
   const { link: address, close } = await cluster.open();
@@ -403,7 +403,7 @@ test("shows the reason when a node cannot serve the cluster state", async () => 
   await user.waitForText("This node is not a swarm manager.");
 });
 
-test("closes the connection while the browser tab is hidden, and catches up when the tab is visible again", async () => {
+test("disconnects while the browser tab is hidden", async () => {
   await open();
   await user.waitForText("No problems detected.");
   const hide = (value) =>
@@ -442,7 +442,7 @@ describe("with the real planner", () => {
   const spec = (name) => planned.rows.serviceByName(name)?.spec;
   const updateWeb = (...flags) => planned.skein("service", "update", "--detach", ...flags, "shop_web");
 
-  test("shows a deploy plan for drag-and-dropped files, and deploys them as the current user", async () => {
+  test("plans and deploys drag-and-dropped files", async () => {
     cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
     await user.visit("/deploy");
     const files = {
@@ -482,7 +482,7 @@ describe("with the real planner", () => {
     expect([...planned.rows.secrets()].at(-1).spec.Data).toBe(Buffer.from("sésame").toString("base64"));
   });
 
-  test("shows the diff in a plan and does not apply a stale plan", async () => {
+  test("does not apply a stale deploy plan", async () => {
     await user.open("Deploy");
     await user.paste(
       shopFile.replace("WORKERS: 4", "WORKERS: 8").replace("443:443", "444:443").replace("  backup:", "  dump:"),
@@ -508,7 +508,7 @@ describe("with the real planner", () => {
     await user.waitForText("Changes already applied were not rolled back.");
   });
 
-  test("deploys a pasted compose file with only the user's permissions, and without access to the server's files or environment variables", async () => {
+  test("deploys a pasted compose file with only the user's permissions", async () => {
     const path = `${cluster.endpoint.directory}/private.env`;
     writeFileSync(path, "A=1");
     cluster.endpoint.caller = { name: "alice", role: "deploy", stacks: ["blog"] };
@@ -535,7 +535,7 @@ describe("with the real planner", () => {
     expect(spec("blog_web")).toBeUndefined();
   });
 
-  test("the editor offers completions from the schema, marks errors and does not trap keyboard focus", async () => {
+  test("the editor offers completions and marks errors", async () => {
     await user.open("Deploy");
     await user.paste("services:\n  web:\n    imaeg: a\n    deploy:\n      ");
     for (const [typed, offered] of [
@@ -553,7 +553,7 @@ describe("with the real planner", () => {
     await page.locator("textarea:focus").waitFor();
   });
 
-  test("shows a stack's map, and exports a compose file that would deploy without changes", async () => {
+  test("shows a stack's map and exports its compose file", async () => {
     await user.open("shop");
     const map = page.getByRole("region", { name: "Map" });
     await map.getByRole("link", { name: "back", exact: true }).focus();
@@ -580,7 +580,7 @@ describe("with the real planner", () => {
     expect(spec("shop_web").TaskTemplate.ContainerSpec.Image).toContain("1.4");
   });
 
-  test("lists unschedulable tasks before a node is drained, and then shows the drain's progress", async () => {
+  test("previews a node drain and then shows its progress", async () => {
     await user.open("w2");
     await user.confirmAction("Drain", /shop_db: 1 task could not be scheduled/);
     await user.waitForText(/\d tasks remaining/);
@@ -597,7 +597,7 @@ describe("with the real planner", () => {
     expect(spec("shop_web").TaskTemplate.ForceUpdate).toBe(1);
   });
 
-  test("grants and revokes a token, and sends only the token's digest to the managers", async () => {
+  test("grants and revokes a token", async () => {
     await user.open("Access");
     await user.confirmAction("Grant access", "grant ci --role view --stack shop --expires 90d --token", {
       Name: "ci",
@@ -620,7 +620,7 @@ describe("with the real planner", () => {
     await user.waitForText("No configs yet");
   });
 
-  test("does not show a service without tasks as running or a completed service as failed", async () => {
+  test("shows the correct status for empty and completed services", async () => {
     planned.play("scale shop_web 0", "create once restart=none", "create agent global restart=none", "work");
     planned.play("report once.1a=complete", ...["m1", "w1", "w2"].map((node) => `report agent.${node}a=failed:1`));
     planned.play("wait 1000");
@@ -638,7 +638,7 @@ describe("with the real planner", () => {
     await expect.poll(states, { timeout: 10_000 }).toEqual(["no tasks", "no tasks", "not running"]);
   });
 
-  test("allows retyping the replica count and does not scale when the field is empty", async () => {
+  test("does not scale a service when the replica field is empty", async () => {
     await user.open("web");
     await user.press("Scale");
     const field = page.getByRole("spinbutton", { name: "Replicas" });
@@ -654,7 +654,7 @@ describe("with the real planner", () => {
     ).toBe("running");
   });
 
-  test("does not show a task as running when it is stopping or its node is down", async () => {
+  test("does not show a stopping or unreachable task as running", async () => {
     planned.play("create kept constraint=node.hostname==w1 skein.on-lost=keep", "work");
     await user.open("kept");
     const state = (name) => page.getByRole("row", { name }).first().locator(".badge").textContent();
@@ -688,7 +688,7 @@ describe("with the real planner", () => {
     }
   });
 
-  test("every page has a URL, fits a phone screen, passes the axe accessibility checks, escapes text and hides secret contents", async () => {
+  test("every page passes the layout, accessibility and security checks", async () => {
     const markup = "<img src=x>";
     await updateWeb(`--env-add=${markup}=${markup}`, `--mount-add=src=uploads,dst=/${markup}`);
     await planned.skein("node", "update", `--label-add=a=${markup}`, "--availability=drain", "w2");
@@ -715,7 +715,7 @@ describe("with the real planner", () => {
     expect(barriers).toEqual([]);
   }, 300_000);
 
-  test("shows a read-only user no actions and sends no forbidden requests, and the API denies writes by that user", async () => {
+  test("hides all actions from a read-only user", async () => {
     await updateWeb("--env-add=TOKEN=hunter2");
     cluster.endpoint.caller = { name: "visitor", role: "view" };
     const deniedUrls = [];

@@ -108,7 +108,7 @@ test("hides the files and terminal tabs from a viewer", async () => {
   expect(await page.locator(".tabs a").allTextContents()).toEqual(["Logs", "Usage", "Events"]);
 });
 
-test("a terminal does not trap keyboard focus, can reconnect, and shows the equivalent CLI command", async () => {
+test("a terminal is keyboard accessible and can reconnect", async () => {
   cluster.endpoint.caller = { name: "root", role: "admin" };
   let sessions = 0;
   await page.route("**/exec", (route) => route.fulfill({ status: 201, json: { Id: `session${++sessions}` } }));
