@@ -52,7 +52,7 @@ test.each(["shop.example.com", "example.org", "shop.test", "db.internal", "intra
   },
 );
 
-test("issues internal certificates but checks no renewal information while suspended", () => {
+test("issues internal certificates while the cluster is suspended", () => {
   const rows = [createRow("shop.com", { issued: createIssued(now) }), createRow("a.test", { issuer: "internal" })];
   expect(plan(rows, { isSuspended: true })).toMatchObject({ jobs: [], saved: [], internal: [{ host: "a.test" }] });
 });
@@ -139,7 +139,7 @@ describe("backoff", () => {
 describe("budgets", () => {
   const used = createRows(50, "old", { attempts: createAttempts("issuance", 1, now - dayMs) });
 
-  test("counts removed hosts against the registered domain, but exempts renewals and other domains", () => {
+  test("counts removed hosts toward the registered domain's rate limit", () => {
     const required = [
       createRow("new.shop.com"),
       createRow("due.shop.com", { issued: createIssued(now - 70 * dayMs) }),
@@ -189,7 +189,7 @@ describe("budgets", () => {
     expect(getRegisteredDomain(host)).toBe(domain);
   });
 
-  test("stays within the certificate limits for any sequence of deploys, failures and settings changes", () => {
+  test("stays within the certificate rate limits for any sequence of events", () => {
     const step = fc.record({
       first: fc.constantFrom(0, 0, 0, 10, 20, 30, 40, 50, 60),
       count: fc.constantFrom(0, 1, 12),

@@ -73,15 +73,12 @@ test.each([
   ["GET", "/containers/a/logs?format=json", undefined, "format needs engine API 1.54"],
   ["POST", "/containers/a/update", { BlkioDeviceReadBps: [{ Path: "/dev/sda", Rate: 1 }] }, "BlkioDeviceReadBps needs"],
   ["POST", "/networks/a/connect", { EndpointConfig: { MacAddress: "02:00:00:00:00:01" } }, "MacAddress needs"],
-])(
-  "rejects a request that uses a feature that an older engine would silently ignore: %s %s",
-  async (method, path, body, message) => {
-    const reply = await endpoint.send(method, `/v1.55${path}`, body, { "content-type": "application/json" });
-    expect(reply).toMatchObject({ status: 400, text: expect.stringContaining(message) });
-  },
-);
+])("rejects a feature that an older engine would silently ignore: %s %s", async (method, path, body, message) => {
+  const reply = await endpoint.send(method, `/v1.55${path}`, body, { "content-type": "application/json" });
+  expect(reply).toMatchObject({ status: 400, text: expect.stringContaining(message) });
+});
 
-test("passes a container update to an older engine when the update uses no newer fields", async () => {
+test("forwards a compatible container update to an older engine", async () => {
   const body = { Memory: 1, BlkioDeviceReadBps: [] };
   const { value } = await endpoint.post("/v1.55/containers/a/update", body);
   expect(value).toMatchObject({ url: "/v1.41/containers/a/update", body: JSON.stringify(body) });
@@ -93,7 +90,7 @@ test.each([
   ["1.52", "application/json-seq;q=0.5, application/x-ndjson;q=0.9", "application/x-ndjson", ""],
   ["1.52", "application/json-seq", "application/json-seq", "\u001e"],
 ])(
-  "selects the event stream's content type from the API version and the Accept header (API %s, Accept %s, content type %s)",
+  "negotiates the event stream's content type (API %s, Accept %s, content type %s)",
   async (version, accept, type, separator) => {
     endpoint.engine.onEvents = (response) => response.end('{"a":1}\n{"a":2}\n');
     const reply = await endpoint.open("GET", `/v${version}/events`, { headers: { accept } });
@@ -102,7 +99,7 @@ test.each([
   },
 );
 
-test("caps the API version in a forwarded URL for older leaders, and passes the client's version to newer leaders", async () => {
+test("caps the API version in a URL forwarded to an older leader", async () => {
   const leader = await FakeEndpoint.start();
   leader.manager.put("network", sample.network("n".repeat(25), "front"));
   const paths: string[] = [];

@@ -119,7 +119,7 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     expect(out).toContain("PublishedPort = 8080");
   });
 
-  test("reports PreviousSpec equal to Spec after a no-op update, because tools compare the two fields to detect a no-op", async () => {
+  test("reports PreviousSpec equal to Spec after a no-op update", async () => {
     const image = (spec: string): string => `{{.${spec}.TaskTemplate.ContainerSpec.Image}}`;
     const format = `${image("PreviousSpec")} ${image("Spec")}`;
     expect((await run("service", "inspect", "shop_web", "--format", format)).code).toBe(1);
@@ -230,23 +230,20 @@ describe.runIf(isDockerInstalled)("the docker CLI", () => {
     ["--mode=replicated-job", "skein.schedule=@hourly", scheduled, /waiting for its next run at 20\d\d-/],
     ["--mode=global-job", "skein.schedule=@hourly", scheduled, /waiting for its next run at 20\d\d-/],
     ["--replicas=2", "skein.stopped=true", {}, /the service is stopped/],
-  ])(
-    "`service create` returns without waiting for tasks when it is given %s and the label %s",
-    async (mode, label, state, message) => {
-      const { manager } = endpoint;
-      manager.nextResult = () => {
-        const command = manager.commands.at(-1);
-        if (command?.kind === "createService") {
-          manager.put("service", sample.service("jobonejobonejobonejobonej", command.spec, state));
-        }
-        return { id: asId("jobonejobonejobonejobonej"), warnings: [] };
-      };
-      const flags = ["--name", "backup", mode, "--label", label];
-      const { code, out } = await run("service", "create", ...flags, "busybox");
-      expect([code, out.includes("jobonejobonejobonejobonej")]).toEqual([0, true]);
-      expect((await run("service", "inspect", "--pretty", "backup")).out).toMatch(message);
-    },
-  );
+  ])("`service create` does not wait for tasks (flag %s, label %s)", async (mode, label, state, message) => {
+    const { manager } = endpoint;
+    manager.nextResult = () => {
+      const command = manager.commands.at(-1);
+      if (command?.kind === "createService") {
+        manager.put("service", sample.service("jobonejobonejobonejobonej", command.spec, state));
+      }
+      return { id: asId("jobonejobonejobonejobonej"), warnings: [] };
+    };
+    const flags = ["--name", "backup", mode, "--label", label];
+    const { code, out } = await run("service", "create", ...flags, "busybox");
+    expect([code, out.includes("jobonejobonejobonejobonej")]).toEqual([0, true]);
+    expect((await run("service", "inspect", "--pretty", "backup")).out).toMatch(message);
+  });
 
   test("`service rm` and `node update` submit their commands to the manager", async () => {
     await run("service", "rm", "shop_web");

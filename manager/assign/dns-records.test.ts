@@ -82,7 +82,7 @@ describe("a task whose start has not been reported to the leader yet", () => {
 });
 
 describe("container names", () => {
-  test("resolves a task's hostname and short ID with or without the network suffix, even after a leader change", () => {
+  test("resolves a task's hostname and short ID", () => {
     const task = create();
     report(task, { state: "running", hostname: "Peer1.example" });
     run("leader");
@@ -97,7 +97,7 @@ describe("container names", () => {
     expect(resolve("peer")).toEqual(tasks.map(getAddress).sort());
   });
 
-  test("resolves a name that is both a service name and a task's hostname to the virtual IP alone", () => {
+  test("prefers the virtual IP when a service name matches a task's hostname", () => {
     const task = create();
     const virtualIp = resolve("pg");
     report(task, { state: "running", hostname: "PG" });
@@ -122,18 +122,15 @@ describe("a standalone container on a node that is down", () => {
     expect(resolve("box")).toEqual([getAddress(task)]);
   });
 
-  test.each(["before", "after"])(
-    "is released when the host rejoins, whether or not its previous node is marked down yet (rejoins %s)",
-    (order) => {
-      attach();
-      if (order === "after") run("kill w1");
-      script.world.now += 1;
-      script.world.mustRun({ ...joinCommand("w1", "worker"), nodeId: asId("rejoined") });
-      script.world.observe(nodeStatus(asId("rejoined"), "ready"));
-      if (order === "before") run("kill w1");
-      expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
-    },
-  );
+  test.each(["before", "after"])("loses its address when the host rejoins (%s the node is marked down)", (order) => {
+    attach();
+    if (order === "after") run("kill w1");
+    script.world.now += 1;
+    script.world.mustRun({ ...joinCommand("w1", "worker"), nodeId: asId("rejoined") });
+    script.world.observe(nodeStatus(asId("rejoined"), "ready"));
+    if (order === "before") run("kill w1");
+    expect([resolve("box"), tasksOnW1()]).toEqual([undefined, []]);
+  });
 
   test("keeps its address when another host with the same hostname joins", () => {
     attach();

@@ -63,7 +63,7 @@ test("assigns nothing for the proxy unless a route exists", () => {
   expect(assigner.getAssignments(asId("w1"))?.proxy).toBeUndefined();
 });
 
-test("selects ingress nodes by support and by label, and updates all nodes when the selection changes", () => {
+test("selects ingress nodes by proxy support and label", () => {
   scenario.runAll("nodes w3", `create web ${route("a.test")}`);
   expect(listServingNodes()).toEqual(["m1", "w1", "w2"]);
   scenario.run("label m1 skein.ingress=false");
@@ -86,7 +86,7 @@ test("adds the route's port to running tasks without replacing them", () => {
   ]);
 });
 
-test("keeps the previous port for old tasks only if the update replaces them", () => {
+test("keeps the previous port for tasks that an update will replace", () => {
   scenario.runAll(`create web order=start-first ${route("a.test")}`, "work", "update web skein.http.port=4000");
   expect(listBackendPorts()).toEqual([4000]);
   scenario.run("update web image=web:2 skein.http.port=5000");
@@ -95,7 +95,7 @@ test("keeps the previous port for old tasks only if the update replaces them", (
   expect(listBackendPorts()).toEqual([5000]);
 });
 
-test("assigns only the certificates and secrets in use, until their last route is gone", () => {
+test("assigns only the certificates and secrets that routes use", () => {
   const listFiles = () => Object.fromEntries(listItems("proxyFile").map(({ id, content }) => [id, content]));
   issue("unused.test", "UNUSED");
   scenario.createFile("createSecret", "users", passwordFile);

@@ -87,7 +87,7 @@ describe("RPC authorization", () => {
   });
 });
 
-test("rejects Raft messages from a demoted manager and reports that the sender was removed", async () => {
+test("rejects Raft messages from a demoted manager", async () => {
   const client = new grpc.Client(address, callerKinds.demoted(), { ...channelNames });
   const metadata = new grpc.Metadata();
   metadata.set("raft-from", "7");
@@ -100,7 +100,7 @@ test("rejects Raft messages from a demoted manager and reports that the sender w
   client.close();
 });
 
-test("accepts a newly promoted node's manager certificate before the receiving manager has applied the promotion", () => {
+test("accepts a new manager's certificate before its promotion is applied locally", () => {
   const row = { id: "n1", spec: { Role: "worker" }, meta: { updatedAt: 1_800_000_000_500 } };
   const signed = (ms: number) => ({
     getAuthContext: () => ({
@@ -116,7 +116,7 @@ test("accepts a newly promoted node's manager certificate before the receiving m
   expect(isPast(undefined, 1_799_999_999_000)).toBe(false);
 });
 
-test("rejects a caller with neither token nor certificate before parsing the rest of the request", async () => {
+test("rejects an unauthenticated caller before parsing the request", async () => {
   const request = { request: "-----BEGIN CERTIFICATE REQUEST-----".padEnd(20_000), token: "" };
   const settings = { address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
   await expect(callOnce(authority.issue, request, settings)).rejects.toThrow("a join token or a valid certificate");

@@ -39,7 +39,7 @@ describe("certificate issuance", () => {
     expect(() => requireNotRemoved(cluster, asId("gone"), now + dayMs)).not.toThrow();
   });
 
-  test("rejects a renewal when the caller's node does not exist or does not match its certificate", () => {
+  test("rejects a renewal for an unknown or mismatched node", () => {
     expect(() => request({ caller: caller("n1", "worker") })).toThrow("is not part of this swarm");
     expect(() => request({ caller: caller("n1", "worker"), node: row("n2", "manager") })).toThrow(
       "is not part of this swarm",

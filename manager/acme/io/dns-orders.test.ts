@@ -48,7 +48,7 @@ describe("RFC 2136", () => {
     cluster.configure({ ...ca.settings, ...provider, dnsResolver: knot.address });
   });
 
-  test("orders a wildcard and its domain concurrently, and nothing for a host that the wildcard covers", async () => {
+  test("orders only the wildcard and its domain when the wildcard covers the other hosts", async () => {
     cluster.configure({ acmeChallenge: "dns-01", dnsTsigKey: "LONG.", dnsTsigAlgorithm: "hmac-sha512" });
     cluster.deploy("web", "*.shop.corp.test,shop.corp.test,www.shop.corp.test");
     await cluster.settle();
@@ -58,7 +58,7 @@ describe("RFC 2136", () => {
     await expectNoRecord("shop.corp.test");
   });
 
-  test("places one order and leaves no record when the leader is replaced at any commit", async () => {
+  test("places only one order when the leader changes", async () => {
     let step = 0;
     for (let isInterrupted = true; isInterrupted; step += 1) {
       const name = `step${step}.corp.test`;
@@ -103,7 +103,7 @@ describe("RFC 2136", () => {
     expect(ca.listOrders("*.fixed.corp.test")).toHaveLength(1);
   });
 
-  test("explains a wildcard without a provider, and contacts no CA", async () => {
+  test("reports an error when a wildcard host has no DNS provider", async () => {
     const requests = ca.exchanges.length;
     cluster.configure({ dnsProvider: "" });
     cluster.deploy("web", "*.none.corp.test");
@@ -189,7 +189,7 @@ describe("Cloudflare", () => {
     cluster.configure({ ...ca.settings, dnsProvider: "cloudflare", dnsSecret: "token", dnsResolver: resolver.address });
   });
 
-  test("obtains a wildcard, and keeps another client's record", async () => {
+  test("preserves another client's DNS record while obtaining a wildcard certificate", async () => {
     records.set("foreign", { id: "foreign", name: "_acme-challenge.shop.corp.test", content: '"other"' });
     cluster.deploy("web", "*.shop.corp.test");
     await cluster.settle();
@@ -197,7 +197,7 @@ describe("Cloudflare", () => {
     expect([...records.keys()]).toEqual(["foreign"]);
   });
 
-  test("reports the required permissions without the token when the token is rejected", async () => {
+  test("lists the required permissions when the API token is rejected", async () => {
     cluster.createSecret("revoked", "revoked-token-value");
     cluster.configure({ dnsSecret: "revoked" });
     cluster.deploy("web", "*.denied.corp.test");

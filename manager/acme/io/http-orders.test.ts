@@ -90,7 +90,7 @@ describe("orders", () => {
     expect(cluster.logs.join()).not.toContain("PRIVATE KEY");
   });
 
-  test("obtains more certificates than run concurrently when the CA rejects a quarter of the nonces", async () => {
+  test("obtains all certificates when the CA rejects a quarter of the nonces", async () => {
     const strict = await useOtherCa({ rejectedNoncePercent: 25 });
     const hosts = await Promise.all(Array.from({ length: 18 }, () => createHost()));
     cluster.deploy("many", hosts.join());
@@ -100,7 +100,7 @@ describe("orders", () => {
     expect(strict.exchanges.some(({ response }) => response.body.includes("badNonce"))).toBe(true);
   });
 
-  test("places exactly one order when the leader is replaced at any commit or request", async () => {
+  test("places only one order when the leader changes", async () => {
     await deploy(); // Creates the account key.
     let step = 0;
     for (let isInterrupted = true; isInterrupted; step += 1) {
@@ -121,7 +121,7 @@ describe("orders", () => {
     expect(step).toBeGreaterThan(20);
   }, 240_000);
 
-  test("continues the same order after a server error, and waits as long as Retry-After requests", async () => {
+  test("resumes the same order after the Retry-After delay of a server error", async () => {
     ca.intercept = async (path, forward) =>
       path.startsWith("/finalize") ? problem(503, "serverInternal", { "retry-after": "120" }) : forward();
     await deploy();
@@ -193,7 +193,7 @@ describe("orders", () => {
     expect(seen).toEqual(["one", "slow", "slow", "slow"].map((node) => [node, 0]));
   });
 
-  test("orders after the timeout when one of two proxies stays broken", async () => {
+  test("places the order after a timeout when a proxy stays broken", async () => {
     cluster.addNode("broken");
     const { queryProxy } = cluster;
     cluster.queryProxy = (node, signal) =>
@@ -204,7 +204,7 @@ describe("orders", () => {
 });
 
 describe("accounts", () => {
-  test("binds an external account, and explains its absence", async () => {
+  test("requires an external account binding when the CA demands it", async () => {
     const hmacKey = Buffer.alloc(32, 0xfb).toString("base64url");
     await useOtherCa({
       configuration: { externalAccountBindingRequired: true, externalAccountMACKeys: { team: hmacKey } },
@@ -234,7 +234,7 @@ describe("accounts", () => {
 });
 
 describe("renewal", () => {
-  test("renews with a new key at two thirds of the lifetime when the CA has no renewal information", async () => {
+  test("renews at two thirds of the certificate's lifetime by default", async () => {
     ca.intercept = async (path, forward) => {
       const reply = await forward();
       return path === "/dir"
@@ -253,7 +253,7 @@ describe("renewal", () => {
     expect(ca.listOrders(host).map(({ payload }) => payload?.["replaces"])).toEqual([undefined, undefined]);
   });
 
-  test("renews early when the CA moves the window, and omits `replaces` when the CA rejects it", async () => {
+  test("renews early when the CA moves the renewal window", async () => {
     let [start, rejectsNextOrder] = [Date.now() + 30 * dayMs, false];
     ca.intercept = async (path, forward) => {
       const suggestedWindow = { start: new Date(start), end: new Date(start + 1000) };
@@ -279,7 +279,7 @@ describe("renewal", () => {
     expect(ca.listOrders(host)).toHaveLength(2);
   });
 
-  test("renews in the window of a Pebble that implements RFC 9773", async () => {
+  test("renews within the RFC 9773 renewal window reported by Pebble", async () => {
     const newer = await useOtherCa({ command: `${await unpackFromSuite("sid", ["pebble"])}/usr/bin/pebble` });
     await deploy();
     const first = expectIssued();
@@ -335,7 +335,7 @@ describe("diagnoses", () => {
     });
   });
 
-  test("obtains the certificate after the delay when only the probe fails, as behind NAT", async () => {
+  test("obtains the certificate when only the reachability probe fails", async () => {
     const inside = await startResolver("127.0.0.4");
     onTestFinished(() => inside.stop());
     cluster.configure({ dnsResolver: inside.address });
@@ -360,7 +360,7 @@ describe("diagnoses", () => {
     expect(ca.exchanges).toHaveLength(requests);
   });
 
-  test("waits for a rate limit's Retry-After, even after a leader change and a settings change", async () => {
+  test("honors a rate limit's Retry-After across leader and settings changes", async () => {
     ca.intercept = async (path, forward) =>
       path === "/order-plz" ? problem(429, "rateLimited", { "retry-after": "86400" }) : forward();
     await deploy();
@@ -376,7 +376,7 @@ describe("diagnoses", () => {
     expectIssued();
   });
 
-  test("fails at most four validations an hour when a broken stack and the settings change in a loop", async () => {
+  test("limits failed validations to four per hour", async () => {
     const blocked = await useOtherCa({ httpPort: await freePort() });
     for (let round = 0; round < 12; round += 1) {
       cluster.deploy("web", host);

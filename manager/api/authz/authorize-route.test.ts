@@ -20,19 +20,16 @@ test.each([
   ["PRECONDITION", 400],
   ["FORBIDDEN", 403],
   ["UNKNOWN", 500],
-] as const)(
-  "keeps the HTTP status when it hides another stack's service from an error message: %s",
-  async (code, status) => {
-    endpoint.caller = authenticate("shop");
-    endpoint.manager.nextResult = () => {
-      throw new SkeinError(code, { reason: "port 80 is taken by 'bank_db' (bankdb), its task bank_db.1 runs" });
-    };
-    const reply = await endpoint.post("/secrets/create", { Name: "shop_key", Labels: getLabels("shop"), Data: "YQ==" });
-    expect(reply.status).toBe(status);
-    expect(reply.text).toContain("port 80 is taken by '(of another stack)' ((of another stack)), its task (of another");
-    expect(reply.text).not.toContain("bank");
-  },
-);
+] as const)("keeps the HTTP status of a redacted error: %s", async (code, status) => {
+  endpoint.caller = authenticate("shop");
+  endpoint.manager.nextResult = () => {
+    throw new SkeinError(code, { reason: "port 80 is taken by 'bank_db' (bankdb), its task bank_db.1 runs" });
+  };
+  const reply = await endpoint.post("/secrets/create", { Name: "shop_key", Labels: getLabels("shop"), Data: "YQ==" });
+  expect(reply.status).toBe(status);
+  expect(reply.text).toContain("port 80 is taken by '(of another stack)' ((of another stack)), its task (of another");
+  expect(reply.text).not.toContain("bank");
+});
 
 test.each([
   ["GET", "/services/NAME"],
@@ -60,7 +57,7 @@ test.each([
   ["shop", "remove", { name: "web", ...getLabels("shop") }],
   ["bank", "create", { name: "web", ...getLabels("bank") }],
 ])(
-  "sends each stack the matching event when a service moves between stacks (stack %s, %s event)",
+  "notifies both stacks when a service moves between stacks (stack %s, %s event)",
   async (stack, Action, Attributes) => {
     endpoint.caller = authenticate(stack);
     const reply = await endpoint.open("GET", "/events");
@@ -74,7 +71,7 @@ test.each([
   },
 );
 
-test("omits the services of other stacks when explaining why a node cannot run a task", async () => {
+test("hides other stacks' services in scheduling explanations", async () => {
   endpoint.caller = authenticate("shop");
   endpoint.manager.put("service", sample.service("shopweb", sample.spec("shop_web", { Labels: getLabels("shop") })));
   const [verdict] = endpoint.manager.explain(sample.service("x", sample.spec("x")));
@@ -99,12 +96,12 @@ function runWithLogDriver(LogDriver: { readonly Name: string; readonly Options: 
   endpoint.caller = authenticate("shop");
 }
 
-test("lets a user with the deploy role exec in a container regardless of the swarm's default log driver", async () => {
+test("allows exec for the deploy role regardless of the default log driver", async () => {
   runWithLogDriver({ Name: "awslogs", Options: {} });
   expect(await endpoint.post("/containers/c1/exec", { Cmd: ["true"] })).toMatchObject({ status: 200 });
 });
 
-test("hides a token in the swarm's default log options from a user with the deploy role", async () => {
+test("hides a token in the default log options from the deploy role", async () => {
   runWithLogDriver({ Name: "splunk", Options: { "splunk-token": "opal" } });
   for (const path of ["/tasks", "/tasks/t1", "/containers/c1/json"]) {
     expect((await endpoint.get(path)).text, path).toContain('"splunk-token":""');
@@ -112,7 +109,7 @@ test("hides a token in the swarm's default log options from a user with the depl
   expect((await endpoint.get("/containers/c1/json")).text).toContain("MODE=own");
 });
 
-test("shows the service's own log options to a user with the deploy role", async () => {
+test("shows a service's own log options to the deploy role", async () => {
   const LogDriver = { Name: "json-file", Options: { "max-size": "1m" } };
   runWithLogDriver(LogDriver);
   const spec = sample.spec("shop_web", { Labels: getLabels("shop") });

@@ -20,7 +20,7 @@ function withLeader(status: number) {
   return { batches, log, refuse: badRequest };
 }
 
-test("records 10,000 denied requests in two small batches and leaves no timer running", async () => {
+test("batches 10,000 denied requests into two small writes", async () => {
   const { batches, refuse: badRequest } = withLeader(204);
   for (let at = 0; at < 10_000; at += 1) badRequest(`user${at % 100}`, `/containers/${at}/kill`);
   await vi.runAllTimersAsync();
@@ -28,14 +28,14 @@ test("records 10,000 denied requests in two small batches and leaves no timer ru
   expect(batches.flat().reduce((sum, { count }) => sum + count, 0)).toBe(10_000);
 });
 
-test("writes denied requests to the daemon log when an older leader does not accept them", async () => {
+test("logs denied requests locally when an older leader cannot record them", async () => {
   const { log, refuse: badRequest } = withLeader(404);
   badRequest("bob", "/v1.44/build?secret=1");
   await vi.runAllTimersAsync();
   expect(log.warn.mock.calls).toMatchObject([[expect.any(String), { by: "bob", asked: "POST /build" }]]);
 });
 
-test("never merges denied requests that have different reasons, even beyond the per-caller limit", async () => {
+test("never merges denied requests that have different reasons", async () => {
   const { batches, refuse: badRequest } = withLeader(204);
   for (const reason of ["first", "privileged", "role", "role"]) badRequest("bob", "/containers/1/exec", reason);
   for (let at = 0; at < 100; at += 1) badRequest("bob", `/containers/${at}/kill`, "kill");

@@ -9,7 +9,7 @@ afterEach(() => endpoint.stop());
 
 const body = { Name: "web", TaskTemplate: { ContainerSpec: { Image: "busybox" } } };
 
-test("moves the deprecated Networks field to the task template unless the template has networks", async () => {
+test("moves the deprecated Networks field to the task template", async () => {
   const taken = async (more: object): Promise<unknown> => {
     await endpoint.post("/services/create", { ...body, Networks: [{ Target: "old" }], ...more });
     const command = endpoint.manager.commands.at(-1);

@@ -54,7 +54,7 @@ describe("service conversion", () => {
     expect(JSON.stringify(convertService({ ...web, registryAuth: "hidden" }))).not.toContain("hidden");
   });
 
-  test("reports networks in the task template, even if an older client set them on the service", () => {
+  test("reports service-level networks in the task template", () => {
     const [old, Networks] = [sample.spec("web", { Networks: [{ Target: "net1" }] }), [{ Target: "net1" }]];
     const { Spec, PreviousSpec } = convertService({ ...web, spec: old, previousSpec: old });
     for (const shown of [Spec, PreviousSpec]) {
@@ -63,7 +63,7 @@ describe("service conversion", () => {
     }
   });
 
-  test("omits stored nameservers that are not IP addresses, because Go clients cannot parse them", () => {
+  test("omits stored nameservers that are not IP addresses", () => {
     const spec = sample.spec("web");
     const container = { ...spec.TaskTemplate.ContainerSpec, DNSConfig: { Nameservers: ["dns.lan", "9.9.9.9"] } };
     const stored = { ...spec, TaskTemplate: { ...spec.TaskTemplate, ContainerSpec: container } };
@@ -197,7 +197,7 @@ describe("task conversion", () => {
     expect(shown["NetworksAttachments"]).toEqual([{ Network: expect.objectContaining({ ID: "net1" }) }]);
   });
 
-  test("converts a failed global task without a slot or node, including its error and exit code", () => {
+  test("converts a failed global task, including its error and exit code", () => {
     const { nodeId: _, ...unplaced } = sample.task("t1", web, {
       slot: 0,
       status: { state: "failed", timestamp: 0, message: "started", error: "boom", exitCode: 3 },
@@ -247,13 +247,10 @@ test.each([
   [{ away: sample.at - 30_000 }, { "skein.lost-after": "30s" }, "shutdown"],
   [{ away: sample.at - 30_000 }, { "skein.on-lost": "keep" }, "running"],
   [{ away: sample.at - 30_000 }, { "skein.on-lost": "fence" }, "running"],
-] as const)(
-  "reports the desired state as shutdown while a task on a down node is being replaced (%j, %j)",
-  (part, labels, shown) => {
-    const task = sample.task("t1", web, { ...part, serviceLabels: labels });
-    expect(convertTask(task, { networkOf: () => undefined, now: sample.at })["DesiredState"]).toBe(shown);
-  },
-);
+] as const)("derives the desired state of a task on a down node (%j, %j)", (part, labels, shown) => {
+  const task = sample.task("t1", web, { ...part, serviceLabels: labels });
+  expect(convertTask(task, { networkOf: () => undefined, now: sample.at })["DesiredState"]).toBe(shown);
+});
 
 test.each([
   [{}, "restarting in 2m40s, attempt 6: task: non-zero exit (1)"],
@@ -364,7 +361,7 @@ describe("event conversion", () => {
     });
   });
 
-  test("emits the remove event when removal is requested, and not again when the object is deleted", () => {
+  test("emits the remove event only once, when removal is requested", () => {
     const removed = { ...web, removedAt: 5 };
     expect(convertEvent({ change: { table: "service", id: web.id, row: removed }, before: web, at: 5 })?.Action).toBe(
       "remove",

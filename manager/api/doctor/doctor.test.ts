@@ -42,7 +42,7 @@ function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }
 
 const doctor = (...args: readonly string[]) => skein(["doctor", ...args], { host: `unix://${endpoint.socketPath}` });
 
-test("prints nodes with the same finding on one line, and tests only the requested nodes", async () => {
+test("groups nodes with the same finding on one line", async () => {
   for (const name of ["a", "b"]) addNode(name);
   addNode("c", { failure: "filtered" });
   const { exitCode, stdout } = await doctor();
@@ -52,7 +52,7 @@ test("prints nodes with the same finding on one line, and tests only the request
   expect(await doctor("--format", "{{.Nodes}}", "a", "b")).toMatchObject({ exitCode: 0, stdout: "2\n" });
 });
 
-test("reports a warning for an older node, and an error for a node that is down or sends an invalid response", async () => {
+test("reports nodes that are outdated, down or sending invalid responses", async () => {
   addNode("old\u001b[2J", { isFormer: true });
   expect(await doctor()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/warning: old.*older version/) });
   addNode("odd", { reply: { results: [{ kind: "constructor" }] } });
@@ -73,7 +73,7 @@ test("warns about a low neighbour table limit, and suggests the fix", async () =
   expect(await doctor()).toMatchObject({ exitCode: 0, stdout });
 });
 
-test("reports the leader's clock as wrong when the other nodes agree with each other", async () => {
+test("detects a wrong clock on the leader", async () => {
   addNode("leader");
   for (const name of ["a", "b"]) addNode(name, { aheadMs: 630_000 });
   expect((await doctor()).stdout.match(/^error: .*/gm)).toEqual([
@@ -81,14 +81,14 @@ test("reports the leader's clock as wrong when the other nodes agree with each o
   ]);
 });
 
-test("tests each of 1,024 nodes against 31 peers and keeps the report short", async () => {
+test("keeps the report short for a 1,024-node cluster", async () => {
   for (let at = 0; at < 1_024; at += 1) addNode(`n${at}`, { failure: "no answer" });
   const report = JSON.parse((await doctor("--format", "json")).stdout) as DoctorReport;
   expect(report).toMatchObject({ Nodes: 1_024, Groups: 32, Omitted: 1_024 * 31 - 200 });
   expect(report.Findings).toHaveLength(200);
 });
 
-test("warns when a target is reachable only over IPv6 and explains what tasks need", async () => {
+test("warns when a target is reachable only over IPv6", async () => {
   addNode("a", { reply: { results: [{ kind: "ipv6Egress", subject: "[fd00::5]:443", failure: "no IPv4" }] } });
   expect(await doctor("--egress", "[fd00::5]:443")).toMatchObject({
     exitCode: 0,

@@ -26,7 +26,7 @@ test.each([
   expect(translateForOlderEngine(url, 41)).toBe(url);
 });
 
-test("renames the `reserved-space` parameter to `keep-storage` in a build prune request to an old engine", () => {
+test("renames `reserved-space` to `keep-storage` for an old engine", () => {
   const url = "/build/prune?all=1&reserved-space=10";
   expect(translateForOlderEngine(url, 47)).toBe("/build/prune?all=1&keep-storage=10");
   expect(translateForOlderEngine(url, 48)).toBe(url);
@@ -56,7 +56,7 @@ test("accepts common container settings for an old engine", () => {
   expect(() => rejectUnsupportedFields({ Image: "a", HostConfig, Healthcheck: { Test: [] } }, 41)).not.toThrow();
 });
 
-test("sets the MAC address on the container for an old engine and on the endpoint for a newer engine", () => {
+test("sets the MAC address in the field that the engine's version supports", () => {
   const MacAddress = "02:00:00:00:00:01";
   expect(withLegacyMacAddress(onNetworks({ MacAddress }), 43)).toMatchObject({ MacAddress });
   expect(withLegacyMacAddress(onNetworks({ MacAddress }), 44)).toEqual(onNetworks({ MacAddress }));

@@ -13,7 +13,7 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 describe("plain requests", () => {
-  test("are proxied in an API version that the engine supports, with headers and body unchanged", async () => {
+  test("are proxied with headers and body unchanged", async () => {
     const reply = await endpoint.post("/v1.50/containers/create?name=a%20b", '{"Image":"x"}', {
       "X-Registry-Auth": "abc",
     });
@@ -124,7 +124,7 @@ describe("hijacked connections", () => {
   const length = `Content-Length: ${body.length}\r\n`;
   const upgrade = `Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Type: application/json\r\n${length}`;
 
-  test("relay raw bytes both ways and preserve half-close when the body arrives with the headers of an Upgrade request", async () => {
+  test("relay raw bytes in both directions after an Upgrade request", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.50/exec/e1/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,
@@ -150,7 +150,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("are closed after an Upgrade request fails, so that the client cannot reuse them to bypass Skein", async () => {
+  test("are closed after an Upgrade request fails", async () => {
     const socket = await dial(
       endpoint.socketPath,
       `POST /v1.41/exec/missing/start HTTP/1.1\r\nHost: docker\r\n${upgrade}\r\n${body}`,
@@ -160,7 +160,7 @@ describe("hijacked connections", () => {
     expect(socket.text()).toContain("No such exec instance");
   });
 
-  test("return a plain 200, then relay raw bytes and preserve half-close when the request has no Upgrade header", async () => {
+  test("relay raw bytes when the request has no Upgrade header", async () => {
     const head = `POST /v1.41/containers/c1/attach?stream=1 HTTP/1.1\r\nHost: docker\r\n${length}\r\n`;
     const socket = await dial(endpoint.socketPath, head + body);
     await socket.until(`body:${body};`);
@@ -171,7 +171,7 @@ describe("hijacked connections", () => {
     await socket.until("after the end");
   });
 
-  test("are not used for Skein's own routes, even if the client requests an upgrade", async () => {
+  test("are never used for Skein's own routes", async () => {
     const socket = await dial(
       endpoint.socketPath,
       "GET /v1.41/services HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n",

@@ -141,7 +141,7 @@ describe("a read-only user", () => {
     ["?ps_args=aux", 200],
     ["?ps_args=auxe", 403],
     ["?ps_args=e", 403],
-  ])("can list processes but cannot see their environment variables: %s", async (query, status) => {
+  ])("cannot see environment variables in the process list: %s", async (query, status) => {
     expect((await endpoint.get(`/v1.41/containers/web/top${query}`)).status).toBe(status);
   });
 
@@ -152,7 +152,7 @@ describe("a read-only user", () => {
     expect(endpoint.engine.requests.filter((line) => line.startsWith("UPGRADE"))).toEqual([]);
   });
 
-  test("cannot create networks on the local engine, and neither can a user with the deploy role", async () => {
+  test("cannot create networks on the local engine", async () => {
     for (const caller of [shopDeployer, { name: "ci", role: "deploy" } as const]) {
       endpoint.caller = caller;
       const reply = await endpoint.post("/v1.41/networks/create", { Name: "shop_local", Driver: "bridge" });
@@ -189,7 +189,7 @@ test("rejects path traversal", async () => {
   expect(endpoint.engine.requests.filter((line) => line.includes("db"))).toEqual([]);
 });
 
-test("applies the list limit to the caller's own containers, including stopped containers", async () => {
+test("applies the list limit after hiding other stacks' containers", async () => {
   endpoint.caller = shopDeployer;
   const listed = [...containers.values()].reverse().map(({ Id, Config }) => ({ Id, ...Config }));
   const requested: string[] = [];
@@ -204,7 +204,7 @@ test("applies the list limit to the caller's own containers, including stopped c
   expect((await endpoint.get(`/v1.41/containers/json?filters=${filters}`)).status).toBe(403);
 });
 
-test("filters a stream line by line, and keeps only the objects that the caller may see", async () => {
+test("removes objects that the caller may not see from a stream", async () => {
   endpoint.caller = shopDeployer;
   const event = (name: string, timeNano: number) => {
     const Attributes = { "com.docker.swarm.task.id": `${name}task`, name };

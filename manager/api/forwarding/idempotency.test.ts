@@ -59,21 +59,18 @@ const changes: readonly (readonly [string, unknown?])[] = [
   ["POST /swarm/update?version=7&rotateWorkerToken=1", { Name: "default" }],
 ];
 
-test.each(changes)(
-  "returns the first response and does not repeat the change when a request is retried with the same idempotency key: %s",
-  async (line, sent) => {
-    const first = await change(line, sent);
-    expect(first.status).toBeLessThan(300);
-    expect(endpoint.manager.commands).toHaveLength(1);
-    storeResult(endpoint.manager.commands[0]);
-    // By the time of a retry, the target object may have been changed or removed.
-    const tables: readonly TableName[] = ["service", "network", "node", "secret", "config"];
-    for (const table of tables) endpoint.manager.tables[table].clear();
-    const { headers: _, ...again } = await change(line, sent);
-    expect(again).toEqual({ status: first.status, text: first.text, value: first.value });
-    expect(endpoint.manager.commands).toHaveLength(1);
-  },
-);
+test.each(changes)("applies a change only once when its idempotency key is reused: %s", async (line, sent) => {
+  const first = await change(line, sent);
+  expect(first.status).toBeLessThan(300);
+  expect(endpoint.manager.commands).toHaveLength(1);
+  storeResult(endpoint.manager.commands[0]);
+  // By the time of a retry, the target object may have been changed or removed.
+  const tables: readonly TableName[] = ["service", "network", "node", "secret", "config"];
+  for (const table of tables) endpoint.manager.tables[table].clear();
+  const { headers: _, ...again } = await change(line, sent);
+  expect(again).toEqual({ status: first.status, text: first.text, value: first.value });
+  expect(endpoint.manager.commands).toHaveLength(1);
+});
 
 test("rejects a different request that reuses an idempotency key", async () => {
   await change("POST /services/create", body);
@@ -91,7 +88,7 @@ test("rejects a different request that reuses an idempotency key", async () => {
   expect(endpoint.manager.commands).toHaveLength(1);
 });
 
-test("rejects a guessable idempotency key, and ignores an idempotency key on a read request", async () => {
+test("rejects a guessable idempotency key", async () => {
   const headers = { "idempotency-key": "1" };
   const reply = await change("POST /services/create", body, headers);
   expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("invalid Idempotency-Key") } });
@@ -117,7 +114,7 @@ function failLeaderOnce(code: "NO_LEADER" | "OUTCOME_UNKNOWN"): void {
   };
 }
 
-test("retries a change on the next leader when the change was definitely not applied", async () => {
+test("retries an unapplied change on the next leader", async () => {
   failLeaderOnce("NO_LEADER");
   expect((await change("POST /services/create", body, {})).status).toBe(201);
 });

@@ -38,13 +38,13 @@ describe("a write on a leader that has not confirmed its leadership", () => {
     expect(endpoint.manager.commands.map(({ kind }) => kind)).toEqual(["createSecret"]);
   });
 
-  test("confirms leadership with a quorum before it returns an error that occurred before the write was submitted", async () => {
+  test("confirms leadership before returning a validation error", async () => {
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
     expect(quorumChecks).toEqual(["after"]);
   });
 
-  test("is retried from the start when the manager turns out to have lost leadership", async () => {
+  test("is retried when the manager has lost leadership", async () => {
     isLeader = false;
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);

@@ -53,7 +53,7 @@ test.each([
   ["GET", "/services/x/unknown"],
   ["PATCH", "/services"],
   ["GET", "/v1.41/swarm/nonsense"],
-])("returns 404 for an unknown swarm route without proxying the request to the engine: %s %s", async (method, path) => {
+])("returns 404 for an unknown swarm route: %s %s", async (method, path) => {
   expect(await endpoint.send(method, path, undefined, {})).toMatchObject({
     status: 404,
     value: { message: "page not found" },

@@ -42,7 +42,7 @@ test("passes the log stream through unchanged when the leader runs an older vers
   expect((await follow(response(200, "as Docker has it\n"))).text).toBe("as Docker has it\n");
 });
 
-test("retries with the service ID while there is no leader, and fails if the service was removed", async () => {
+test("stops retrying when the service is removed during a leader election", async () => {
   const removed = response(404, '{"message":"service fullid not found"}');
   const { text, paths } = await follow(
     leaderWithLine("a\n"),
@@ -54,7 +54,7 @@ test("retries with the service ID while there is no leader, and fails if the ser
   expect(paths).toEqual(["/services/web/logs", ...Array(3).fill("/services/fullid/logs")]);
 });
 
-test("fails instead of repeating lines when the new leader runs an older version", async () => {
+test("fails when the new leader is too old to resume the stream", async () => {
   const { text } = await follow(leaderWithLine("a\n"), response(200, "a\n"));
   expect(text).toMatch(/^a\n.*lost.*\n.*the new leader runs an older version of Skein\n$/);
 });

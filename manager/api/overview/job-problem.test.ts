@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { ScenarioRunner } from "../../plan/scenario/runner.ts";
 import { findProblems } from "./problem.ts";
 
-test("reports a job as a problem while it is unschedulable, and after a failure until a retry completes", () => {
+test("reports an unschedulable or failed job as a problem", () => {
   const script = new ScenarioRunner();
   const after = (...lines) => {
     for (const line of lines) script.run(line);
@@ -14,7 +14,7 @@ test("reports a job as a problem while it is unschedulable, and after a failure 
   expect(after("wait 60000", "report copy.w1b=complete")).toEqual([]);
 });
 
-test("keeps reporting a failed run until the job is stopped, even if the next run is skipped", () => {
+test("keeps reporting a failed run when the next run is skipped", () => {
   const script = new ScenarioRunner();
   const after = (...lines) => {
     for (const line of lines) script.run(line);

@@ -36,7 +36,7 @@ function createTracker() {
   return { rows, write, read, looked: evaluated };
 }
 
-test("re-evaluates only the changed services, with the same result as a full evaluation", () => {
+test("re-evaluates only the changed services", () => {
   const { rows, write, read, looked: evaluated } = createTracker();
   write(row("task", sample.task("s7t", service("s7"), { status: pending })));
   expect(read()).toMatchObject([{ title: "s7 is not running" }]);
@@ -53,7 +53,7 @@ test("re-evaluates only the changed services, with the same result as a full eva
   expect(new Set(evaluated)).toEqual(new Set(["s7", "s8"]));
 });
 
-test("reports a task that is stuck for a minute even when the cluster state does not change", () => {
+test("reports a task that has been stuck for a minute", () => {
   const { write, read } = createTracker();
   write(
     row("task", sample.task("s7t", service("s7"), { status: { ...pending, state: "preparing", error: undefined } })),

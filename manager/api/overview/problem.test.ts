@@ -36,7 +36,7 @@ describe("service problems", () => {
     ]);
   });
 
-  test("include a new task that has been unschedulable for a minute while all other tasks are running", () => {
+  test("include a new task that has been unschedulable for a minute", () => {
     const status = { state: "pending", timestamp: sample.at, message: "", error: "no suitable node" };
     const fill = (manager) => {
       manager.put("service", web);
@@ -56,7 +56,7 @@ describe("service problems", () => {
     expect(found(fill)).toMatchObject([{ level: "error", title: "web is not running", cause: /preparing/ }]);
   });
 
-  test("start at the time of the first failure rather than the latest", () => {
+  test("are dated from the first failure", () => {
     const manager = new FakeManager();
     manager.put("service", web);
     const ended = (id, state, minutes) =>
@@ -81,7 +81,7 @@ describe("service problems", () => {
   });
 });
 
-test("lists down nodes first and warns when one more manager failure would lose quorum", () => {
+test("warns when one more manager failure would cause loss of quorum", () => {
   const manager = (id, state) =>
     sample.node(id, id, {
       manager: { raftId: 1, address: "" },

@@ -36,7 +36,7 @@ test.each(["none", "on-failure:0:1"])(
   },
 );
 
-test("reports a global service whose task on an eligible node is no longer restarted", () => {
+test("reports a global service whose task is no longer restarted", () => {
   after("nodes w1", "create agent global restart=none", "work");
   expect(after("report agent.w1a=failed:1")).toEqual(["agent: 1 of 2 tasks are running"]);
   expect(after("availability w1 drain")).toEqual([]);
@@ -58,7 +58,7 @@ test("reports a crash loop as a single problem, even while a task is running", (
   expect(after("wait 120000")).toEqual([]);
 });
 
-test("reports a service that is waiting for a down node, unless the task on that node was replaced", () => {
+test("reports a service that is waiting for a down node", () => {
   after("nodes w1 w2", "create db constraint=node.hostname==w1 skein.on-lost=keep");
   after("availability w2 pause", "create web constraint=node.role==worker", "availability w2 active", "work");
   expect(after("kill w1").sort()).toEqual(["Node w1 is down", "db is not running"]);
@@ -70,7 +70,7 @@ test("reports a global service whose tasks are waiting to restart", () => {
   expect(after("report agent.m1a=failed:1")).toEqual(["agent is not running"]);
 });
 
-test("lists a down node before the service problems that it causes, even though the service problems started later", () => {
+test("lists a down node before the service problems that it causes", () => {
   after("nodes w1", "create db constraint=node.hostname==w1", "work", "kill w1", "wait 1000");
   expect(after("create web constraint=node.hostname==w1")[0]).toBe("Node w1 is down");
 });

@@ -57,19 +57,16 @@ test("keeps the pinned digest when the tag still points to it", async () => {
 test.each([
   ["shop", 2],
   ["blog", 1],
-])(
-  "retries a failed registry lookup only with credentials from the stack that the caller is limited to (%s)",
-  async (stack, requests) => {
-    const spec = {
-      ...sample.spec("web", work("registry.example/app:1")),
-      Labels: { "com.docker.stack.namespace": "shop" },
-    };
-    const registryAuth = btoa('{"username":"joe"}');
-    endpoint.manager.put("service", { ...sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", spec), registryAuth });
-    endpoint.node.rows = endpoint.manager.view();
-    endpoint.caller = { name: "ci", role: "deploy", stacks: [stack] };
-    endpoint.engine.replyTo = () => ({ status: 401, value: { message: "unauthorized" } });
-    expect((await endpoint.get("/distribution/registry.example/app:2/json")).status).toBe(401);
-    expect(endpoint.engine.requests.filter((line) => line.includes("/distribution/"))).toHaveLength(requests);
-  },
-);
+])("uses only the caller's own stack credentials for a registry lookup (%s)", async (stack, requests) => {
+  const spec = {
+    ...sample.spec("web", work("registry.example/app:1")),
+    Labels: { "com.docker.stack.namespace": "shop" },
+  };
+  const registryAuth = btoa('{"username":"joe"}');
+  endpoint.manager.put("service", { ...sample.service("aaa1aaaaaaaaaaaaaaaaaaaaa", spec), registryAuth });
+  endpoint.node.rows = endpoint.manager.view();
+  endpoint.caller = { name: "ci", role: "deploy", stacks: [stack] };
+  endpoint.engine.replyTo = () => ({ status: 401, value: { message: "unauthorized" } });
+  expect((await endpoint.get("/distribution/registry.example/app:2/json")).status).toBe(401);
+  expect(endpoint.engine.requests.filter((line) => line.includes("/distribution/"))).toHaveLength(requests);
+});

@@ -97,7 +97,7 @@ describe("network inspect", () => {
     expect(await endpoint.get("/networks/bbbb")).toMatchObject({ status: 200, value: { Name: "bridge" } });
   });
 
-  test("prefers the engine network when a swarm network has the same name, unless the swarm scope is requested", async () => {
+  test("prefers the engine network when a swarm network has the same name", async () => {
     expect(await endpoint.get("/networks/host")).toMatchObject({ value: { Scope: "local" } });
     expect(await endpoint.get("/networks/host?scope=swarm")).toMatchObject({
       value: { Id: "hosthosthosthosthosthosth", Scope: "swarm" },
@@ -117,7 +117,7 @@ describe("network inspect", () => {
     expect(reply.value).toMatchObject(message === undefined ? {} : { message });
   });
 
-  test("resolves a name to the recreated network while the engine still has the old network with that name", async () => {
+  test("resolves a reused network name to the new network", async () => {
     const side = {
       ...engineNetwork,
       Name: "old",
@@ -195,7 +195,7 @@ describe("containers on swarm networks", () => {
     expect(JSON.parse(searchParams.get("filters") ?? "")).toEqual({ network: [id, engineNetwork.Id] });
   });
 
-  test("can be filtered with `is-task`, although the engine does not support that filter", async () => {
+  test("can be filtered with `is-task`", async () => {
     const [task, other, last] = [{ Labels: { "com.docker.swarm.task.id": "t" } }, { Labels: {} }, { Labels: null }];
     endpoint.engine.replyTo = () => ({ status: 200, value: [task, other, last] });
     const list = (query: string) => endpoint.get(`/v1.41/containers/json?${query}`);
@@ -238,7 +238,7 @@ describe("network create", () => {
     expect(endpoint.manager.commands).toEqual([]);
   });
 
-  test("rejects a name that is already used by a network in the other scope (swarm or local)", async () => {
+  test("rejects a name that a swarm or local network already uses", async () => {
     endpoint.engine.networks.push({ Name: "own", Id: "4".repeat(64), Labels: {} });
     for (const settings of [{ Name: "shop" }, { Name: "own", Driver: "overlay" }]) {
       const reply = await endpoint.post("/networks/create", settings);
@@ -305,7 +305,7 @@ describe("network prune", () => {
     manager.put("service", { ...web, spec: { ...web.spec, TaskTemplate: { ...web.spec.TaskTemplate, Networks } } });
   });
 
-  test("removes unused swarm and engine networks, but not the engine networks that Skein manages", async () => {
+  test("removes unused swarm and engine networks", async () => {
     expect(await prune()).toMatchObject({ status: 200, value: { NetworksDeleted: ["shop", "own"] } });
     expect(endpoint.manager.commands).toEqual([{ kind: "removeNetwork", id: shopId }]);
     const removals = endpoint.engine.requests.filter((request) => request.startsWith("DELETE"));

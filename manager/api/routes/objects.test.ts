@@ -124,7 +124,7 @@ describe("services", () => {
     expect(reply).toMatchObject({ status: 400, value: { message: expect.stringContaining("insertDefaults") } });
   });
 
-  test("creating a service returns 201 with the ID, and submits the registry credentials unless they are empty", async () => {
+  test("returns 201 with the ID when a service is created", async () => {
     const created = await endpoint.post("/v1.41/services/create", body, { "X-Registry-Auth": "eyJ1IjoiYSJ9" });
     expect(created).toMatchObject({ status: 201, value: { ID: "idofwhatwasmade0000000000", Warnings: null } });
     await endpoint.post("/v1.41/services/create", body, { "X-Registry-Auth": "e30=" });
@@ -250,7 +250,7 @@ describe("tasks", () => {
     expect(await list("/tasks", filters)).toMatchObject({ status, value: { message } });
   });
 
-  test("the desired-state=running filter excludes a task that is being replaced because its node is down", async () => {
+  test("the desired-state=running filter excludes a replaced task on a down node", async () => {
     const { manager } = endpoint;
     const [task] = [...manager.view().tasks()].filter(({ id }) => id.startsWith("t1"));
     manager.put("task", { ...assertPresent(task, "t1"), away: sample.at });
@@ -284,7 +284,7 @@ describe("nodes", () => {
     manager.put("node", sample.node("n3aaaaaaaaaaaaaaaaaaaaaaa", "same"));
   });
 
-  test("the outage route reports where tasks would move, why some tasks cannot move, and whether quorum would be kept", async () => {
+  test("the outage route predicts the effects of a node failure", async () => {
     const { manager } = endpoint;
     manager.put("service", sample.service("web1aaaaaaaaaaaaaaaaaaaaa", sample.spec("web")));
     const moves = new Map([[asId<"node">("n2aaaaaaaaaaaaaaaaaaaaaaa"), 2]]);
@@ -400,7 +400,7 @@ test("lists a secret that matches any of the given names or IDs", async () => {
   expect(pluck(await list("/secrets", { names: ["two", "th"] }), "ID")).toHaveLength(1);
 });
 
-test("returns a config's data but never a secret's data", async () => {
+test("returns data only for configs, never for secrets", async () => {
   endpoint.manager.put("secret", sample.secret("p1aaaaaaaaaaaaaaaaaaaaaaa", "one"));
   endpoint.manager.put("config", sample.config("p1aaaaaaaaaaaaaaaaaaaaaaa", "one"));
   for (const path of ["/secrets", "/secrets/one"]) expect((await endpoint.get(path)).text).not.toContain("c2VjcmV0");

@@ -37,7 +37,7 @@ test("rejects a hostname as ambiguous when two live nodes have it", async () => 
   expect(await endpoint.get("/nodes/w1")).toMatchObject({ status: 400, text: expect.stringContaining("ambiguous") });
 });
 
-test("resolves a hostname to the live node in `node update` and in the task filter, and still finds the old node entry by its ID", async () => {
+test("resolves a hostname to the live node in updates and filters", async () => {
   const service = sample.service("web", sample.spec("web"));
   endpoint.manager.put("service", service);
   for (const id of ["old", "new"]) endpoint.manager.put("task", sample.task(`on-${id}`, service, { nodeId: asId(id) }));
@@ -52,7 +52,7 @@ test("resolves a hostname to the live node in `node update` and in the task filt
   ]);
 });
 
-test("`node rm` removes nothing when given the hostname, and its error shows the ID of the old node entry", async () => {
+test("`node rm` rejects the hostname and suggests the old node entry's ID", async () => {
   const { text } = await endpoint.send("DELETE", "/nodes/w1", undefined, {});
   expect(text).toContain(
     "node new is not down and can't be removed; to remove the previous entry of w1, use its id: old",
@@ -82,7 +82,7 @@ test("reports the live node's metrics under the shared hostname", async () => {
   expect(text).toContain('reachable{node="old"} 0');
 });
 
-test("reports the old node entry as a warning with a removal command, not as a down node", () => {
+test("reports the old node entry as a warning", () => {
   const problems = findNodeProblems(endpoint.manager.view(), sample.at).filter(({ about }) => about.kind === "node");
   expect(problems).toMatchObject([{ level: "warning", command: "skein node rm old" }]);
 });

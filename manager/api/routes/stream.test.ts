@@ -83,7 +83,7 @@ describe("events", () => {
     engine.end();
   });
 
-  test("are merged in chronological order, and the stream ends, when `until` is in the past", async () => {
+  test("are merged in chronological order when `until` is in the past", async () => {
     endpoint.manager.events = events;
     const own = { Type: "container", Action: "die", timeNano: (sample.at - 1_500) * 1_000_000 };
     endpoint.engine.onEvents = (response) => {
@@ -146,7 +146,7 @@ describe("logs", () => {
     ];
   });
 
-  test("are framed with a stream number and a length, and errors are sent on stream 3", async () => {
+  test("are framed with a stream number and a length", async () => {
     const reply = await endpoint.open("GET", "/v1.42/services/web/logs?stdout=1&stderr=1&tail=5&since=1767323045.5");
     expect(reply.headers["content-type"]).toBe("application/vnd.docker.multiplexed-stream");
     expect(getFrames(await getBytes(reply))).toEqual([

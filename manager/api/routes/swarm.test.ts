@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(() => endpoint.stop());
 
 describe("swarm routes", () => {
-  test("`swarm inspect` returns the join tokens but not the CA key", async () => {
+  test("`swarm inspect` includes the join tokens and omits the CA key", async () => {
     const { status, value, text } = await endpoint.get("/swarm");
     expect(status).toBe(200);
     expect(value).toMatchObject({
@@ -72,7 +72,7 @@ describe("swarm routes", () => {
     },
   );
 
-  test("`swarm init` uses Docker's defaults for an empty body and returns the node ID as a JSON string", async () => {
+  test("`swarm init` uses Docker's defaults for an empty body", async () => {
     const reply = await endpoint.post("/swarm/init", {});
     expect(reply.text).toBe('"nodeonenodeonenodeonenode"\n');
     expect(endpoint.node.inits).toMatchObject([

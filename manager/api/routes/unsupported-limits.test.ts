@@ -26,7 +26,7 @@ const specWith = (Resources: object) => ({
 test.each([
   [{ Limits: { MemoryBytes: 64e6 } }, /^Resources.Limits.MemoryBytes has no effect on pi: .*cgroup_enable=memory/],
   [{ MemorySwappiness: 0 }, /^Resources.MemorySwappiness has no effect on modern, pi: .*cgroup v1/],
-])("creates a service but warns when some nodes cannot enforce its limits: %j", async (resources, warning) => {
+])("warns when some nodes cannot enforce a new service's limits: %j", async (resources, warning) => {
   expect(await endpoint.post("/services/create", specWith(resources))).toMatchObject({
     status: 201,
     value: { Warnings: [expect.stringMatching(warning)] },
@@ -38,7 +38,7 @@ test("does not warn about limits that all nodes enforce", async () => {
   expect(value).not.toHaveProperty("Warnings.0");
 });
 
-test("reports a node problem for a disabled cgroup controller, but not for cgroup v2", () => {
+test("reports a disabled cgroup controller as a node problem", () => {
   addNode("old", ["pids"]);
   const problems = findNodeProblems(endpoint.manager.view(), sample.at).filter(({ id }) => id.startsWith("cgroup"));
   expect(problems).toMatchObject([

@@ -196,7 +196,7 @@ describe("a privileged service created by an admin", () => {
   const onHost = withContainer({ Mounts: [{ Type: "bind", Source: "/srv/{{.Service.Labels.dir}}", Target: "/x" }] });
   const fixed = withContainer({ Mounts: [{ Type: "bind", Source: "/srv", Target: "/x" }] });
 
-  test("can be scaled and relabeled by a user with the deploy role, but that user cannot change its containers", () => {
+  test("can only be scaled and relabeled by the deploy role", () => {
     expect(update(fixed, { ...fixed, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
     expect(update(fixed, { ...fixed, Labels: { ...shopLabels, tier: "a" } })).not.toThrow();
     const { TaskTemplate } = fixed;
@@ -204,7 +204,7 @@ describe("a privileged service created by an admin", () => {
     expect(update(fixed, { ...fixed, TaskTemplate: { ...TaskTemplate, ContainerSpec } })).toThrow("/srv from the host");
   });
 
-  test("keeps its name and its affinity rules for other stacks' services when a user with the deploy role updates it", () => {
+  test("keeps its name and affinity rules when the deploy role updates it", () => {
     const Labels = { ...shopLabels, "skein.affinity": "service==shop_admin_db" };
     const withAffinity = { ...fixed, Name: "frontend", Labels };
     expect(update(withAffinity, { ...withAffinity, Mode: { Replicated: { Replicas: 5 } } })).not.toThrow();
@@ -246,7 +246,7 @@ describe("a privileged service created by an admin", () => {
   });
 });
 
-test("denies viewers every change, and denies non-admins changes to nodes and the swarm", () => {
+test("denies changes that the caller's role does not allow", () => {
   const removal = { kind: "removeService", id: asId<"service">("other") } as const;
   expect(() => authorizeCommand({ ...deployer, role: "view" }, removal, cluster.view())).toThrow(
     "lacks the deploy role",
@@ -257,25 +257,22 @@ test("denies viewers every change, and denies non-admins changes to nodes and th
   );
 });
 
-test.each(["macvlan", "ipvlan", "bridge"])(
-  "requires an admin to create a %s network, and requires a privileged grant to use that network",
-  (Driver) => {
-    const lan = sample.network("lanid", "lan", { kind: "local", spec: { Driver } });
-    cluster.put("network", lan);
-    const privileged = { ...deployer, privileged: true } as const;
-    const commands: Command[] = [
-      { kind: "createNetwork", spec: lan.spec },
-      { kind: "removeNetwork", id: lan.id },
-    ];
-    for (const command of commands)
-      expect(() => authorizeCommand(privileged, command, cluster.view())).toThrow("the admin role");
-    for (const Target of [lan.id, "lan"]) {
-      const spec = withContainer({}, { Networks: [{ Target }] });
-      expect(create(deployer, spec)).toThrow(`permission to use the ${Driver} network lan`);
-      expect(create(privileged, spec)).not.toThrow();
-    }
-  },
-);
+test.each(["macvlan", "ipvlan", "bridge"])("restricts %s networks to admins and privileged grants", (Driver) => {
+  const lan = sample.network("lanid", "lan", { kind: "local", spec: { Driver } });
+  cluster.put("network", lan);
+  const privileged = { ...deployer, privileged: true } as const;
+  const commands: Command[] = [
+    { kind: "createNetwork", spec: lan.spec },
+    { kind: "removeNetwork", id: lan.id },
+  ];
+  for (const command of commands)
+    expect(() => authorizeCommand(privileged, command, cluster.view())).toThrow("the admin role");
+  for (const Target of [lan.id, "lan"]) {
+    const spec = withContainer({}, { Networks: [{ Target }] });
+    expect(create(deployer, spec)).toThrow(`permission to use the ${Driver} network lan`);
+    expect(create(privileged, spec)).not.toThrow();
+  }
+});
 
 describe("secrets of routes", () => {
   const routed = (secret: string, host = "shop.test"): ServiceSpec =>
@@ -287,7 +284,7 @@ describe("secrets of routes", () => {
     expect(create(shopDeployer, routed(name))).toThrow(`secret ${name} not found`);
   });
 
-  test("lets a deployer keep a secret that an admin has set, but not use it for other hosts", () => {
+  test("restricts a secret set by an admin to the route's existing hosts", () => {
     cluster.put("service", sample.service("web", routed("shop_admin_key")));
     const update = (spec: ServiceSpec) => () =>
       authorizeCommand(

@@ -6,7 +6,7 @@ test.each([
   ["service shop_proxy", "service shop_proxy"],
   ["service blog_proxy", "a service of another stack"],
   ["service shopping_proxy", "a service of another stack"],
-])('hides authors from other stacks from a caller limited to the stack "shop" (%s is shown as %s)', (by, shown) => {
+])("hides authors that belong to other stacks (%s is shown as %s)", (by, shown) => {
   expect(getVisibleAuthor({ role: "deploy", stacks: ["shop"] }, by)).toBe(shown);
   expect(getVisibleAuthor({ role: "view" }, by)).toBe(by);
 });

@@ -3,7 +3,7 @@ import { asId } from "../../../base/id.ts";
 import { TestLeader } from "../../plan/scenario/leader.ts";
 import { VisibleView } from "./visible-view.ts";
 
-test("shows only the volumes of the user's stacks, matched by stack label or else by the volume's name prefix", () => {
+test("shows only the volumes of the user's stacks", () => {
   const harness = new TestLeader();
   const volumes = [
     { name: "renamed", content: "data", stack: "shop" },

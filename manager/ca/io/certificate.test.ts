@@ -63,7 +63,7 @@ describe("the root certificate", () => {
 });
 
 describe("a node certificate", () => {
-  test("passes openssl verification as a client certificate, as a server certificate, and for each of its names", () => {
+  test("passes openssl verification for client and server use", () => {
     const [rootPath, leafPath] = [file("root.pem", root.certificate), file("leaf.pem", leaf)];
     for (const purpose of ["sslserver", "sslclient"]) {
       for (const name of ["skein", node.nodeId, "swarm-manager"]) {
@@ -93,7 +93,7 @@ describe("a node certificate", () => {
     expect(getValidity(leaf)).toEqual({ notBefore: now - 3_600_000, notAfter: now + 90 * 24 * 3_600_000 });
   });
 
-  test("matches the requester's key, and fails verification against another root CA", () => {
+  test("is bound to the requester's key and the issuing root CA", () => {
     const parsed = new X509Certificate(leaf);
     expect(parsed.publicKey.export({ type: "spki", format: "pem" })).toBe(
       createPublicKey(key).export({ type: "spki", format: "pem" }),

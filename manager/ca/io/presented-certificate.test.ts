@@ -28,12 +28,12 @@ function createExpiredCertificate(root: Root, signedAt = now - 200 * dayMs): str
 const present = (pem: string, by = key) => verifyPresentedCertificate(pem, getPublicKey(by), cluster);
 const record = (keys: readonly string[]) => ({ issuedAt: now - 200 * dayMs, keys });
 
-test("identifies a node by an expired certificate from the current or a previous root CA", () => {
+test("identifies a node by its expired certificate", () => {
   expect(present(createExpiredCertificate(current)).identity).toEqual(node);
   expect(present(createExpiredCertificate(previous)).identity).toEqual(node);
 });
 
-test("identifies a node by a certificate from a root CA whose rotation was abandoned", () => {
+test("accepts a certificate issued during an abandoned CA rotation", () => {
   const chain = new Issuer(previous).signRoot(givenUp.certificate, realRandom);
   expect(present(createExpiredCertificate(givenUp) + chain).identity).toEqual(node);
   expect(() => present(createExpiredCertificate(givenUp))).toThrow("it is not signed by any root CA of this swarm");
@@ -83,7 +83,7 @@ test("accepts only the node's two most recent certificates", () => {
   expect(() => last.requireLatest(undefined)).not.toThrow();
 });
 
-test("accepts an unrecorded, newer certificate issued by an older-version leader, unless a previous root CA signed it", () => {
+test("accepts an unrecorded certificate issued by an older-version leader", () => {
   const later = now - 100 * dayMs;
   expect(() => present(createExpiredCertificate(current, later)).requireLatest(record(["other"]))).not.toThrow();
   expect(() => present(createExpiredCertificate(previous, later)).requireLatest(record(["other"]))).toThrow(

@@ -53,7 +53,7 @@ function verify(leaf: string, chain: string, root: RootCa, ...more: string[]): s
 const successor = (root: RootCa, next: RootCa): string => new Issuer(root).signRoot(next.certificate, realRandom);
 const getCluster = (row: Partial<Cluster>) => ({ rootCa: first, spec: defaultSwarmSpec, ...row });
 
-test("a server certificate is valid for its names and addresses but not as a node certificate", async () => {
+test("a server certificate cannot be used as a node certificate", async () => {
   const leaf = await createSigner(getCluster({}), options).signServer(server);
   expect(getApiChain({})).toBe("");
   expect(verify(leaf, "", first, "-purpose", "sslserver", "-verify_hostname", "manager-1")).toContain("OK");
@@ -63,7 +63,7 @@ test("a server certificate is valid for its names and addresses but not as a nod
   expect(() => verify(leaf, "", first, "-purpose", "sslclient")).toThrow("unsuitable certificate purpose");
 });
 
-test("clients that trust a previous root CA accept current certificates through the certificate chain", async () => {
+test("issues certificates that chain to a previous root CA", async () => {
   const formerRoots = [
     { certificate: first.certificate, successor: successor(first, second) },
     { certificate: second.certificate, successor: successor(second, third) },
@@ -73,7 +73,7 @@ test("clients that trust a previous root CA accept current certificates through 
   expect(() => verify(leaf, "", first)).toThrow("unable to get local issuer");
 });
 
-test("signs with the next root CA during a rotation, and clients that trust the current root CA accept the certificate", async () => {
+test("signs with the next root CA during a rotation", async () => {
   const cluster = getCluster({ nextRoot: { ...second, crossSigned: successor(first, second) } });
   const leaf = await createSigner(cluster, options).sign({ ...node, request, validity });
   expect(new X509Certificate(leaf).verify(new X509Certificate(second.certificate).publicKey)).toBe(true);
@@ -110,7 +110,7 @@ test("signs through an external CA when the managers do not have the key", async
   expect(verify(await externalSigner().signServer(server), "", third, "-verify_ip", "2001:db8::7")).toContain("OK");
 });
 
-test("reports an error when an external CA rejects the request or returns a wrong certificate", async () => {
+test("reports an error when signing through an external CA fails", async () => {
   external.error = "Policy violation request";
   await expect(externalSigner().signServer(server)).rejects.toThrow(
     /failed to sign the request: Policy violation request/,

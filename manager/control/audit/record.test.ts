@@ -56,7 +56,7 @@ test("does not record environment variable values or the contents of secrets and
   expect(JSON.stringify(audited(harness))).not.toMatch(/hush|aHVzaA/);
 });
 
-test('records a command under the name of its effect, such as "service start" or "service rollback"', () => {
+test('names an entry after the command\'s effect, such as "service start"', () => {
   const harness = new TestLeader();
   harness.mustRun(create);
   const { id } = serviceIn(harness);
@@ -89,7 +89,7 @@ test('records a command under the name of its effect, such as "service start" or
   ]);
 });
 
-test("records which encryption setting changed, even though the setting is stored in labels", () => {
+test("records which encryption setting changed", () => {
   const harness = new TestLeader();
   for (const Labels of [{ "skein.encryption-port": "5000" }, { "skein.encrypt": "false", team: "a" }, { team: "b" }]) {
     const cluster = harness.state.cluster();
@@ -177,7 +177,7 @@ test("keeps the original author of a revision when the service is rolled back to
   ]);
 });
 
-test("does not let one user's denied requests evict successful changes or the denied requests of other users", () => {
+test("does not let one user's denied requests evict other entries", () => {
   const harness = new TestLeader();
   harness.mustRun(create);
   const refused = (by: string, count: number): Command => ({

@@ -63,7 +63,7 @@ test.each(["default", "bridge"])("does not query the managers for the predefined
   expect(endpoint.node.attached).toEqual([]);
 });
 
-test("gives a container an address from the managers and the same network settings as a task", async () => {
+test("configures a container's network in the same way as a task's network", async () => {
   const reply = await run(onShop);
   expect(reply).toMatchObject({ status: 201, value: { Id: "c".repeat(64) } });
   expect(endpoint.node.attached).toEqual([
@@ -122,7 +122,7 @@ test.each(["lan", "idoflan"])(
   },
 );
 
-test("returns the engine's error unchanged and releases the attachment when creation fails", async () => {
+test("releases the network attachment when container creation fails", async () => {
   expect(await run({ ...onShop, Image: "absent" })).toMatchObject({
     status: 404,
     value: { message: "No such image: absent" },
@@ -132,7 +132,7 @@ test("returns the engine's error unchanged and releases the attachment when crea
 
 const publishing = (PortBindings: object) => ({ HostConfig: { NetworkMode: "shop", PortBindings } });
 
-test("omits a port with a HostIp from the legacy Ports field, because older leaders would publish it on all addresses", async () => {
+test("omits a port with a HostIp from the legacy Ports field", async () => {
   await run(publishing({ "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8000-8010" }] }));
   expect(endpoint.node.attached).toMatchObject([
     { Ports: [], Bindings: [{ PublishedPort: 8000, LastPublishedPort: 8010, HostIps: ["127.0.0.1"] }] },
@@ -151,7 +151,7 @@ test.each([
   expect(endpoint.engine.bodies).toEqual([]);
 });
 
-test("uses a container's engine network, if it has any, for the default route and published ports", async () => {
+test("prefers an engine network for the default route and published ports", async () => {
   const EndpointsConfig = { mine: { Aliases: ["own"] }, shop: {} };
   await run({
     ...onShop,
@@ -172,7 +172,7 @@ test("uses a container's engine network, if it has any, for the default route an
   });
 });
 
-test("connects networks one at a time when the engine accepts only one network at container creation", async () => {
+test("connects networks one at a time on an older engine", async () => {
   endpoint.engine.networks.push({ Name: "other", Id: "f".repeat(64) });
   const EndpointsConfig = { mine: {}, other: { Aliases: ["b"] } };
   await run({ Image: "busybox", HostConfig: { NetworkMode: "other" }, NetworkingConfig: { EndpointsConfig } });
@@ -208,14 +208,14 @@ test("lets the engine report an unknown network", async () => {
   expect(JSON.parse(endpoint.engine.bodies[0] ?? "")).toEqual(onShop);
 });
 
-test("does not contact the managers when the network is given as an ID prefix of an engine network", async () => {
+test("resolves an engine network's ID prefix locally", async () => {
   const PortBindings = { "80/tcp": [{ HostIp: "127.0.0.1", HostPort: "8080" }] };
   const reply = await run({ Image: "busybox", HostConfig: { NetworkMode: "eeeee", PortBindings } });
   expect(reply.status).toBe(201);
   expect(endpoint.node.attached).toEqual([]);
 });
 
-test("connects no network and explains what to check when there is no leader", async () => {
+test("returns an error with a hint when there is no leader", async () => {
   endpoint.engine.replyTo = (path) =>
     path.endsWith("/json") ? { status: 200, value: { Id: "c1", Name: "/box" } } : undefined;
   endpoint.node.onAttach = () => {

@@ -17,7 +17,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-test("keeps a container's networks when the `docker start` client exits while the container is being reattached", async () => {
+test("keeps a container's networks when the client disconnects during `docker start`", async () => {
   const client = request({ socketPath: endpoint.socketPath, method: "POST", path: "/containers/box/start" });
   let Networks: object = { blue: { DriverOpts: { "skein.request": "{}" } } };
   endpoint.engine.replyTo = (path, body) => {

@@ -37,14 +37,14 @@ async function command(name = "Docker-Client/28.2.2 (linux)") {
   };
 }
 
-test("`docker stats` lists tasks on other nodes, but a concurrent `docker ps` does not", async () => {
+test("lists tasks on other nodes only for `docker stats`", async () => {
   const stats = await command();
   await stats.events();
   expect(await (await command()).list()).toEqual([]);
   expect(await stats.list()).toMatchObject([{ Id: "shop" }, { Id: "bank" }]);
 });
 
-test("lists only local containers when another client sends the same requests as `docker stats`", async () => {
+test("lists only local containers for clients other than `docker stats`", async () => {
   const other = await command("Traefik");
   await other.events();
   expect(await other.list()).toEqual([]);

@@ -101,7 +101,7 @@ test("revokes a grant only by its full name", async () => {
   expect(endpoint.manager.commands).toEqual([{ kind: "removeGrant", id: alice.id }]);
 });
 
-test("lets any caller inspect their own identity, but lets only admins list grants", async () => {
+test("lets only admins list grants", async () => {
   endpoint.manager.put("grant", alice);
   endpoint.node.appliedRows = () => endpoint.manager.view();
   expect((await endpoint.get("/skein/v1/access/whoami")).value).toEqual({ Name: "root", Role: "admin" });

@@ -17,7 +17,7 @@ const change = (id: string, seconds: number, more: Partial<AuditedChange>): Audi
   return { id, meta, changes: [{ by: "alice", asked: `secret rm ${id}`, details: "", objects: [], ...more }] };
 };
 
-test("lists entries newest first, includes the reason for denied changes, and filters by time and user name", async () => {
+test("lists entries newest first, with optional time and user filters", async () => {
   endpoint.manager.put("audit", change("a", 1, { from: "10.0.0.7", details: "image a → b" }));
   endpoint.manager.put("audit", change("b", 3, { by: "bob", refused: { reason: "in use", count: 4 } }));
   const batch = change("c", 2, {});

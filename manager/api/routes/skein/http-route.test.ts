@@ -137,7 +137,7 @@ describe("certificate problems", () => {
     expect(tracker.read(view, view, sample.at)).toMatchObject([{ cause: failure.message }]);
   });
 
-  test("reports the expiry of a user's certificate, also to a viewer, who cannot read its key", async () => {
+  test("reports the expiry of a user-supplied certificate", async () => {
     const Data = btoa(`-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n${ownCertificate}`);
     endpoint.manager.put("secret", {
       id: asId("s"),
@@ -159,7 +159,7 @@ describe("certificate problems", () => {
 });
 
 describe("proxy problems", () => {
-  test("degrades routes when one proxy fails, and fails them when no proxy is left", async () => {
+  test("reports routes as degraded or failed when proxies fail", async () => {
     putCertificate(60);
     putNode("n1", { error: "port 80 is in use" });
     expect(listProblems()).toMatchObject([
@@ -195,7 +195,7 @@ describe("traffic", () => {
     return { routes: { "shop/": statistics, "bank/": statistics } };
   };
 
-  test("sums the rates of all nodes, also when a node's counters were reset", async () => {
+  test("sums the traffic rates of all nodes across counter resets", async () => {
     const replies = { n1: status(100, 0, 5), n2: status(900, 9, 5) };
     for (const node of ["n1", "n2"] as const) putReply(node, () => replies[node]);
     endpoint.caller = viewer;
@@ -247,7 +247,7 @@ describe("the access log", () => {
     ...more,
   });
 
-  test("merges nodes by the end of each request, sanitizes text, and drops entries of other services", async () => {
+  test("merges the entries of all nodes in order of completion", async () => {
     putReply("n1", () => [entry("old", 1), entry("slow", 2, { durationMs: 50 }), entry("x", 60, { routeId: "bank/" })]);
     putReply("n2", () => [entry("a\u001b[2Jb", 10)]);
     const { value } = await get("services/shop_web/access-log?tail=2");
@@ -267,7 +267,7 @@ describe("the access log", () => {
     });
   });
 
-  test("rejects an invalid tail, a service without routes, and a service of another stack", async () => {
+  test("rejects invalid log requests", async () => {
     endpoint.manager.put("service", sample.service("db", sample.spec("db")));
     expect((await get("services/shop/access-log?tail=-1")).status).toBe(400);
     expect((await get("services/db/access-log")).status).toBe(400);

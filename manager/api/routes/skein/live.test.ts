@@ -71,7 +71,7 @@ test("does not reveal other stacks' changes to a client limited to one stack", a
   await lines.return?.();
 });
 
-test("sends a full snapshot instead of an unbounded backlog to a client that falls far behind", async () => {
+test("sends a full snapshot to a client that falls far behind", async () => {
   const lines = live();
   await waitForLine(lines, ({ kind }) => kind === "alive");
   endpoint.manager.put("service", web);

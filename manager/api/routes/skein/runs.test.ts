@@ -47,7 +47,7 @@ test("reports a job's next run time unless the job is suspended", async () => {
   expect(await inspect()).not.toHaveProperty("value.JobStatus.NextExecution");
 });
 
-test("reports an update as completed while a job is between runs, so that clients do not wait", async () => {
+test("reports an update as completed while a job is between runs", async () => {
   const inspect = () => endpoint.get("/services/backup");
   put({ "skein.schedule": "@hourly" });
   expect(await inspect()).not.toHaveProperty("value.UpdateStatus");

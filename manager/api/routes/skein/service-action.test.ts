@@ -10,7 +10,7 @@ beforeEach(async () => {
 });
 afterEach(() => endpoint.stop());
 
-test("looks up a service by its name and submits stop, start and restart commands", async () => {
+test("submits stop, start and restart commands for a named service", async () => {
   for (const verb of ["stop", "start", "restart"]) {
     const reply = await endpoint.post(`/skein/v1/services/web/${verb}`, undefined);
     expect(reply).toMatchObject({ status: 200, value: { Warnings: null } });
@@ -27,7 +27,7 @@ test("returns 404 for an unknown service", async () => {
   expect(reply).toMatchObject({ status: 404, value: { message: "service nobody not found" } });
 });
 
-test("lists the changes of each revision, newest first, and rolls back to a given revision", async () => {
+test("lists revisions and rolls back to a given revision", async () => {
   const [first, second, third] = [sample.spec("web"), sample.spec("web", { Labels: { a: "b" } }), sample.spec("web")];
   const running = { number: 2, at: sample.at };
   const rest = [
@@ -48,7 +48,7 @@ test("lists the changes of each revision, newest first, and rolls back to a give
   expect(wrong).toMatchObject({ status: 400, value: { message: "invalid revision 'previous'" } });
 });
 
-test("GET on the rebalance route returns the planned moves and the last status, and POST starts a rebalance", async () => {
+test("previews a rebalance on GET and starts it on POST", async () => {
   const status = { state: "completed", startedAt: sample.at, endedAt: sample.at, message: "moved 1 task" } as const;
   const web = sample.service(id, sample.spec("web"), { rebalance: status });
   endpoint.manager.put("service", web);

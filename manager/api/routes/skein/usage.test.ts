@@ -28,7 +28,7 @@ test("lists task usage for all services or for selected services", async () => {
   ]);
 });
 
-test("shows only one stack's task usage to a caller who is limited to that stack", async () => {
+test("hides the task usage of other stacks", async () => {
   endpoint.caller = { name: "ann", role: "view", stacks: ["shop"] };
   expect((await get("usage/tasks")).value).toMatchObject([{ id: "shop1" }]);
   for (const path of ["services/shop/usage", "tasks/shop1/usage", "usage/tasks?services=shop"]) {
@@ -37,7 +37,7 @@ test("shows only one stack's task usage to a caller who is limited to that stack
   }
 });
 
-test("includes task usage in the metrics on request, and denies the metrics to callers limited to certain stacks", async () => {
+test("includes task usage in the metrics on request", async () => {
   endpoint.node.presumed = { manager: endpoint.manager, confirm: async () => true };
   endpoint.manager.put("node", sample.node("n1", 'w"1'));
   expect((await get("metrics")).text).not.toContain("skein_task_");
