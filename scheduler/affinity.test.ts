@@ -4,7 +4,7 @@ import { countUnmetPreferences, getReservedShare } from "./affinity.ts";
 import { Host } from "./host.ts";
 import { sampleNode, sampleSpec, sampleTask } from "./test/sample.ts";
 
-test("computes a node's reserved share as the larger of its reserved CPU and memory fractions", () => {
+test("uses the larger of the CPU and memory fractions as a node's reserved share", () => {
   const host = new Host(sampleNode("w1", {}, { nanoCpus: 4e9, memoryBytes: 8e9 }));
   expect(getReservedShare(host)).toBe(0);
   const reserve = (NanoCPUs: number, MemoryBytes: number) =>

@@ -30,7 +30,7 @@ function hostWith(...tasks: readonly (typeof old)[]): Host {
   return host;
 }
 
-test("makes a predecessor's resources available to its successor only if both tasks are on the same node", () => {
+test("lets a successor reuse its predecessor's resources on the same node", () => {
   const demand = getDemand(old.spec, old.ports);
   const told = (host: Host, node?: string) => {
     const released = node === undefined ? undefined : { node: asId<"node">(node), demand, names: [] };
@@ -66,7 +66,7 @@ test("admits a successor to a full node only if its predecessor runs there", () 
   expect(rejections(sampleTask("elsewhere", { state: "running", node: "w2", spec }))).toEqual([false, reasons]);
 });
 
-test("computes how many more resources one task needs than another", () => {
+test("computes the difference between two tasks' resource demands", () => {
   const amounts = (nanoCpus: number, memoryBytes: number, gpu: number) => ({
     nanoCpus,
     memoryBytes,
@@ -76,7 +76,7 @@ test("computes how many more resources one task needs than another", () => {
   expect(getExcessDemand(amounts(1, 1, 1), amounts(1, 1, 1))).toEqual(amounts(0, 0, 0));
 });
 
-test("assigns a named resource once per node, and passes it from a task to its successor", () => {
+test("passes a named resource from a task to its successor", () => {
   const named = (...names: readonly string[]) =>
     names.map((Value) => ({ NamedResourceSpec: { Kind: "gpu", Value } }) as const);
   const requirementsWith = (...names: readonly string[]) =>
@@ -108,7 +108,7 @@ test("assigns a named resource once per node, and passes it from a task to its s
   expect(against(requirementsWith("u4"))).toEqual(["the node does not have gpu=u4"]);
 });
 
-test("reserves an address, but no resources, for a task that was stopped before it started", () => {
+test("reserves only an address for a task that was stopped before it started", () => {
   const { load } = hostWith({ ...old, desiredState: "shutdown", neverStarted: true });
   expect([load.held, load.wanted, load.nanoCpus, load.ports.size]).toEqual([1, 0, 0, 0]);
 });

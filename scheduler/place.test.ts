@@ -75,7 +75,7 @@ test("spreads a service's tasks evenly, and breaks ties by node ID", () => {
   expect(counts(buildGroup(7, sampleSpec()), hosts(["c", "b", "a"]))).toEqual({ a: 3, b: 2, c: 2 });
 });
 
-test("ranks nodes first by how many of the service's tasks they run, and then by their total number of tasks", () => {
+test("ranks nodes by service task count, then by total task count", () => {
   const own = [sampleTask("own", { node: "a", state: "running" })];
   const foreign = ["x", "y", "z"].map((id) =>
     sampleTask(id, { node: "b", state: "running", serviceId: asId("other") }),
@@ -100,7 +100,7 @@ test("ranks a node last when the service has recently failed on it five times", 
   expect(place1(failures(5, now - 300_001))).toEqual({ a: 1, b: 0 });
 });
 
-test("counts reservations but not limits against a node's capacity", () => {
+test("counts only reservations against a node's capacity", () => {
   const reserving = sampleSpec({ Resources: { Reservations: { NanoCPUs: 1.5e9 } } });
   const limited = sampleSpec({ Resources: { Limits: { NanoCPUs: 64e9 } } });
   const { placed, unplaced, why } = place(buildGroup(5, reserving), hosts(["a", "b"]));
@@ -126,7 +126,7 @@ test("counts both named and discrete generic resources", () => {
   ]).toEqual([3, 1, 2, 0]);
 });
 
-test("orders the filters in the error message by how many nodes they rejected, and counts each node once", () => {
+test("sorts the filters in the error message by rejected node count", () => {
   const paused = sampleNode("p", { spec: { Labels: {}, Role: "worker", Availability: "pause" } });
   const arm = (id: string) => sampleNode(id, {}, { architecture: "aarch64" });
   const all = [paused, arm("x"), arm("y")].map((node) => hostOf(node));
@@ -142,16 +142,13 @@ test.each([
   ["arm64", "aarch64", true],
   ["", "x86_64", true],
   ["arm64", "x86_64", false],
-])(
-  "compares the required CPU architecture with the node's (required %s, node %s, matches: %s)",
-  (Architecture, architecture, fits) => {
-    const spec = sampleSpec({ Placement: { Platforms: [{ Architecture, OS: "linux" }] } });
-    const host = hostOf(sampleNode("a", {}, { architecture }), []);
-    expect(place(buildGroup(1, spec), [host]).placed.length === 1).toBe(fits);
-  },
-);
+])("matches CPU architectures (required %s, node %s, matches: %s)", (Architecture, architecture, fits) => {
+  const spec = sampleSpec({ Placement: { Platforms: [{ Architecture, OS: "linux" }] } });
+  const host = hostOf(sampleNode("a", {}, { architecture }), []);
+  expect(place(buildGroup(1, spec), [host]).placed.length === 1).toBe(fits);
+});
 
-test("rejects a node that lacks the required volume or log driver, unless its engine lists no plugins of that type", () => {
+test("rejects a node that lacks the required volume or log driver", () => {
   const spec = sampleSpec({
     LogDriver: { Name: "fluentd" },
     ContainerSpec: {
@@ -178,7 +175,7 @@ test("spreads tasks over the labels in the placement preferences, one label at a
   expect(counts(buildGroup(8, sampleSpec({ Placement: { Preferences } })), all)).toEqual({ a: 1, b: 1, c: 2, d: 4 });
 });
 
-test("places the remaining tasks on nodes with other label values when all nodes with one value are full", () => {
+test("falls back to other label values when the preferred nodes are full", () => {
   const at = (id: string, zone: string) =>
     hostOf(sampleNode(id, { spec: { Labels: { zone }, Role: "worker", Availability: "active" } }), []);
   const Preferences = [{ Spread: { SpreadDescriptor: "node.labels.zone" } }];
@@ -207,7 +204,7 @@ test("invalidates cached filter results when a node changes", () => {
   expect(first()).toBeUndefined();
 });
 
-test("does not reuse the cached list of eligible nodes for a service with different requirements", () => {
+test("does not reuse cached eligible nodes for different requirements", () => {
   const fleet = new Fleet();
   const log = { type: "Log", name: "loki" };
   const nodes = [

@@ -98,7 +98,7 @@ describe.each(filters.map((filter, index) => [index, filter] as const))("filter 
   });
 });
 
-test("does not place a task that needs the read-only socket on an older node, which would mount the full-access socket", () => {
+test("excludes older nodes for a task that needs the read-only socket", () => {
   const Mounts = [{ Type: "bind", Source: "/var/run/docker.sock", Target: "/s", ReadOnly: true }] as const;
   const against = (Labels: Readonly<Record<string, string>>, description = {}) =>
     getRejectionReasons(

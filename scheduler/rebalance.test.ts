@@ -157,7 +157,7 @@ const cases: fc.Arbitrary<Case> = fc
 const runs = { numRuns: Number(process.env["RUNS"] ?? 300) };
 
 describe("for any cluster", () => {
-  test("spreads tasks as evenly as scheduling them from scratch would, with the fewest moves", () => {
+  test("spreads tasks evenly with the fewest moves", () => {
     fc.assert(
       fc.property(cases, (given) => {
         const moves = computeMoves(given);
@@ -171,7 +171,7 @@ describe("for any cluster", () => {
     );
   });
 
-  test("moves a task only if its replacement fits while the old task is still running, and never needs a second rebalance", () => {
+  test("moves a task only if its replacement fits alongside it", () => {
     fc.assert(
       fc.property(cases, (given) => {
         let tasks = getTasks(given);
@@ -192,7 +192,7 @@ describe("for any cluster", () => {
     );
   });
 
-  test("computes the same node capacity as passing tasks through the filters one at a time", () => {
+  test("computes node capacity consistently with the scheduler's filters", () => {
     fc.assert(
       fc.property(cases, (given) => {
         const tasks = getTasks(given);
@@ -241,7 +241,7 @@ describe("examples", () => {
     expect(summary({ spec: getSpec({ reserve: true }), spots })).toEqual([]);
   });
 
-  test("moves no tasks to or from a paused node, or to a node where the service failed recently", () => {
+  test("skips paused nodes and nodes where the service failed recently", () => {
     expect(summary({ spec: getSpec(), spots: [spot("m", { own: 4, availability: "pause" }), spot("n")] })).toEqual([]);
     const given = { spec: getSpec(), spots: [spot("m", { own: 4 }), spot("n")] };
     const tasks = getTasks(given);

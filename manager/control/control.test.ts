@@ -97,7 +97,7 @@ test("gives a standalone container its requested address if that address is free
   expect(attach("nonsense")).toContain("nonsense");
 });
 
-test("reports the container and its node when a standalone container blocks a network's removal", () => {
+test("names the standalone container that blocks a network's removal", () => {
   const harness = new TestLeader();
   harness.mustRun({ kind: "createNetwork", spec: networkSpec("open", ["attachable"]) });
   const { id } = assertPresent(harness.state.networkByName("open"), "the network");
@@ -165,7 +165,7 @@ test("rejects publishing the cluster's own ports", () => {
   expect(create(4789, {})).toMatchObject({ warnings: [] });
 });
 
-test("rejects publishing a port that a host process already uses, unless the user explicitly allows it", () => {
+test("rejects publishing a port that a host process already uses", () => {
   const harness = new TestLeader();
   const listens = (name: string, listening: readonly number[]): void => {
     const description = { ...assertPresent(joinCommand(name, "worker").description, "a description"), listening };
@@ -200,7 +200,7 @@ test("rejects publishing a port that a host process already uses, unless the use
   expect(create("other", "port=80:80:host")).toContain("port '80' is already in use by service 'web'");
 });
 
-test("passes network driver options to the task's attachment, whether Networks is set on the service or on the task template", () => {
+test("passes network driver options to the task's attachment", () => {
   const harness = new TestLeader();
   harness.mustRun({ kind: "createNetwork", spec: networkSpec("one", []) });
   const Networks = [{ Target: "one", DriverOpts: { a: "b" } }];
@@ -247,7 +247,7 @@ test("honors a network's requested VNI, gateway, IP range and auxiliary addresse
   expect(attachments.sort()).toEqual(["10", "11", "12", "13", "14", "15"].map((byte) => `10.7.0.${byte}/24`));
 });
 
-test("`swarm update` changes the spec and tokens, but rejects a rename or a stale version", () => {
+test("`swarm update` applies only valid changes to the spec and tokens", () => {
   const harness = new TestLeader();
   const update = (Name: string, version: number): Command => {
     const spec = harness.state.cluster()?.spec;
@@ -265,7 +265,7 @@ test("`swarm update` changes the spec and tokens, but rejects a rename or a stal
   expect(harness.state.cluster()?.joinTokens).toEqual({ worker: "SWMTKN-new", manager: "" });
 });
 
-test("keeps a service's registry credentials across updates and can restore the previous credentials", () => {
+test("keeps a service's registry credentials across updates", () => {
   const harness = new TestLeader();
   const spec = serviceSpec("web", []);
   harness.mustRun({ kind: "createService", spec, registryAuth: "one" });
@@ -284,23 +284,20 @@ test.each([
   ["web:1", "docker.io/library/web:2", "two"],
   ["one.example/web:1", "two.example/web:1", "one"],
   ["localhost/web:1", "web:1", "one"],
-])(
-  "pulls with the newest credentials for the image's registry after a rollback (images %s and %s)",
-  (previous, image, expected) => {
-    const harness = new TestLeader();
-    const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
-    harness.mustRun({ kind: "createService", spec: imaged(previous), registryAuth: "one" });
-    const update = (rollback: boolean, registryAuth?: string): string | undefined => {
-      const { id, meta } = assertPresent(harness.state.serviceByName("web"), "web");
-      const command = { kind: "updateService", id, version: meta.version, spec: imaged(image) } as const;
-      harness.mustRun({ ...command, registryAuthFrom: "spec", rollback, ...(registryAuth && { registryAuth }) });
-      return harness.state.serviceByName("web")?.registryAuth;
-    };
-    expect([update(false, "two"), update(true), update(true)]).toEqual(["two", expected, "two"]);
-  },
-);
+])("uses the registry's newest credentials after a rollback (images %s and %s)", (previous, image, expected) => {
+  const harness = new TestLeader();
+  const imaged = (name: string) => serviceSpec("web", [`image=${name}`]);
+  harness.mustRun({ kind: "createService", spec: imaged(previous), registryAuth: "one" });
+  const update = (rollback: boolean, registryAuth?: string): string | undefined => {
+    const { id, meta } = assertPresent(harness.state.serviceByName("web"), "web");
+    const command = { kind: "updateService", id, version: meta.version, spec: imaged(image) } as const;
+    harness.mustRun({ ...command, registryAuthFrom: "spec", rollback, ...(registryAuth && { registryAuth }) });
+    return harness.state.serviceByName("web")?.registryAuth;
+  };
+  expect([update(false, "two"), update(true), update(true)]).toEqual(["two", expected, "two"]);
+});
 
-test("allows a secret update only if it changes just the labels and specifies the current version", () => {
+test("allows only label changes in a secret update", () => {
   const harness = new TestLeader();
   const spec = { Name: "key", Labels: {}, Data: "eA==", Templating: { Name: "golang" } };
   harness.mustRun({ kind: "createSecret", spec });

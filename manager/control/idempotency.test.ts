@@ -10,7 +10,7 @@ const create = (id: string, digest = "d", name = "net"): Command => ({
 });
 const getKeys = ({ state }: TestLeader): readonly string[] => [...state.all("keyedChange")].map(({ id }) => id);
 
-test("does not apply a repeated change again, whether it arrives in the same planning cycle or a later cycle", () => {
+test("applies a repeated change only once", () => {
   const harness = new TestLeader();
   const before = [...harness.state.networks()].length;
   const { results } = harness.turn([create("k1"), create("k1")]);

@@ -48,7 +48,7 @@ test.each([
   expect(draft.empty).toBe(true);
 });
 
-test("records a task's stop error once, even if the node reports the error repeatedly", () => {
+test("records a repeated stop error only once", () => {
   const draft = draftWith("running");
   const say = (error: string) => {
     const candidate = { taskId: asId<"task">("t"), state: "running", timestamp: 1, message: "m", error } as const;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { CoreNetwork } from "../../raft/test/core-network.ts";
 import { heartbeatTicks } from "./raft-options.ts";
 
-test("sends three heartbeats per second when idle, without delaying the detection of a failed leader", () => {
+test("sends three heartbeats per second when idle", () => {
   const net = new CoreNetwork([1, 2, 3], { voters: [1, 2, 3] }, { heartbeatTicks, slownessMax: 10 });
   net.elect(1);
   const before = net.seen.length;

@@ -23,7 +23,7 @@ test("takes snapshots at the interval in the current swarm spec", async () => {
   }
 });
 
-test("increases the default snapshot interval when the state exceeds 16 MiB, but leaves a user-defined interval unchanged", () => {
+test("increases the default snapshot interval when the state exceeds 16 MiB", () => {
   const mebibyte = 1024 * 1024;
   expect(getSnapshotEntries(10_000, 15 * mebibyte)).toBe(10_000);
   expect(getSnapshotEntries(10_000, 160 * mebibyte)).toBe(100_000);

@@ -19,7 +19,7 @@ function specAfter(data: Uint8Array): Config["spec"] | undefined {
   return store.state.config(row.id)?.spec;
 }
 
-test("skips decoding an entry that this manager proposed, even if Raft returns the bytes in a different buffer", () => {
+test("skips decoding an entry that this manager proposed", () => {
   expect(specAfter(proposal.bytes)).toBe(row.spec);
   expect(specAfter(proposal.bytes.slice())).toBe(row.spec);
 });
@@ -29,7 +29,7 @@ test("decodes an entry that another manager proposed", () => {
   expect(specAfter(other)?.Data).toBe("eQ==");
 });
 
-test("keeps a bounded list of recent events, including events from entries that other managers proposed", () => {
+test("keeps a bounded list of recent events", () => {
   const store = new Store();
   const entries = Array.from({ length: limits.eventsMax + 2 }, (_, number) => ({
     index: number + 1,

@@ -235,7 +235,7 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
   ["a large service is scaled up", (cluster) => cluster.scale("large")],
   ["a task of a large service fails", (cluster) => cluster.fail("large")],
   ["a task of a small service fails", (cluster) => cluster.fail("s3")],
-])("reads the same number of rows in a large cluster as in a small cluster: %s", (_, operation) => {
+])("reads a constant number of rows regardless of cluster size: %s", (_, operation) => {
   const [inSmall, inLarge] = [small.cost(operation), large.cost(operation)];
   expect(inLarge.changes).toBe(inSmall.changes);
   expect(inLarge.rows).toBeLessThanOrEqual(inSmall.rows + 5);
@@ -249,7 +249,7 @@ test.each<[string, (cluster: Cluster) => CycleResult]>([
   ["recovers", (cluster) => cluster.restore()],
   ["is drained", (cluster) => cluster.drain()],
   ["is active again", (cluster) => cluster.undrain()],
-])("reads only a node's tasks and the other tasks in their slots when that node %s", (_, operation) => {
+])("reads only the affected tasks when a node %s", (_, operation) => {
   const cost = large.cost(operation);
   expect(cost.changes).toBeLessThan(3 * tasksByNode);
   expect(cost.rows).toBeLessThan(50 * tasksByNode);
@@ -286,7 +286,7 @@ test("reads only the terminated task while a large service is being removed", ()
   expect(world.state.service(id)).toBe(undefined);
 });
 
-test("searches an exhausted network for a free address once, not once per waiting task", () => {
+test("searches an exhausted network for a free address only once", () => {
   let view: CountingView | undefined;
   const world = new TestLeader({
     wrapView: (state) => {

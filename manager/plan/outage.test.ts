@@ -13,7 +13,7 @@ test.each([
   "replicas=3 volume=data:/data",
   "replicas=3 port=80:80:host",
   "constraint=node.hostname==w1",
-])("predicts the same number of task moves as an actual node drain: %s", (args) => {
+])("predicts how many tasks a node drain moves: %s", (args) => {
   const script = new ScenarioRunner();
   for (const line of ["nodes w1 w2", `create web ${args}`, "work"]) script.run(line);
   const { state, now } = script.world;

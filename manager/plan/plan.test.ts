@@ -78,7 +78,7 @@ test("places thousands of pending tasks within the entry size limit", () => {
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("stays within the entry size limit when it allocates many addresses that were freed at once", () => {
+test("stays within the entry size limit when allocating many freed addresses", () => {
   const world = cluster(10);
   world.mustRun({ kind: "createNetwork", spec: networkSpec("net", ["subnet=10.9.0.0/22"]) });
   const ports = Array.from({ length: 20 }, (_, at) => `port=${8_000 + at}:${at + 1}`);
@@ -95,7 +95,7 @@ test("stays within the entry size limit when it allocates many addresses that we
   expect(world.largestEntry).toBeLessThanOrEqual(limits.entryBytesMax);
 });
 
-test("stays within the entry size limit when many scheduled jobs with long histories start at midnight", () => {
+test("stays within the entry size limit when many scheduled jobs start at once", () => {
   const world = cluster(1);
   const names = Array.from({ length: 40 }, (_, at) => `job${at}`);
   for (const release of "0123456") {
@@ -133,7 +133,7 @@ test("does not write other services when one service changes", () => {
   expect(changes.map(({ change }) => change.table).sort()).toEqual(["service", "task", "task"]);
 });
 
-test("limits the number of tasks on a node to the size of its mesh subnet, and reports that limit as the reason for pending tasks", () => {
+test("limits a node's tasks to the size of its mesh subnet", () => {
   const world = cluster(1);
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=255", "constraint=node.role==worker"]) });
   finish(world);
@@ -145,7 +145,7 @@ test("limits the number of tasks on a node to the size of its mesh subnet, and r
   ]);
 });
 
-test("does not reuse a task's mesh address for its successors while other addresses are free", () => {
+test("avoids reusing a replaced task's mesh address", () => {
   const few = addressesAfterRestarts(60, 3);
   expect(few.all).toHaveLength(240);
   expect(new Set(few.all).size).toBe(240);
@@ -168,7 +168,7 @@ function addressesAfterRestarts(replicas: number, times: number) {
   return { all: [...world.state.tasks()].map(addressOf), living: living().map(addressOf) };
 }
 
-test("places many simultaneous replacements over several cycles, each on its predecessor's node", () => {
+test("places many simultaneous replacements on their predecessors' nodes", () => {
   const world = cluster(200);
   const args = ["replicas=200", "cpus=3", "constraint=node.role==worker", "parallel=0"];
   world.mustRun({ kind: "createService", spec: serviceSpec("web", args) });
@@ -219,7 +219,7 @@ test("stops the old task first when its node has no free address for the success
   expect(successor).toMatchObject({ nodeId: "m1", desiredState: "running", status: { state: "assigned" } });
 });
 
-test("applies the cluster's default log driver, and replaces no tasks when that default changes", () => {
+test("applies the default log driver only to new tasks", () => {
   const world = new TestLeader();
   const useDriver = (Name: string) => {
     const { spec, meta } = assertPresent(world.state.cluster(), "the cluster");

@@ -55,7 +55,7 @@ test.each([
   ["overlay", { meshReach: "probing", localAddress: "172.31.0.5" }, undefined, false],
   ["overlay", {}, behindRouter, true],
 ] as const)(
-  "decides from a node's reachability whether it can run a task (task with %s, node reports %j from %s, placed: %s)",
+  "places tasks according to node reachability (task with %s, node reports %j from %s, placed: %s)",
   (uses, part, address, expected) => {
     const world = withWorker();
     report(world, part, address);
@@ -82,7 +82,7 @@ test("sends a node's NAT source addresses to its peers", () => {
   ]);
 });
 
-test("does not place tasks with unencrypted networks on a node behind a router, even if the routing mesh is encrypted", () => {
+test("keeps tasks with unencrypted networks off a node behind a router", () => {
   const world = withWorker();
   createService(world, "overlay");
   report(world, { meshReach: "managers" }, behindRouter);

@@ -49,7 +49,7 @@ function getImages(of: State): readonly string[] {
   return [...of.all("task")].map(({ id, spec }) => `${id} ${spec.ContainerSpec.Image}`);
 }
 
-test("restores every task with the correct spec when a large snapshot is split at arbitrary points", () => {
+test("restores all tasks from a snapshot split at arbitrary points", () => {
   expect([...captureSnapshot(state)].length).toBeGreaterThan(5);
   const sizes = fc.array(fc.integer({ min: 1, max: 400_000 }), { maxLength: 8 }).map((more) => [50_021, ...more]);
   const property = fc.property(sizes, (cuts) => {
@@ -66,7 +66,7 @@ test("restores a snapshot that arrives byte by byte", () => {
   expect([...copy.all("task")]).toEqual([...small.all("task")]);
 });
 
-test("rejects a snapshot that is truncated inside an object or before the specs of its tasks", () => {
+test("rejects a truncated snapshot", () => {
   expect(() => restored(bytes.subarray(0, -1), [bytes.length])).toThrow("ends in the middle of an object");
   const beforeSpecs = bytes.lastIndexOf(0x1a, bytes.indexOf('{"spec":{"ContainerSpec"') - 2);
   expect(() => restored(bytes.subarray(0, beforeSpecs), [bytes.length])).toThrow("the shared part");
@@ -78,7 +78,7 @@ function verify(written: Uint8Array): void {
   verifier.finish();
 }
 
-test("verifies a correct snapshot, and rejects a snapshot with a wrong spec or missing objects", () => {
+test("detects wrong specs and missing objects when verifying a snapshot", () => {
   expect(() => verify(bytes)).not.toThrow();
   const wrongSpec = Buffer.from(bytes);
   wrongSpec.write("größe-251", bytes.indexOf("größe-250"));

@@ -35,7 +35,7 @@ function commit(state: State, write: (draft: Draft) => void): ReturnType<typeof 
   return apply(state, { index: state.index + 1, nowMs: 5_000, changes: draft.changes() });
 }
 
-test("`apply` stamps every row with the entry's index and time, and returns the previous row", () => {
+test("`apply` stamps every row with the entry's index and time", () => {
   const state = stateWith((draft) => draft.put("config", config("a")));
   expect(state.config(asId("a"))?.meta).toEqual({ version: 1, createdAt: 1, updatedAt: 5_000 });
   const before = state.config(asId("a"));

@@ -43,14 +43,11 @@ test.each<[string | undefined, number, number]>([
   ["14%", 50, 7],
   ["100%", 5, 5],
   ["3", 0, 0],
-])(
-  "computes the required number of running tasks from the label (label %s, %i replicas, %i required)",
-  (label, Replicas, needed) => {
-    const spec = makeSpec({ ...(label === undefined ? {} : { label }), Mode: { Replicated: { Replicas } } });
-    expect(getMinAvailable(spec)).toBe(needed);
-    expect(requiresAllReplicas(spec)).toBe(Replicas > 0 && needed === Replicas);
-  },
-);
+])("computes the required number of running tasks (label %s, %i replicas, %i required)", (label, Replicas, needed) => {
+  const spec = makeSpec({ ...(label === undefined ? {} : { label }), Mode: { Replicated: { Replicas } } });
+  expect(getMinAvailable(spec)).toBe(needed);
+  expect(requiresAllReplicas(spec)).toBe(Replicas > 0 && needed === Replicas);
+});
 
 describe("update order (stop-first or start-first)", () => {
   test.each<[string, Part, boolean, boolean]>([

@@ -31,7 +31,7 @@ describe("cron steps with a start value", () => {
 });
 
 describe("daylight saving", () => {
-  test("runs once, right after the clock change, when daylight saving skips the scheduled time", () => {
+  test("runs once when daylight saving skips the scheduled time", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-03-27T12:00:00Z", 3)).toEqual([
       "2026-03-28T01:30",
       "2026-03-29T01:00",
@@ -39,7 +39,7 @@ describe("daylight saving", () => {
     ]);
   });
 
-  test("runs only at the first occurrence when the scheduled time occurs twice at the end of daylight saving", () => {
+  test("runs once when daylight saving repeats the scheduled time", () => {
     expect(nextRuns("30 2 * * *", "Europe/Berlin", "2026-10-23T12:00:00Z", 3)).toEqual([
       "2026-10-24T00:30",
       "2026-10-25T00:30",

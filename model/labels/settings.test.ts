@@ -33,7 +33,7 @@ test("parses each label lazily and only once per spec", () => {
   expect(read).toEqual(["skein.on-lost", "skein.lost-after"]);
 });
 
-test("throws on every read of an invalid label's setting, but still returns the other settings", () => {
+test("throws only for the setting whose label is invalid", () => {
   const settings = getServiceSettings(makeSpec({ "skein.affinity": "near db" }));
   for (let time = 0; time < 2; time += 1) expect(() => settings.affinity).toThrow("label skein.affinity");
   expect(settings.isStopped).toBe(false);

@@ -285,14 +285,14 @@ test.each(unsupportedSpecs)("responds with 501 for %s", (_, spec) => {
   expect(getRejection(spec)?.http).toBe(501);
 });
 
-test("adds swarmkit's prefix to validation errors but not to parse errors", () => {
+test("adds swarmkit's prefix only to validation errors", () => {
   expect(getRejection(service({ Name: "" }))?.text).toBe(
     "rpc error: code = InvalidArgument desc = meta: name must be provided",
   );
   expect(getRejection(service({ Name: 5 }))?.text).toBe("invalid JSON: Name must be a string");
 });
 
-test("still allows ForceUpdate to be incremented after a client sets it to a nanosecond timestamp", () => {
+test("can increment a ForceUpdate value that is a nanosecond timestamp", () => {
   const read = (ForceUpdate: number) => parseServiceSpec(task({ ForceUpdate })).TaskTemplate.ForceUpdate;
   const first = read(1.8e18);
   expect(read(first)).toBe(first);

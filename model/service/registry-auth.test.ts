@@ -17,7 +17,7 @@ test.each([
 
 const encoded = (text: string) => Buffer.from(text).toString("base64url");
 
-test("binds credentials stored by an older version to their registry, and does not send them to another registry", () => {
+test("binds credentials stored by an older version to their registry", () => {
   const stored = encoded('{"password":"p","serveraddress":"another.name"}\n');
   expect(getAuthForImage(stored, "registry.corp/web")).toBe(stored);
   const { registryAuth = "" } = withRegistryBoundAuth({
@@ -28,7 +28,7 @@ test("binds credentials stored by an older version to their registry, and does n
   expect(getAuthForImage(registryAuth, "elsewhere.example/web")).toBeUndefined();
 });
 
-test("uses padded base64url and keeps the password intact when it binds credentials to a registry", () => {
+test("encodes bound credentials as padded base64url", () => {
   const bound = bindAuthToRegistry(encoded(String.raw`{"password":"???>>>\u20ac"}`), spec("web"));
   expect(bound).toMatch(/^[\w-]+={0,2}$/);
   expect(bound.length % 4).toBe(0);

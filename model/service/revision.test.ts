@@ -44,7 +44,7 @@ test("keeps only as many large revisions as fit in the size limit", () => {
   expect(JSON.stringify(service.revisions).length).toBeLessThanOrEqual(limits.revisionBytesMax);
 });
 
-test("restores the old revision number on rollback and keeps the replaced revision in the history", () => {
+test("restores the old revision number on rollback", () => {
   const third = updated(updated(first, "two"), "three");
   const back = { ...third, ...reviseForRollback(third, { spec, specVersion: 1 }, { now: 3_000 }) };
   expect(getCurrentRevision(back).number).toBe(1);
@@ -52,7 +52,7 @@ test("restores the old revision number on rollback and keeps the replaced revisi
   expect(numbers(updated(back, "four"))).toEqual([1, 2, 3, 4]);
 });
 
-test("assigns a new revision number when rolling back to a spec that is no longer in the history", () => {
+test("assigns a new revision number when the rollback target is not in the history", () => {
   const { revisions: _, ...second } = updated(first, "two");
   const back = { ...second, ...reviseForRollback(second, { spec, specVersion: 1 }, { now: 3_000 }) };
   expect(numbers(back)).toEqual([2, 3]);

@@ -6,7 +6,7 @@ import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
-test("blocks a removed node until its certificate expires, even after the certificate expiry setting is shortened", () => {
+test("blocks a removed node until its certificate expires", () => {
   const harness = new TestLeader();
   const expiry = (hours: number): void => {
     const version = harness.state.cluster()?.meta.version ?? 0;

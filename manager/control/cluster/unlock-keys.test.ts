@@ -29,7 +29,7 @@ function keys(): readonly string[] {
   return cluster === undefined ? [] : getActiveUnlockKeys(cluster);
 }
 
-test("adds a key when autolock is enabled or rotation is requested, and keeps previous keys", () => {
+test("adds a key when autolock is enabled or the key is rotated", () => {
   harness.mustRun(update(false, "a", true));
   expect(keys()).toEqual([]);
   harness.mustRun(update(true, "b"));
@@ -49,7 +49,7 @@ test("adds a key when autolock is enabled or rotation is requested, and keeps pr
   expect(keys()).toEqual(["f", "d", "b"]);
 });
 
-test("never encrypts manager disks with an unlock key that has not been shown to a user", () => {
+test("does not use an unlock key until a user has seen it", () => {
   harness.mustRun(update(true, "a"));
   expect(keys()).toEqual([]);
   reveal("a");
@@ -67,7 +67,7 @@ test("limits the number of stored keys", () => {
   expect(keys()).toHaveLength(limits.unlockKeysMax);
 });
 
-test("does not allow autolock in a cluster with managers that do not support autolock", () => {
+test("rejects autolock when a manager does not support it", () => {
   const older = "runs a version of Skein without autolock";
   harness.mustRun(joinCommand("m2", "manager"));
   expect(() => harness.mustRun(update(true, "a"))).toThrow(`node m2 ${older}`);

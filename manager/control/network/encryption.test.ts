@@ -68,7 +68,7 @@ test("enables encryption while at least one encrypted network exists", () => {
   expect(harness.encryption?.covers).toBe("nothing");
 });
 
-test("gives an encrypted network its own VNI, stored as a negative number that older versions reject", () => {
+test("gives an encrypted network a VNI that older versions reject", () => {
   const harness = swarm();
   const [secret, plain] = [harness.network("secret"), harness.network("plain", {})];
   expect([getVni(secret), getVni(plain)]).toEqual([4097, 4098]);
@@ -85,7 +85,7 @@ test("encrypts only the routing mesh when the ingress network is encrypted", () 
   expect([harness.encryption?.covers, harness.network("plain", {}).spec.Options]).toEqual(["mesh", {}]);
 });
 
-test("encrypts new networks in an encrypted swarm, even after a swarm update that omits the labels", () => {
+test("encrypts new networks in an encrypted swarm", () => {
   const harness = swarm().set({ "skein.encrypt": "true" }).set({});
   expect(harness.network("new", {}).spec.Options).toEqual({ encrypted: "" });
   expect(() => harness.network("plain", { encrypted: "false" })).toThrow("this swarm encrypts all new networks");
@@ -139,7 +139,7 @@ test.each(["ingress", "host"] as const)(
   },
 );
 
-test("does not allow encrypted networks in a cluster with managers that run an older version", () => {
+test("rejects encrypted networks when a manager runs an older version", () => {
   const rejection = /node [mw]2 cannot: .* upgrade the node/;
   expect(() => swarm().node("m2").network("secret")).toThrow(rejection);
   const harness = swarm().node("w2");
@@ -151,14 +151,14 @@ test("does not allow encrypted networks in a cluster with managers that run an o
 });
 
 test.each([incapableNode, undefined])(
-  "does not allow an encrypted routing mesh in a cluster with a node that lacks encryption support (node reports %o)",
+  "rejects an encrypted routing mesh when a node lacks encryption support (node reports %o)",
   (reported) => {
     expect(() => swarm().node("w1", reported).set({ "skein.encrypt": "true" })).toThrow("node w1 lacks it");
     expect(() => swarm().set({ "skein.encrypt": "true" }).node("w1", reported)).toThrow("node w1 lacks it");
   },
 );
 
-test("schedules tasks only on nodes that support encryption, and moves them off a node that loses that support", () => {
+test("runs tasks only on nodes that support encryption", () => {
   const harness = swarm().node("m1", incapableNode).node("w1");
   harness.network("secret");
   harness.service("replicas=3", "network=secret");
@@ -183,7 +183,7 @@ function follow(harness: Swarm) {
   return { told: assigned, urgent, self };
 }
 
-test("immediately distributes a node's new WireGuard key, along with its public address if the node is behind NAT", () => {
+test("distributes a node's new WireGuard key immediately", () => {
   const harness = swarm().node("w1", { ...capableNode, publicKey: getKey(1) }, "192.168.7.7");
   const { told: assigned, urgent } = follow(harness);
   expect(assigned("m1", "peer/w1")).toHaveProperty("wireguard", { publicKey: getKey(1), generation: 0 });
@@ -195,7 +195,7 @@ test("immediately distributes a node's new WireGuard key, along with its public 
   expect(assigned("m1", "peer/w1")).not.toHaveProperty("wireguard.generation");
 });
 
-test("does not assign the ports of an encrypted routing mesh to a node that was downgraded", () => {
+test("withholds encrypted routing mesh ports from a downgraded node", () => {
   const harness = swarm().node("w1", capableNode).set({ "skein.encrypt": "true" }).service("port=8080:80");
   const { told: assigned } = follow(harness);
   expect(assigned("w1", "port/tcp/8080")).toBeDefined();
@@ -209,7 +209,7 @@ test("validates the WireGuard public key that a node reports", () => {
   expect(() => parsed({ publicKey: `${getKey(1)}\n[Peer]` })).toThrow("32 bytes in base64");
 });
 
-test("does not send the encryption secret to an older node, because that node would write the secret to disk", () => {
+test("does not send the encryption secret to an older node", () => {
   const harness = swarm().node("w1");
   harness.network("secret");
   const { self } = follow(harness);

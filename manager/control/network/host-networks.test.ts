@@ -5,7 +5,7 @@ import type { Command } from "../../../model/cluster/command.ts";
 import { joinCommand, TestLeader } from "../../plan/scenario/leader.ts";
 import { networkSpec } from "../../plan/scenario/spec.ts";
 
-test("chooses subnets for the default networks and the routing mesh that do not overlap the first node's host network", () => {
+test("chooses default subnets that do not overlap the first node's host network", () => {
   const foundOn = (...networks: string[]) => {
     const { state } = new TestLeader({ networks });
     const [ingress] = [...state.networks()].filter(({ kind }) => kind === "ingress");
@@ -16,7 +16,7 @@ test("chooses subnets for the default networks and the routing mesh that do not 
   expect(foundOn("10.200.3.0/24")).toEqual(["10.0.0.0/24", "10.168.0.0/16"]);
 });
 
-test("rejects a node whose host network overlaps the routing mesh, and avoids host networks when extending the mesh", () => {
+test("prevents overlaps between host networks and the routing mesh", () => {
   const harness = new TestLeader();
   const join = (...networks: string[]) => outcome(harness, joinCommand("w1", "worker", networks));
   expect(join("192.168.1.0/24", "10.200.3.0/24")).toContain(
@@ -35,7 +35,7 @@ test("rejects a node whose host network overlaps the routing mesh, and avoids ho
   expect(create("10.1.4.0/24")).toMatchObject({ warnings: [] });
 });
 
-test("rejects a node whose address is in a different IP family than the swarm", () => {
+test("rejects a node whose IP family does not match the swarm's", () => {
   const harness = new TestLeader();
   const rejection = outcome(harness, { ...joinCommand("w1", "worker", []), dataPathAddress: "fd00::7" });
   expect(rejection).toContain(

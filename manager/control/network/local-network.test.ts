@@ -24,13 +24,13 @@ function serviceOn(targets: readonly string[], Ports: readonly object[] = []) {
   return parseServiceSpec({ Name: "web", TaskTemplate, EndpointSpec: { Ports } });
 }
 
-test("rejects a node-local network while a manager that runs an older version could become the leader", () => {
+test("rejects a node-local network when a manager runs an older version", () => {
   expect(() => withOlderNode("manager").mustRun({ kind: "createNetwork", spec: lan })).toThrow(
     "manager old does not support macvlan",
   );
 });
 
-test("rejects promoting a node that runs an older version while a node-local network exists", () => {
+test("rejects promoting an older node while a node-local network exists", () => {
   const harness = withOlderNode("worker");
   const { id, meta, spec, description } = assertPresent(harness.state.node(asId("old")), "the node");
   harness.mustRun({ kind: "createNetwork", spec: lan });
@@ -45,7 +45,7 @@ test("rejects promoting a node that runs an older version while a node-local net
   harness.mustRun(promotion);
 });
 
-test("rejects publishing ports from the bridge network while a node with an older version could get the task", () => {
+test("rejects published bridge ports when an older node could run the task", () => {
   const spec = serviceOn(["bridge"], [{ TargetPort: 80 }]);
   expect(() => withOlderNode("worker").mustRun({ kind: "createService", spec })).toThrow(
     "node old cannot publish ports",
@@ -57,18 +57,15 @@ test.each([
   [["bridge", "shop"], ["old"]],
   [["bridge"], []],
   [["shop"], []],
-])(
-  "does not schedule tasks on an older node that does not support their networks (networks %j, excluded nodes %j)",
-  (networks, nodes) => {
-    const harness = withOlderNode("worker");
-    for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) harness.mustRun({ kind: "createNetwork", spec });
-    harness.mustRun({ kind: "createService", spec: serviceOn(networks) });
-    const needs = getNetworkRequirements(
-      assertPresent(harness.state.serviceByName("web"), "the service").spec.TaskTemplate,
-      harness.state,
-    );
-    expect(
-      [...harness.state.nodes()].filter((node) => findUnmetRequirements(needs, node).length > 0).map(({ id }) => id),
-    ).toEqual(nodes);
-  },
-);
+])("excludes older nodes that do not support a task's networks (networks %j, excluded nodes %j)", (networks, nodes) => {
+  const harness = withOlderNode("worker");
+  for (const spec of [lan, parseNetworkSpec({ Name: "shop" })]) harness.mustRun({ kind: "createNetwork", spec });
+  harness.mustRun({ kind: "createService", spec: serviceOn(networks) });
+  const needs = getNetworkRequirements(
+    assertPresent(harness.state.serviceByName("web"), "the service").spec.TaskTemplate,
+    harness.state,
+  );
+  expect(
+    [...harness.state.nodes()].filter((node) => findUnmetRequirements(needs, node).length > 0).map(({ id }) => id),
+  ).toEqual(nodes);
+});

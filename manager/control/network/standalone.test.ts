@@ -45,7 +45,7 @@ test("rejects the second of two containers that start concurrently with the same
   expect([first.ports(), second.ports()]).toEqual([[], [8080]]);
 });
 
-test("publishes the first free port of a range, and keeps that port when the node reports the container again", () => {
+test("publishes the first free port of a range", () => {
   const { create } = cluster();
   const [fixed, ranged] = [create({ bindings: [http] }), create({ bindings: [{ ...http, LastPublishedPort: 8090 }] })];
   fixed.report({ isStopped: false });
@@ -72,7 +72,7 @@ test("treats a network as in use while a container on it is about to start", () 
   expect(submit({ kind: "removeNetwork", id: network })).toMatchObject({ message: expect.stringContaining("in use") });
 });
 
-test("keeps addresses for all running containers but only for a limited number of stopped containers", () => {
+test("limits the number of addresses reserved for stopped containers", () => {
   const { create, world: harness } = cluster();
   const running = create();
   running.report({ isStopped: false });
@@ -81,7 +81,7 @@ test("keeps addresses for all running containers but only for a limited number o
   expect(running.task()).toBeDefined();
 });
 
-test("publishes the ports of a container from before a node upgrade only while that container is running", () => {
+test("publishes a pre-upgrade container's ports only while it runs", () => {
   const { create, network } = cluster();
   const container = create({ networks: [{ Target: network }], ports: [{ ...http, PublishMode: "host" }] });
   expect(container.ports()).toEqual([8080]);

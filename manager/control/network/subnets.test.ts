@@ -53,7 +53,7 @@ test("allocates non-overlapping IPv6 unique local subnets", () => {
   expect(() => create(harness, [{ Subnet: first ?? "" }])).toThrow("overlaps");
 });
 
-test("accepts a spec with only an IPv6 subnet, and lists that subnet after the allocated IPv4 subnet", () => {
+test("accepts a spec with only an IPv6 subnet", () => {
   expect(convertNetwork(create(upgraded(), [{ Subnet: "FD00:0::/64", IPRange: "fd00::1:0/112" }]))).toMatchObject({
     EnableIPv6: true,
     IPAM: {
@@ -62,7 +62,7 @@ test("accepts a spec with only an IPv6 subnet, and lists that subnet after the a
   });
 });
 
-test("skips the IPv6 gateway and auxiliary addresses, and continues in the next subnet", () => {
+test("skips reserved IPv6 addresses during allocation", () => {
   const harness = upgraded();
   const ipv6 = { Subnet: "fd00::/64", Gateway: "fd00::3", AuxiliaryAddresses: { printer: "fd00:0::5" } };
   create(harness, [ipv6, { Subnet: "10.1.0.0/29" }, { Subnet: "10.2.0.0/28" }]);
@@ -136,7 +136,7 @@ test.each([
   expect(new Set([...harness.state.tasks()].map(({ nodeId }) => nodeId))).toEqual(new Set(nodes));
 });
 
-test("does not allow dual-stack networks in a cluster with managers that run an older version", () => {
+test("rejects dual-stack networks when a manager runs an older version", () => {
   expect(() => create(withNode(upgraded(), "m2"), [], { EnableIPv6: true })).toThrow("upgrade node m2");
   const harness = withNode(upgraded(), "w1");
   create(harness, [], { EnableIPv6: true });
@@ -150,19 +150,16 @@ test.each([
   ["fd99::1", 1_349, [expect.stringContaining("need 1350")]],
   ["fd99::1", 1_350, []],
   ["10.99.0.1", 1_280, []],
-])(
-  "checks whether a node's path MTU is large enough for dual-stack networks (address %s, MTU %d)",
-  (dataPathAddress, pathMtu, lacks) => {
-    const harness = upgraded();
-    const Networks = [{ Target: create(harness, [], { EnableIPv6: true }).id }];
-    const needs = getNetworkRequirements({ ...serviceSpec("web", []).TaskTemplate, Networks }, harness.state);
-    const node = assertPresent(harness.state.get("node", "m1"), "the node");
-    const description = { ...assertPresent(node.description, "a description"), pathMtu };
-    expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
-  },
-);
+])("checks a node's path MTU for dual-stack networks (address %s, MTU %d)", (dataPathAddress, pathMtu, lacks) => {
+  const harness = upgraded();
+  const Networks = [{ Target: create(harness, [], { EnableIPv6: true }).id }];
+  const needs = getNetworkRequirements({ ...serviceSpec("web", []).TaskTemplate, Networks }, harness.state);
+  const node = assertPresent(harness.state.get("node", "m1"), "the node");
+  const description = { ...assertPresent(node.description, "a description"), pathMtu };
+  expect(findUnmetRequirements(needs, { ...node, dataPathAddress, description })).toEqual(lacks);
+});
 
-test("reuses the subnets of a removed network that still has tasks only when they are explicitly requested", () => {
+test("reuses a removed network's occupied subnets only on explicit request", () => {
   const harness = upgraded();
   const Config = [{ Subnet: "10.0.1.0/24" }, { Subnet: "10.84.2.0/24" }, { Subnet: "fd00:84::/64" }];
   const removed = create(harness, Config);

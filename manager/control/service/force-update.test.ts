@@ -4,7 +4,7 @@ import { TestLeader } from "../../plan/scenario/leader.ts";
 import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { withForcedRestart } from "./force-update.ts";
 
-test("raises the service's ForceUpdate counter above that of every task, even with a very large number of tasks", () => {
+test("raises the ForceUpdate counter of a service with very many tasks", () => {
   const harness = new TestLeader();
   const spec = serviceSpec("web", ["replicas=1"]);
   harness.mustRun({ kind: "createService", spec });

@@ -54,7 +54,7 @@ describe("hosts", () => {
     [route("*.shop.test"), route("secret.shop.test")],
     [route("a.test", "redirect-from=www.test"), route("www.test", "path=/other")],
     [route("www.test"), route("a.test", "redirect-from=www.test")],
-  ])("rejects a host of another stack without naming that stack: %s, then %s", (first, second) => {
+  ])("rejects a host that another stack already uses: %s, then %s", (first, second) => {
     expect(create("bank_web", `${inStack("bank")} ${first}`)).toBe("ok");
     for (const stack of [inStack("mall"), ""]) {
       const result = create("web", `${stack} ${second}`);
@@ -70,14 +70,14 @@ describe("hosts", () => {
     expect(create("web", route("shop.test,a.b.shop.test,*.b.shop.test"))).toBe("ok");
   });
 
-  test("lets services share a host if the paths differ and tls is the same", () => {
+  test("lets services share a host on different paths", () => {
     create("web", route("a.test", "path=/api"));
     expect(create("b", route("a.test", "path=/API"))).toMatch(/^400 .*already in use by service web/);
     expect(create("b", route("a.test", "tls=off"))).toMatch(/^400 .*tls=off here, but tls=auto in service web/);
     expect(create("b", route("a.test,*.test"))).toBe("ok");
   });
 
-  test("lets the services of a shared host change tls one at a time, and roll back", () => {
+  test("lets services that share a host change their TLS setting one at a time", () => {
     create("a", route("a.test"));
     create("b", route("a.test", "path=/b"));
     expect(update("a", route("a.test", "tls=internal"))).toMatch(/^ok: .*tls=auto in service b/);
@@ -135,7 +135,7 @@ test.each(["job", "network=host", "network=none"])("rejects a route with %s", (o
 });
 
 describe("ports 80 and 443", () => {
-  test.each(["port=80:80", "port=443:80:host"])("rejects %s while a route exists, and the reverse", (port) => {
+  test.each(["port=80:80", "port=443:80:host"])("does not allow %s together with a route", (port) => {
     expect(create("web", `${port} ${route("a.test")}`)).toMatch(/^400 .*reserved for HTTP routes/);
     create("web", route("a.test"));
     expect(create("traefik", port)).toMatch(/^400 .*reserved for HTTP routes/);
@@ -150,7 +150,7 @@ describe("ports 80 and 443", () => {
     expect(update("web", "port=80:3000")).toBe("ok");
   });
 
-  test("warns about a host process on the port, and about nodes that cannot serve routes", () => {
+  test("warns about nodes that cannot serve routes on these ports", () => {
     scenario.describe("w1", { listening: [443] });
     expect(create("a", route("a.test"))).toMatch(/^ok: a host process on w1 /);
     scenario.runAll("nodes m2", "label m2 skein.ingress=true");
@@ -169,7 +169,7 @@ describe("secrets and configs", () => {
     );
   });
 
-  test("rejects their removal until no route uses them", () => {
+  test("cannot be removed while a route uses them", () => {
     scenario.createFile("createSecret", "users", passwordFile);
     scenario.createFile("createConfig", "page", "<p>");
     create("web", route("a.test", "auth=secret:users", "maintenance=config:page"));
@@ -186,7 +186,7 @@ describe("secrets and configs", () => {
   });
 });
 
-test("places no routed task on a node that the routing mesh cannot reach", () => {
+test("keeps tasks with HTTP routes off nodes that the routing mesh cannot reach", () => {
   scenario.describe("w1", { meshReach: "none" });
   create("plain", "constraint=node.hostname==w1");
   create("web", `constraint=node.hostname==w1 ${route("a.test")}`);

@@ -74,7 +74,7 @@ describe("creating an object that a concurrent deploy has already created", () =
     expect(harness.replan()).toEqual([]);
   });
 
-  test("fails when a sequential deploy would also fail, or when the object belongs to another stack", () => {
+  test("fails when the existing object conflicts with the request", () => {
     const harness = new TestLeader();
     harness.turn(creations());
     const foreign = { "com.docker.stack.namespace": "other" };
@@ -112,7 +112,7 @@ describe("creating an object that a concurrent deploy has already created", () =
 });
 
 describe("an update based on a stale version", () => {
-  test("succeeds when it comes from a compose file, and preserves a concurrent restart", () => {
+  test("succeeds when it comes from a compose file", () => {
     const harness = new TestLeader();
     harness.turn(creations());
     const { version } = web(harness).meta;
@@ -121,7 +121,7 @@ describe("an update based on a stale version", () => {
     expect(web(harness).spec.TaskTemplate).toMatchObject({ ContainerSpec: { Image: "web:3" }, ForceUpdate: 1 });
   });
 
-  test("fails when it comes from a compose file with overwrite disabled and the spec differs", () => {
+  test("fails when a compose deploy has overwrite disabled", () => {
     const harness = new TestLeader();
     harness.turn(creations());
     const { version } = web(harness).meta;

@@ -90,7 +90,7 @@ class TestRotation {
   }
 }
 
-test("removes the previous root CA once all nodes have certificates from the new root CA", () => {
+test("removes the previous root CA once all nodes have new certificates", () => {
   const rotation = new TestRotation();
   rotation.to("second");
   expect(getTrustedRoots(rotation.cluster)).toBe("second\n\n");
@@ -107,7 +107,7 @@ test("removes the previous root CA once all nodes have certificates from the new
   expect(rotation.step(m1)).toBeUndefined();
 });
 
-test("does not wait for a down node, and marks that node as rotated when the rotation finishes", () => {
+test("finishes a rotation without waiting for a down node", () => {
   const rotation = new TestRotation();
   rotation.to("second");
   rotation.certify(m1);
@@ -122,7 +122,7 @@ test("does not wait for a down node, and marks that node as rotated when the rot
   expect(rotation.step(m1)).toBeUndefined();
 });
 
-test("waits for a manager whose Docker Engine is down, because the manager still votes in Raft", () => {
+test("waits for a manager whose Docker Engine is down", () => {
   const rotation = new TestRotation();
   rotation.to("second");
   rotation.certify(w1);
@@ -131,7 +131,7 @@ test("waits for a manager whose Docker Engine is down, because the manager still
   expect(rotation.step()).toEqual({ kind: "finish" });
 });
 
-test("rejects a CA rotation while connected nodes run an older version, and lists those nodes", () => {
+test("rejects a CA rotation while connected nodes run an older version", () => {
   const rotation = new TestRotation();
   rotation.report(w1, { followsRoot: false });
   expect(rotation.to("second")).toMatchObject({
@@ -145,7 +145,7 @@ test("rejects a CA rotation while connected nodes run an older version, and list
   expect(rotation.to("second")).toBeUndefined();
 });
 
-test("does not finish a superseded rotation, and rejects a new root CA that a previous root CA cross-signed", () => {
+test("does not finish a superseded rotation", () => {
   const rotation = new TestRotation();
   const first = rotation.cluster.rootCa.certificate;
   rotation.to("second");
@@ -157,7 +157,7 @@ test("does not finish a superseded rotation, and rejects a new root CA that a pr
   expect(rotation.to("fourth", first)).toMatchObject({ code: "OUT_OF_SEQUENCE" });
 });
 
-test("stores each previous root CA with its successor's cross-signed certificate, until the previous CA is used again", () => {
+test("stores each previous root CA with a cross-signed certificate", () => {
   const rotation = new TestRotation();
   for (const name of ["second", "third", "second"]) rotation.completeRotation(name);
   expect(rotation.cluster.formerRoots).toEqual([
@@ -166,7 +166,7 @@ test("stores each previous root CA with its successor's cross-signed certificate
   ]);
 });
 
-test("ends a rotation immediately when it is reverted, and returns the nodes to the original root CA", () => {
+test("ends a rotation immediately when it is reverted", () => {
   const rotation = new TestRotation();
   rotation.completeRotation("second");
   rotation.to("third");

@@ -21,7 +21,7 @@ function handler(keys: readonly string[] = [current, previous], pauseMs = 5): Pr
   return new PreviousKeyHandler({ keys: () => keys, isRemoved: (id) => id === "gone", delayMs: pauseMs });
 }
 
-test("returns a previous unlock key in encrypted form to a caller that has the current key", async () => {
+test("returns an encrypted previous key to a caller with the current key", async () => {
   const { sealed } = await handler().handle(requested(current), here);
   const text = Buffer.from(sealed ?? []).toString();
   expect(unseal(text, current, "a former unlock key")).toBe(previous);
@@ -47,7 +47,7 @@ test("rejects the request when autolock is off", async () => {
   await expect(handler([]).handle(requested(current), here)).rejects.toThrow("incorrect unlock key for this swarm");
 });
 
-test("delays the response to a wrong key, and blocks further attempts from that caller but not from other callers", async () => {
+test("throttles a caller that sends a wrong key", async () => {
   const keys = handler([current, previous], 100);
   const wrong = expect(keys.handle(requested(foreign), here)).rejects.toThrow("incorrect unlock key for this swarm");
   await expect(keys.handle(requested(foreign), from("10.0.0.3:41001"))).rejects.toThrow("retry in a moment");

@@ -57,7 +57,7 @@ async function reissue({ by = previous, validity = valid, role = "manager", keys
   );
 }
 
-test("reissues a certificate under the current root CA when there is no leader, and keeps its key and validity period", async () => {
+test("reissues a certificate under the current root CA when there is no leader", async () => {
   const { certificate = "", ...rest } = (await reissue({})) ?? {};
   const leaf = new X509Certificate(certificate ?? "");
   expect(leaf.verify(new X509Certificate(current.certificate).publicKey)).toBe(true);

@@ -22,7 +22,7 @@ const shown = (stream: AssignmentStream, wanted: DesiredAssignments) =>
     .next(wanted)
     .map(({ complete, last, put, drop }) => ({ complete, last, put: put?.map(({ key }) => key), drop }));
 
-test("first sends the full set of assignments, even if it is empty, and then only deltas", () => {
+test("sends the full set of assignments first, followed by deltas", () => {
   const stream = new AssignmentStream();
   expect(shown(stream, setOf())).toEqual([{ complete: true, last: true, put: [], drop: [] }]);
   expect(shown(stream, setOf(peer("a"), peer("b")))).toEqual([
@@ -85,7 +85,7 @@ test("removes a whole set of shared assignments from a worker that no longer nee
   expect(shown(stream, setOf())).toMatchObject([{ put: [], drop: ["peer/a", "peer/b"] }]);
 });
 
-test("sends a reconnecting worker only the assignment buckets that differ, even after a leader change", () => {
+test("sends a reconnecting worker only the assignment buckets that differ", () => {
   const [before, after] = [new SharedPart(), new SharedPart()];
   for (const id of ["1a", "2a", "1b", "1c"]) before.put(peer(id));
   // The worker's copy differs from the leader's: the order is different, 1a has since been removed, and 3b is new.
@@ -108,7 +108,7 @@ test("sends a reconnecting worker only the assignment buckets that differ, even 
   expect(keysIn(groupsOf(stream, sharing(after)))).toEqual([{ put: ["peer/1c"], drop: [] }]);
 });
 
-test("ignores the digests that a worker sent on connecting when a later full resync is needed", () => {
+test("ignores a worker's initial digests during a later full resync", () => {
   const part = new SharedPart();
   part.put(peer("a"));
   const stream = new AssignmentStream(digestSharedBuckets(new Map([["peer/a", peer("a")]])));
@@ -127,7 +127,7 @@ test("sends the full set of assignments to a worker that is too far behind", () 
   expect(all?.complete).toBe(true);
 });
 
-test("splits a large assignment set into several messages and sets `last` only on the final message", () => {
+test("splits a large assignment set into several messages", () => {
   const count = limits.assignmentsPerMessageMax + 1;
   const all = setOf(...Array.from({ length: count }, (_, at) => peer(String(at))));
   const parts = shown(new AssignmentStream(), all);

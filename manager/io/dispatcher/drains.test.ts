@@ -83,7 +83,7 @@ function createCluster(webOptions = "") {
   return { ...nodes, run, send, changeLeader, countDraining };
 }
 
-test("keeps draining a stopping task until the node that runs its client has removed the task from the load balancer", async () => {
+test("drains a task until its clients' nodes remove it from their load balancers", async () => {
   const { run, send, countDraining, w2, w3 } = createCluster();
   run("scale web 2");
   await vi.advanceTimersByTimeAsync(1_000); // The drain request reaches the node before its new assignments do.
@@ -115,7 +115,7 @@ test("times out the drain when a node that runs a client is unreachable", async 
   expect(countDraining()).toBe(0);
 });
 
-test("waits a fixed time for a node that runs an older version and cannot confirm drains", async () => {
+test("waits a fixed time for an older node that cannot confirm drains", async () => {
   const { run, send, countDraining, w2 } = createCluster();
   w2.questions.open([]);
   run("scale web 2");
@@ -133,7 +133,7 @@ test("does not wait for a node that is down", async () => {
   expect(countDraining()).toBe(0);
 });
 
-test("resumes a drain after a leader change, and ends the drain when the node that runs the client reconnects", async () => {
+test("resumes a drain after a leader change", async () => {
   const { run, send, changeLeader, countDraining, w2 } = createCluster();
   w2.isConnected = false;
   run("scale web 1");

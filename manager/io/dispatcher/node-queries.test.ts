@@ -22,7 +22,7 @@ test("matches each reply to its query, regardless of order", async () => {
   expect(await slow).toBe("at last");
 });
 
-test("rejects a query when the node returns an error, does not support the query or disconnects", async () => {
+test("rejects a query when the node cannot respond to it", async () => {
   const questions = connected({
     broken: () => Promise.reject(new Error("no disk")),
     silent: () => new Promise(() => undefined),

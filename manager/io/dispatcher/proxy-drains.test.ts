@@ -36,7 +36,7 @@ function stopTasks(reply: Reply, options = route("a.test"), { replicas = 3, chan
   return { scenario, w2, countDrainingAfter };
 }
 
-test("releases each task when no proxy has a request to it in progress", async () => {
+test("finishes draining a task once it has no requests in flight", async () => {
   const { w2, countDrainingAfter } = stopTasks(busy);
   expect(await countDrainingAfter(20_000)).toBe(2);
   const [slowest] = await new Promise<ProxyDrainRequest["tasks"]>((resolve) => {
@@ -52,13 +52,13 @@ test("releases each task when no proxy has a request to it in progress", async (
   expect(await countDrainingAfter(500)).toBe(0);
 });
 
-test("releases the tasks after 30 seconds when a request never finishes", async () => {
+test("times out the drain after 30 seconds when a request never finishes", async () => {
   const { countDrainingAfter } = stopTasks(busy);
   expect([await countDrainingAfter(proxyDrainTimeoutMs - 1), await countDrainingAfter(1)]).toEqual([2, 0]);
 });
 
 test.each([silent, () => ({ invalid: true })])(
-  "waits only for the usual timeout when a node sends no valid reply (%#)",
+  "uses the default drain timeout when a node sends no valid reply (%#)",
   async (reply) => {
     const { countDrainingAfter } = stopTasks(reply);
     expect([await countDrainingAfter(drainTimeoutMs - 1), await countDrainingAfter(1)]).toEqual([2, 0]);

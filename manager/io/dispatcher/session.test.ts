@@ -32,7 +32,7 @@ const quiet: SessionPort = {
   managers: () => [],
 };
 
-test("marks a node as down when it cannot run tasks, and records the reason that the node reported", () => {
+test("marks a node as down when it cannot run tasks", () => {
   const seen: Observation[] = [];
   const line = new FakeStream();
   const port = {
@@ -53,7 +53,7 @@ test("marks a node as down when it cannot run tasks, and records the reason that
   ]);
 });
 
-test("extends the heartbeat timeout of a restarting node, and closes the session once the node's status is committed", async () => {
+test("extends the heartbeat timeout of a restarting node", async () => {
   const recordHeartbeat: number[] = [];
   const seen: Observation[] = [];
   const written = Promise.withResolvers<void>();
@@ -79,7 +79,7 @@ test("extends the heartbeat timeout of a restarting node, and closes the session
   expect(await closed).toBe(true);
 });
 
-test("bases a node's heartbeat timeout on the heartbeat period that was last sent to it", () => {
+test("derives a node's heartbeat timeout from its current heartbeat period", () => {
   let heartbeatMs = 5_000;
   const recordHeartbeat: number[] = [];
   const line = new FakeStream();

@@ -20,7 +20,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-test("broadcasts the first node join immediately and delays later joins, but never delays node-specific changes", async () => {
+test("batches the broadcasts for consecutive node joins", async () => {
   const { world, takeSent } = leader(["w1", "w2"], 10);
   await pass(1);
   join(world, "w3");
@@ -37,7 +37,7 @@ test("broadcasts the first node join immediately and delays later joins, but nev
   expect(takeSent()).toEqual(["w2 peer/w4,peer/w5"]);
 });
 
-test("broadcasts a newly published port after a short delay, together with any delayed node joins", async () => {
+test("broadcasts a newly published port after a short delay", async () => {
   const { world, takeSent } = leader(["w1", "w2"], 10);
   join(world, "w3");
   await pass(1);
@@ -50,7 +50,7 @@ test("broadcasts a newly published port after a short delay, together with any d
   expect(takeSent()).toEqual(["w1 peer/w4,port/tcp/8080", "w2 peer/w4,port/tcp/8080"]);
 });
 
-test("batches the updates for starting tasks, but sends the removal of a task immediately", async () => {
+test("batches task starts and sends task removals immediately", async () => {
   const script = new ScenarioRunner();
   const { takeSent } = leader(["w1"], 0, script.world);
   const run = async (ms: number, ...lines: readonly string[]): Promise<readonly string[]> => {

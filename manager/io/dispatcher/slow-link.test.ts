@@ -56,7 +56,7 @@ async function connect(more: Partial<SessionOptions>) {
   return { manager, leader: manager.leading(), link, session, warnings };
 }
 
-test("keeps the session open during a large reply, and lets an updated node description overtake that reply", async () => {
+test("keeps the session open during a large reply", async () => {
   const text = "a".repeat(600_000);
   const { leader, link, session, warnings } = await connect({ topics: { large: () => Promise.resolve(text) } });
   const reply = leader.questionsOf(nodeId)?.ask("large", null, AbortSignal.timeout(30_000));

@@ -241,7 +241,7 @@ function otherRows(): readonly string[] {
   return [state.cluster(), ...nodes, ...services, ...tasks, ...state.networks()].map((row) => JSON.stringify(row));
 }
 
-test(`survives ${messages} random messages from a worker, and changes only that worker's rows (SEED=${seed})`, async () => {
+test(`tolerates ${messages} random messages from a worker (SEED=${seed})`, async () => {
   await swarm();
   const before = otherRows();
   const tasks = () => [...leader.store.state.tasks()].map(({ id }) => id);

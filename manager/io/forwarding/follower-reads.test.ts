@@ -30,7 +30,7 @@ function follower(applied = 5) {
   return { reads, questions, state, asked: requested };
 }
 
-test("shares a read index request only among reads that arrived before the request was sent", async () => {
+test("does not reuse an in-flight read index request for later reads", async () => {
   const { reads, questions, asked: requested } = follower();
   const first = [reads.rows(signal), reads.rows(signal)];
   await requested(1);
@@ -45,7 +45,7 @@ test("shares a read index request only among reads that arrived before the reque
   expect(questions).toHaveLength(2);
 });
 
-test("forwards a read to the leader when the leader returns no read index, as older versions do", async () => {
+test("forwards a read when an older leader returns no read index", async () => {
   const { reads, questions, asked: requested } = follower();
   const read = reads.rows(signal);
   await requested(1);
@@ -53,7 +53,7 @@ test("forwards a read to the leader when the leader returns no read index, as ol
   expect(await read).toBeUndefined();
 });
 
-test("forwards reads to the leader immediately for as long as the follower is lagging", async () => {
+test("forwards reads to the leader while the follower is lagging", async () => {
   const { reads, questions, state, asked: requested } = follower();
   const read = reads.rows(signal);
   await requested(1);
@@ -68,7 +68,7 @@ test("forwards reads to the leader immediately for as long as the follower is la
   expect(await again).toBeDefined();
 });
 
-test("leaves it to the leader to report a service's previous spec when the last update was a no-op", async () => {
+test("forwards a service read to the leader after a no-op update", async () => {
   const { reads, questions, asked: requested } = follower();
   const read = reads.rows(signal);
   await requested(1);

@@ -53,7 +53,7 @@ const createSecret = (name: string, by: string): Command => ({
 });
 const remove = (id: string, by: string): Command => ({ kind: "removeSecret", id: asId(id), by });
 
-test("records a rejected change and the reason for the rejection, and still returns the error", () => {
+test("records a rejected change with its reason", () => {
   const cycles = new TestLeader();
   const spec = serviceSpec("web", ["constraint=nonsense"]);
   expect(cycles.run({ kind: "createService", spec, by: "alice", askedFrom: "10.0.0.7" })).toEqual(["UNKNOWN"]);
@@ -69,7 +69,7 @@ test("records a rejected change and the reason for the rejection, and still retu
   ]);
 });
 
-test("merges repeated rejections of the same change into one audit entry per user, with the latest time", () => {
+test("merges a user's repeated rejections into one audit entry", () => {
   const cycles = new TestLeader();
   expect(cycles.run(createSecret("key", "alice"), createSecret("key", "bob"))).toEqual(["done", "PAYLOAD_EXISTS"]);
   cycles.run(createSecret("key", "bob"), createSecret("key", "bob"));
@@ -95,7 +95,7 @@ test("does not store a rejection as the result for an Idempotency-Key", () => {
   expect([...cycles.state.secrets()]).toHaveLength(1);
 });
 
-test("does not evict other users' entries when one user floods the log with rejected changes", () => {
+test("keeps other users' entries when one user floods the log", () => {
   const cycles = new TestLeader();
   cycles.run(createSecret("key", "alice"), remove("nothing", "alice"));
   const size = limits.auditedChangesMax;
@@ -107,7 +107,7 @@ test("does not evict other users' entries when one user floods the log with reje
   expect(of("mallory").at(-1)).toBe(`secret rm 3-${size - 1}`);
 });
 
-test("keeps the latest 1,000 audit entries, and all entries of the current planning cycle so that events can include their authors", () => {
+test("keeps the latest 1,000 audit entries plus those of the current planning cycle", () => {
   const cycles = new TestLeader();
   const size = limits.auditedChangesMax;
   const create = (name: string, count: number) =>

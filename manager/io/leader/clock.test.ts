@@ -24,7 +24,7 @@ test("follows the wall clock when it jumps forward", () => {
   expect(behind).toEqual([]);
 });
 
-test("runs at half speed after the wall clock is set back, until the wall clock catches up", () => {
+test("runs at half speed after the wall clock is set back", () => {
   const time = new LeaderClock(clock, 0, (ms) => behind.push(ms));
   const before = time.now();
   wall -= hour;

@@ -106,7 +106,7 @@ test("moves the tasks of a failed node when their services have large labels", (
   expect(leader.quarantine).toEqual([]);
 });
 
-test("accepts a worker's status reports even when the updated tasks exceed the Raft entry size limit", () => {
+test("accepts status reports that exceed the Raft entry size limit", () => {
   const leader = withLargeServices();
   const tasks = [...leader.state.tasks()];
   const reports = tasks.map(({ id }) => ({ taskId: id, state: "running", timestamp: 0, message: "" }) as const);
@@ -130,7 +130,7 @@ test("creates all replicas when every task has large network aliases", () => {
   expect(leader.quarantine).toEqual([]);
 });
 
-test("moves the tasks of a failed node when each task is on a network with large labels", () => {
+test("moves the tasks of a failed node when their networks have large labels", () => {
   const leader = new Leader(1);
   const names = Array.from({ length: 140 }, (_, at) => `n${at}`);
   const Labels = { large: "x".repeat(limits.specBytesMax - 1_000) };
@@ -158,7 +158,7 @@ test("deletes a long task history over several planning cycles", () => {
   expect(leader.state.index - index).toBe(3);
 });
 
-test("quarantines only the affected service when an older version accepted a spec that exceeds the entry size limit", () => {
+test("quarantines an oversized service that an older version accepted", () => {
   const leader = new Leader(1);
   leader.create(serviceSpec("old", ["replicas=0"]));
   const service = assertPresent(leader.state.serviceByName("old"), "the service");
@@ -169,7 +169,7 @@ test("quarantines only the affected service when an older version accepted a spe
   expect(leader.count((task) => task.serviceName === "web")).toBe(1);
 });
 
-test("rejects a command that makes planning fail, and still commits the rest of the plan", () => {
+test("rejects only the command that makes planning fail", () => {
   const { state, mint } = new TestLeader();
   const network = assertPresent([...state.networks()][0], "a network");
   const plan = (draft: Draft): number => {
@@ -188,7 +188,7 @@ test("rejects a command that makes planning fail, and still commits the rest of 
   expect(turn).toMatchObject({ outcomes: [{ kind: "refused" }], entry: { changes: [{ id: network.id }] } });
 });
 
-test("runs the planner at most twice per cycle when each queued command fills a Raft entry", () => {
+test("runs the planner at most twice per cycle for large commands", () => {
   const { state, mint } = new TestLeader();
   const Data = "A".repeat(1_300_000);
   const inputs = Array.from(
@@ -209,7 +209,7 @@ test("runs the planner at most twice per cycle when each queued command fills a 
   expect({ plans, taken: turn.outcomes.length }).toEqual({ plans: 2, taken: 1 });
 });
 
-test("rejects a service whose tasks need more host ports than the node has, and reports the port range", () => {
+test("rejects a service that needs more host ports than a node has", () => {
   const leader = new Leader(0);
   const Ports = Array.from(
     { length: 1_000 },

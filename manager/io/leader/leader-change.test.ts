@@ -28,7 +28,7 @@ const namesAt = async (machine: TestNode): Promise<readonly string[]> =>
   (await machine.request("GET", "/services")).body.map(({ Spec }: { Spec: { Name: string } }) => Spec.Name);
 
 describe("without a quorum", () => {
-  test("blocks reads and writes on the leader until quorum returns, and then applies each write exactly once", async () => {
+  test("blocks reads and writes until quorum is restored", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();
@@ -43,7 +43,7 @@ describe("without a quorum", () => {
     expect([...(await namesAt(first))].sort()).toEqual(["later", "web"]);
   });
 
-  test("still reports the manager role and explains the loss of quorum, even after a restart", async () => {
+  test("still reports the manager role and explains the loss of quorum", async () => {
     const [first, second, third] = await threeManagers();
     await second.stop();
     await third.stop();

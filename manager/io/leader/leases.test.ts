@@ -4,7 +4,7 @@ import { Leases } from "./leases.ts";
 
 const [a, b] = [asId<"node">("a"), asId<"node">("b")];
 
-test("expires a lease exactly once when its deadline passes, and extends the deadline on renewal", () => {
+test("expires a lease exactly once when its deadline passes", () => {
   const leases = new Leases();
   expect(leases.next).toBe(Number.POSITIVE_INFINITY);
   leases.renew(a, 100);
@@ -52,12 +52,12 @@ function timeoutAfter(delaysMs: readonly number[]): number {
   return waitMs;
 }
 
-test("expires a node's lease after three missed heartbeats if its earlier heartbeats were on time", () => {
+test("expires a lease after three missed heartbeats", () => {
   expect(timeoutAfter([])).toBe(3_000);
   expect(timeoutAfter([0, 30, 400, 0, 300])).toBe(3_000);
 });
 
-test("extends the timeout, up to a limit, for a node whose heartbeats are often late", () => {
+test("extends the timeout for a node whose heartbeats are often late", () => {
   expect(timeoutAfter([1_900, 0, 0])).toBe(3_000);
   expect(timeoutAfter([1_500, 0, 1_900, 0])).toBe(7_000);
   expect(timeoutAfter([1_900, 1_900, 6_000, 6_000])).toBe(15_000);

@@ -93,7 +93,7 @@ describe("a planning cycle", () => {
     expect(answers[2]).toContain("s2 already exists");
   });
 
-  test("is split when it exceeds the entry size limit, leaving the remaining inputs to the next cycle", async () => {
+  test("is split when it exceeds the entry size limit", async () => {
     quorum.automatic = false;
     const first = loop.submit(secret("s0"), signal);
     await quorum.arrival();
@@ -134,7 +134,7 @@ test("retries marking a node as down when Raft rejects the entry", async () => {
   expect(quorum.store.state.node(asId("w1"))?.status.state).toBe("down");
 });
 
-test("suggests `docker swarm unlock` when a manager misses heartbeats and autolock is on", async () => {
+test("suggests `docker swarm unlock` when an autolocked manager misses heartbeats", async () => {
   const spec = { ...defaultSwarmSpec, EncryptionConfig: { AutoLockManagers: true } };
   const version = quorum.store.state.cluster()?.meta.version ?? 0;
   await loop.submit({ kind: "updateCluster", version, spec, newUnlockKey: "key" }, signal);
@@ -222,7 +222,7 @@ describe("loss of leadership", () => {
 });
 
 describe("a new leader", () => {
-  test("marks nodes that connected before the first cycle as ready, and all other nodes as unknown", async () => {
+  test("marks nodes as unknown unless they have already connected", async () => {
     await loop.observe({ kind: "nodeStatus", nodeId: asId("m1"), state: "ready", message: "" });
     loop.stop();
     await run;
@@ -271,7 +271,7 @@ describe("a new leader", () => {
       expect(await states(3_200)).toEqual({ m1: "ready", w1: "down", w2: "down" });
     });
 
-    test("waits four times as long after a leaderless period, because nodes reconnect with backoff", async () => {
+    test("quadruples the timeout after a period without a leader", async () => {
       await succeed({ leaderlessMs: times.leaderlessBackoffAfterMs + 1 });
       for (const at of [2_800, 5_600, 8_400, 11_200]) {
         keepAlive();
@@ -281,7 +281,7 @@ describe("a new leader", () => {
       expect(await states(12_200)).toEqual({ m1: "ready", w1: "down", w2: "down" });
     });
 
-    test("also waits four times as long when the node never reconnected to the previous leader", async () => {
+    test("quadruples the timeout if the node also missed the previous leader", async () => {
       await succeed({});
       loop.stop();
       await run;
@@ -316,7 +316,7 @@ describe("a new leader", () => {
 });
 
 describe("heartbeats", () => {
-  test("use the period from the swarm spec, and a longer period when there are more than 1,000 nodes", async () => {
+  test("use the configured period, scaled up for clusters above 1,000 nodes", async () => {
     expect(loop.heartbeatMs).toBe(times.heartbeatMs);
     const names = Array.from({ length: 1_499 }, (_, at) => `w${at}`);
     await Promise.all(names.map((name) => loop.submit(getJoin(name), signal)));

@@ -18,7 +18,7 @@ const onInternalError = (error: unknown): never => {
 };
 const context: Context = { now: 0, mint: () => asId("new"), voters: [] };
 
-test("defers reports that do not fit into one Raft entry to the next cycle, and does so before planning starts", () => {
+test("defers reports that do not fit into the Raft entry to the next cycle", () => {
   let plans = 0;
   const plan = (): number => {
     plans += 1;

@@ -5,7 +5,7 @@ import { serviceSpec } from "../../plan/scenario/spec.ts";
 import { createDraft } from "../../store/draft.ts";
 import { IncrementalPlanner } from "./planning.ts";
 
-test("suspends planning after an error that cannot be traced to a node or service, and later replans everything", () => {
+test("suspends planning temporarily after an error with an unknown source", () => {
   const world = new TestLeader();
   world.mustRun({ kind: "createService", spec: serviceSpec("web", ["replicas=2"]) });
   const planning = new IncrementalPlanner();

@@ -24,7 +24,7 @@ test("reports each missing node once when the grace period ends", () => {
   expect(grace.next).toBe(Number.POSITIVE_INFINITY);
 });
 
-test("extends the grace period, up to a limit, while nodes reconnect or the leader is busy", () => {
+test("extends the grace period while nodes reconnect or the leader is busy", () => {
   const grace = createGrace();
   grace.markReconnected(a, 3_000);
   expect(grace.next).toBe(4_000);
@@ -37,7 +37,7 @@ test("extends the grace period, up to a limit, while nodes reconnect or the lead
   expect(grace.takeMissing(5_100)).toEqual([b, c]);
 });
 
-test("waits longer after each reconnect while more than half of the nodes are missing", () => {
+test("extends the grace period further while most nodes are missing", () => {
   const nodes = Array.from({ length: 40 }, (_, at) => asId<"node">(`n${at}`));
   const times = { now: 0, timeoutMs: 3_000, quietMs: 1_000, graceMs: 3_000, timeoutMsMax: 30_000 };
   const [early, late] = [new ReconnectGrace(nodes, times), new ReconnectGrace(nodes, times)];
@@ -46,7 +46,7 @@ test("waits longer after each reconnect while more than half of the nodes are mi
   expect([early.next, late.next]).toEqual([5_500, 3_500]);
 });
 
-test("suspends heartbeat timeouts after each reconnect, but not after an ordinary heartbeat", () => {
+test("suspends heartbeat timeouts after each reconnect", () => {
   const grace = createGrace();
   expect(grace.suppressExpiryUntil).toBe(Number.NEGATIVE_INFINITY);
   grace.markReconnected(a, 200);

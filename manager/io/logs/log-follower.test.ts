@@ -83,7 +83,7 @@ function setUp(more: Partial<LogsRequest> = {}) {
   };
 }
 
-test("resumes correctly between two lines with the same timestamp, and delivers a delayed line from the other output stream", async () => {
+test("resumes correctly between two lines with the same timestamp", async () => {
   const { write, reconnect, requests, received } = setUp();
   write(90, "a");
   write(95.5, "bc");
@@ -96,13 +96,13 @@ test("resumes correctly between two lines with the same timestamp, and delivers 
   expect(await received()).toEqual(["a", "bc", "d", "e", "after the clock was set back"]);
 });
 
-test("ignores `tail` for a task that is created after the client started following", () => {
+test("ignores `tail` for a task created after the stream started", () => {
   const { commit, requests } = setUp({ tail: "0" });
   commit(taskIn("running", "t2", startedAt + 1));
   expect(requests.map(({ tail }) => tail)).toEqual(["0", "all"]);
 });
 
-test("keeps the `tail` option on a retry if it still covers every line written since the client started following", async () => {
+test("keeps the `tail` option on a retry if no lines would be lost", async () => {
   const { write, reconnect, requests, received } = setUp();
   reconnect();
   write(99, "before");
@@ -111,7 +111,7 @@ test("keeps the `tail` option on a retry if it still covers every line written s
   expect(await received()).toEqual(["before", "after"]);
 });
 
-test("requests the log again when the stream ends while the task runs, as on an engine restart", async () => {
+test("requests the log again when a running task's stream ends", async () => {
   const { write, source, received } = setUp();
   write(90, "a");
   source().onEnd({ kind: "complete" });
@@ -133,7 +133,7 @@ test("closes a terminated task's log stream only after its last lines are delive
   expect(await received()).toEqual(["last", "finished"]);
 });
 
-test("warns once about an unreadable log, and stops retrying after the task has terminated", async () => {
+test("warns only once about an unreadable log", async () => {
   const { source, commit, received } = setUp();
   commit(taskIn("failed"));
   for (const _ of [1, 2, 3]) {
@@ -159,7 +159,7 @@ test("stops waiting for a node that is removed", async () => {
   expect(await received()).toEqual(["node w1 was removed; its logs are incomplete", "finished"]);
 });
 
-test("does not request a finished log again under a new leader, and reports removed tasks", async () => {
+test("does not request a finished log again after a leader change", async () => {
   const finished = new Set([asId<"task">("t1"), asId<"task">("gone")]);
   const { requests, received } = setUp({ resume: { startedAt, isReconnect: true, finished, positions: new Map() } });
   expect(requests).toEqual([]);

@@ -7,7 +7,7 @@ import { createState, restoreState } from "../../store/state.ts";
 import type { Session } from "../dispatcher/session.ts";
 import { LogRelay } from "./relay.ts";
 
-test("sends response headers immediately, so that the worker does not buffer the logs that it has sent", () => {
+test("sends response headers to the worker immediately", () => {
   const relay = new LogRelay({
     now: () => 0,
     view: () => createState(),
@@ -22,7 +22,7 @@ test("sends response headers immediately, so that the worker does not buffer the
   expect(sent).toHaveLength(1);
 });
 
-test("reports loss of leadership to a log client even when the followed service has no tasks", async () => {
+test("reports loss of leadership to a client following a service without tasks", async () => {
   let listeners = 0;
   const relay = new LogRelay({
     now: () => 0,
@@ -60,7 +60,7 @@ test("reports no error for a task that was abandoned before it had a container",
   expect(await lines.next()).toEqual({ done: true, value: undefined });
 });
 
-test("keeps streaming one node's lines while a second node is slow, and finally reports that the second node disconnected", async () => {
+test("keeps streaming one node's lines while another node is slow", async () => {
   const tasks = ["w1", "w2"].map((node) => {
     const task = sampleTask(`t-${node}`, { state: "running", node });
     return { ...task, status: { ...task.status, containerId: `c-${node}` } };

@@ -43,7 +43,7 @@ describe("nextMembershipAction", () => {
     expect(nextAction({ nodes: [node("n1", "worker", 1)], members: members(1) })).toBeUndefined();
   });
 
-  test("never removes a member needed for quorum, and removes unreachable members first", () => {
+  test("never removes a member needed for quorum", () => {
     const away = (gone: readonly number[], ...ids: number[]) =>
       members(...ids).map((one) => ({ ...one, reachable: !gone.includes(one.id) }));
     const nodes = [...settled, node("n3", "worker", 3), node("n4", "worker", 4), node("n5", "manager", 5)];
@@ -70,7 +70,7 @@ describe("nextMembershipAction", () => {
     expect(nextAction({ raftId: 9, nodes, members: joined })).toEqual({ kind: "takeOver", manager: own, lost: ["n2"] });
   });
 
-  test("removes a Raft member that has no node object once the member's join has timed out", () => {
+  test("removes a Raft member whose join has timed out", () => {
     const expired = { nodes: settled, members: members(1, 2, 9) };
     const unknown = new UnknownMembers();
     const next = (now: number, ...joining: number[]) =>

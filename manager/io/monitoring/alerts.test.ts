@@ -46,7 +46,7 @@ beforeEach(() => {
 
 const lost = () => sample.node("n1", "w1", { status: { state: "down", message: "", address: "", downSince: now } });
 
-test("sends one alert when a problem starts and one when it is resolved, even across a leader change", async () => {
+test("sends one alert when a problem starts and one when it is resolved", async () => {
   const first = new AlertNotifier(port);
   await watch(first, 10);
   expect(texts()).toEqual([expect.stringContaining("Skein will post here")]);
@@ -73,7 +73,7 @@ test("sends no alert for a problem that is resolved within 30 seconds", async ()
   expect(texts()).toHaveLength(1);
 });
 
-test("retries an unresponsive webhook with backoff, and shows the error in the webhook list", async () => {
+test("retries an unresponsive webhook with backoff", async () => {
   const alerts = new AlertNotifier(port);
   rejection = new Error("the webhook returned HTTP status 500");
   await watch(alerts, 300);

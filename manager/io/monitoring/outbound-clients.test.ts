@@ -59,7 +59,7 @@ describe.each([
     expect(received).toEqual([`POST http://hooks.invalid/path Skein/${version}`]);
   });
 
-  test("reports the proxy's address, but not its password, when the proxy denies the tunnel", async () => {
+  test("omits the proxy password from the error for a denied tunnel", async () => {
     onConnect = (socket) => socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
     const message = await send("https://hooks.invalid/").then(String, String);
     expect(message).toMatch(new RegExp(`through proxy ${proxyHost} failed: .*403 Forbidden`));

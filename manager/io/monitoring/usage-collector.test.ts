@@ -56,7 +56,7 @@ async function cores(leader: UsageCollector, span: Span, subject: UsageSubject =
   return (await leader.chart(subject, span)).steps.map((step) => step?.cpu);
 }
 
-test("stores a day of usage history in under 4 KB per task, and fetches only new samples except after a leader change", async () => {
+test("stores a day of usage history in under 4 KB per task", async () => {
   const leader = newLeader();
   await pass(2_000, leader);
   expect(Math.max(...w1.replyBytes)).toBeLessThan(300);
@@ -68,7 +68,7 @@ test("stores a day of usage history in under 4 KB per task, and fetches only new
   expect(w1.replyBytes.at(-1)).toBeLessThan(4_000);
 });
 
-test("does not request a usage history again while the previous reply is in transit", async () => {
+test("sends only one usage history request at a time", async () => {
   await pass(5);
   const { ask } = w1;
   const transfer = Promise.withResolvers<void>();
@@ -82,7 +82,7 @@ test("does not request a usage history again while the previous reply is in tran
   expect(w1.replyBytes).toHaveLength(1);
 });
 
-test("sums the usage of a service's tasks, and does not double-count old and new tasks during an update", async () => {
+test("does not double-count a service's usage during an update", async () => {
   nodes.set("w2", Object.assign(new FakeNode(), { tasks: { t2: 1 } }));
   await pass(5);
   w1.tasks = { t3: 2 };
@@ -91,7 +91,7 @@ test("sums the usage of a service's tasks, and does not double-count old and new
   expect((await cores(newLeader(), "day", { node: asId("w1"), task: asId("t1") })).at(-1)).toBe(2);
 });
 
-test("keeps the leader's copy of a usage history when the node loses its own copy or goes down", async () => {
+test("keeps a node's usage history on the leader when the node loses it", async () => {
   const leader = newLeader();
   await pass(2, leader);
   w1.history = new UsageHistory();
@@ -117,7 +117,7 @@ test("ignores an invalid reply without affecting the metrics of other nodes", as
   expect((await cores(newLeader(), "hour")).at(-1)).toBe(2);
 });
 
-test("evicts the history of the tasks that terminated first when too many tasks are stored", async () => {
+test("evicts the oldest terminated tasks when the history is full", async () => {
   await pass(15);
   w1.tasks = Object.fromEntries(Array.from({ length: maxSeries }, (_, at) => [`new${at}`, 1]));
   await pass(1);

@@ -6,7 +6,7 @@ import { callOnce, unary } from "./calls.ts";
 
 afterEach(() => void vi.useRealTimers());
 
-test("handles a synchronous throw like a rejected promise, so that callers are still redirected to the leader", async () => {
+test("redirects the caller to the leader when a handler throws synchronously", async () => {
   const failing = unary(() => {
     throw new NotLeaderError("192.0.2.1:2377");
   });

@@ -104,7 +104,7 @@ test.each([
   ["description", Buffer.from('{"networks":["x"]}'), "networks[0] must be a subnet"],
   ["dataPathAddress", "10.0.0.1\nadd rule ip skein", "data path address must be an IPv4 address"],
   ["availability", "always", 'invalid Availability: "always"'],
-])("creates no node when a join request has a valid token but an invalid field: %s", async (name, value, why) => {
+])("rejects a join request with an invalid field: %s", async (name, value, why) => {
   const before = single.manager.store.state.count("node");
   const settings = { address: single.address, credentials: callerKinds.nobody(), signal: AbortSignal.timeout(10_000) };
   const question = { token: "w", request: createRequest(generateKey()), [name]: value };

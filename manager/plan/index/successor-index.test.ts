@@ -44,7 +44,7 @@ function counted(...rows: readonly Task[]) {
   return { clusterIndex, w1: of("w1"), w2: of("w2") };
 }
 
-test("counts the old task towards limits, but not towards node ranking, while its successor is unscheduled", () => {
+test("excludes the old task from node ranking while its successor is unscheduled", () => {
   const { clusterIndex, w1 } = counted(old, next);
   expect(w1).toEqual({ cpus: 2, wanted: 0, live: 1, staying: 0 });
   expect(clusterIndex.predecessorOf(next)).toBe(old);
@@ -53,15 +53,12 @@ test("counts the old task towards limits, but not towards node ranking, while it
 test.each([
   ["smaller", 1, 2],
   ["larger", 3, 3],
-])(
-  "counts a task and its successor on the same node as one task, using the larger of their reservations (%s)",
-  (_, cpus, together) => {
-    const colocated = successor("next", { state: "assigned", node: "w1", spec: reserving(cpus) });
-    const once = { cpus: together, wanted: 1, live: 1, staying: 1 };
-    expect(counted(old, next, colocated).w1).toEqual(once);
-    expect(counted(colocated, old).w1).toEqual(once);
-  },
-);
+])("counts a task and its successor on the same node only once (%s)", (_, cpus, together) => {
+  const colocated = successor("next", { state: "assigned", node: "w1", spec: reserving(cpus) });
+  const once = { cpus: together, wanted: 1, live: 1, staying: 1 };
+  expect(counted(old, next, colocated).w1).toEqual(once);
+  expect(counted(colocated, old).w1).toEqual(once);
+});
 
 test("counts a task and its successor separately when they are on different nodes", () => {
   const { w1, w2 } = counted(old, next, successor("next", { state: "assigned", node: "w2", spec: reserving(3) }));
@@ -69,7 +66,7 @@ test("counts a task and its successor separately when they are on different node
   expect(w2).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
 });
 
-test("stops pairing a task with its successor once either task has terminated, started or been deleted", () => {
+test("unpairs a task and its successor when either changes state", () => {
   const colocated = successor("next", { state: "ready", node: "w1", spec: reserving(3) });
   const ended: Task = { ...old, status: { ...old.status, state: "shutdown" } };
   expect(counted(old, colocated, ended).w1).toEqual({ cpus: 3, wanted: 1, live: 1, staying: 1 });
@@ -79,7 +76,7 @@ test("stops pairing a task with its successor once either task has terminated, s
   expect(counted(old, colocated, started).w1).toEqual({ cpus: 5, wanted: 2, live: 2, staying: 2 });
 });
 
-test("treats only the first task as the successor when two tasks wait for the same predecessor", () => {
+test("picks the first task as the successor when two tasks share a predecessor", () => {
   const second = successor("other", { state: "assigned", node: "w1", spec: reserving(2) });
   const { clusterIndex, w1 } = counted(old, next, second);
   expect(w1).toEqual({ cpus: 4, wanted: 1, live: 2, staying: 1 });
@@ -87,7 +84,7 @@ test("treats only the first task as the successor when two tasks wait for the sa
   expect(clusterIndex.predecessorOf(next)).toBe(old);
 });
 
-test("finds the predecessor-successor pair from either task until the successor stops waiting", () => {
+test("finds a predecessor-successor pair from either task", () => {
   const successors = new SuccessorIndex();
   const rowOf = () => old;
   successors.change(undefined, next, rowOf);

@@ -32,7 +32,7 @@ test("retries a quarantined row with exponential backoff, and logs the reason on
   expect(quarantine.add([faultyRow("odd")], state, 10_000)).toBe(undefined);
 });
 
-test("retries a modified row immediately, but not in the cycle in which it failed", () => {
+test("retries a modified row in the next cycle", () => {
   const { state, service, aside: quarantine, culprit: faultyRow, sees } = setUp();
   const changes = [{ table: "service", id: service.id, row: service }] as const;
   quarantine.add([faultyRow("odd")], state, 0);
@@ -41,7 +41,7 @@ test("retries a modified row immediately, but not in the cycle in which it faile
   expect([quarantine.retry(changes, 0), sees()]).toEqual([true, true]);
 });
 
-test("hides a quarantined service from the planner except for the resources that it holds, and ignores writes to that service", () => {
+test("hides a quarantined service from the planner", () => {
   const { state, service, aside: quarantine, culprit: faultyRow } = setUp();
   quarantine.add([faultyRow("odd")], state, 0);
   const draft = createDraft(state);

@@ -45,7 +45,7 @@ test.each([
   expect(replicasAfter(options, [load])).toEqual([replicas]);
 });
 
-test("scales down only after five minutes, and only to the highest replica count needed during that time", () => {
+test("scales down only after a five-minute stabilization window", () => {
   const options = "replicas=8 skein.autoscale=2..10";
   expect(replicasAfter(options, times(7, each(0.1)))).toEqual([8, 8, 8, 8, 8, 2, 2]);
   const rush = [...times(3, each(0.1)), each(0.4), ...times(5, each(0.1))];

@@ -26,14 +26,11 @@ test.each(files)("%s", (file) => {
   expect(got).toBe(want);
 });
 
-test.each(files)(
-  "gives the same result when only changed slots are reconciled and each cycle has a discarded trial run: %s",
-  (file) => {
-    const want = readFileSync(new URL(file, directory), "utf8");
-    expect(replay(want, { wholeMax: 0 })).toBe(want);
-    expect(replay(want, { wholeMax: 0, rehearse: true })).toBe(want);
-  },
-);
+test.each(files)("gives the same result with incremental reconciliation and trial runs: %s", (file) => {
+  const want = readFileSync(new URL(file, directory), "utf8");
+  expect(replay(want, { wholeMax: 0 })).toBe(want);
+  expect(replay(want, { wholeMax: 0, rehearse: true })).toBe(want);
+});
 
 test.each(files)("computes the same assignments incrementally as from scratch: %s", (file) => {
   const script = new ScenarioRunner({});
@@ -70,25 +67,22 @@ test.each(failures)("does not depend on the wording of the scheduler's messages:
   expect(withoutReason(replay(want, {}))).toBe(withoutReason(want));
 });
 
-test.each(failures)(
-  "handles pending tasks from older versions, which store the reason only in the error message: %s",
-  (file) => {
-    const seen = new WeakMap<object, object>();
-    const cover: RowMask = {
-      isReadOnly: () => false,
-      maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] {
-        if (table !== "task") return row;
-        // The cast is safe because the table name determines the row type.
-        const { blocked: _, ...status } = (row as Task).status;
-        const former = seen.get(row) ?? { ...row, status };
-        seen.set(row, former);
-        return former as Rows[Name]; // The cast is safe because the row matches the table.
-      },
-    };
-    const want = readFileSync(new URL(file, directory), "utf8");
-    expect(replay(want, { wrapView: (state) => new MaskedView(state, cover) })).toBe(want);
-  },
-);
+test.each(failures)("handles pending tasks stored by older versions: %s", (file) => {
+  const seen = new WeakMap<object, object>();
+  const cover: RowMask = {
+    isReadOnly: () => false,
+    maskRow<Name extends TableName>(table: Name, row: Rows[Name]): Rows[Name] {
+      if (table !== "task") return row;
+      // The cast is safe because the table name determines the row type.
+      const { blocked: _, ...status } = (row as Task).status;
+      const former = seen.get(row) ?? { ...row, status };
+      seen.set(row, former);
+      return former as Rows[Name]; // The cast is safe because the row matches the table.
+    },
+  };
+  const want = readFileSync(new URL(file, directory), "utf8");
+  expect(replay(want, { wrapView: (state) => new MaskedView(state, cover) })).toBe(want);
+});
 
 function replay(text: string, options: TestLeaderOptions): string {
   return run(new ScenarioRunner(options), text);
