@@ -32,14 +32,14 @@ function hostWith(...tasks: readonly (typeof old)[]): Host {
 
 test("lets a successor reuse its predecessor's resources on the same node", () => {
   const demand = getDemand(old.spec, old.ports);
-  const told = (host: Host, node?: string) => {
+  const getAvailability = (host: Host, node?: string) => {
     const released = node === undefined ? undefined : { node: asId<"node">(node), demand, names: [] };
     const free = getFreeResources(host, released);
     return [free.nanoCpus, free.memoryBytes, free.generic("gpu"), isPortTaken("tcp/8080", host, released)];
   };
-  expect(told(hostWith(old))).toEqual([1e9, 2e9, 1, true]);
-  expect(told(hostWith(old), "w2")).toEqual([1e9, 2e9, 1, true]);
-  expect(told(hostWith(old), "w1")).toEqual([4e9, 8e9, 3, false]);
+  expect(getAvailability(hostWith(old))).toEqual([1e9, 2e9, 1, true]);
+  expect(getAvailability(hostWith(old), "w2")).toEqual([1e9, 2e9, 1, true]);
+  expect(getAvailability(hostWith(old), "w1")).toEqual([4e9, 8e9, 3, false]);
   const another = sampleTask("another", { state: "running", node: "w1", ports: [port] });
   expect(isPortTaken("tcp/8080", hostWith(old, another), { node: asId("w1"), demand, names: [] })).toBe(true);
 });

@@ -17,7 +17,7 @@ import type { NetworkAttachmentConfig, PortConfig } from "../../model/service/sp
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import type { PortBinding } from "../../model/task/standalone.ts";
 import type { Task } from "../../model/task/task.ts";
-import type { CurrentUsage, MachineUsage, Span, UsageChart } from "../../model/usage/usage.ts";
+import type { CurrentUsage, HostUsage, Span, UsageChart } from "../../model/usage/usage.ts";
 
 /** The API's interface to the local node, regardless of its role. The daemon implements it. */
 export interface NodeBackend {
@@ -364,6 +364,6 @@ export interface UsageBackend {
   /** Requests the usage over the last few seconds from these nodes. */
   current(nodes: readonly NodeId[]): Promise<ReadonlyMap<NodeId, CurrentUsage>>;
   /** Returns each host's usage over the last minute. */
-  machines(): Promise<ReadonlyMap<NodeId, MachineUsage>>;
+  machines(): Promise<ReadonlyMap<NodeId, HostUsage>>;
   chart(subject: UsageSubject, span: Span): Promise<UsageChart>;
 }

@@ -71,7 +71,7 @@ export class Assigner {
   readonly #guard: FaultGuard;
   #cachedView: IndexedView | undefined;
   #cache = new ItemCache();
-  readonly #own = new Map<NodeId, NodeItems>();
+  readonly #nodeItems = new Map<NodeId, NodeItems>();
   readonly #stale = new Set<NodeId>();
   readonly #networks = new Map<NetworkId, NetworkPart>();
   readonly #draining = new Set<TaskId>();
@@ -117,7 +117,7 @@ export class Assigner {
     const view = this.#view();
     const affected = new AssignmentChanges(view, changes, this.#guard);
     const nodes = new Set(affected.own);
-    for (const id of affected.isForAll ? this.#own.keys() : affected.own) this.#stale.add(id);
+    for (const id of affected.isForAll ? this.#nodeItems.keys() : affected.own) this.#stale.add(id);
     const [peers, ingress] = [this.#peers.version, this.#ingress.version];
     for (const id of affected.peers) this.#put(this.#peers, `peer/${id}`, view.node(id), peerItem);
     this.#refreshPorts(view, affected);
@@ -190,7 +190,7 @@ export class Assigner {
     if (this.#cachedView === view) return false;
     this.#cachedView = view;
     this.#cache = new ItemCache();
-    this.#own.clear();
+    this.#nodeItems.clear();
     this.#stale.clear();
     this.#networks.clear();
     [this.#peers, this.#ingress] = [new SharedPart(), new SharedPart()];
@@ -207,15 +207,15 @@ export class Assigner {
   }
 
   #getNodeItems(nodeId: NodeId): NodeItems | undefined {
-    const known = this.#own.get(nodeId);
-    if (known !== undefined && !this.#stale.has(nodeId)) return known;
+    const cached = this.#nodeItems.get(nodeId);
+    if (cached !== undefined && !this.#stale.has(nodeId)) return cached;
     this.#stale.delete(nodeId);
     const own = this.#buildNodeItems(nodeId);
-    for (const id of known?.networks ?? []) this.#networks.get(id)?.readers.delete(nodeId);
+    for (const id of cached?.networks ?? []) this.#networks.get(id)?.readers.delete(nodeId);
     for (const id of own?.networks ?? []) this.#getNetworkPart(id).readers.add(nodeId);
-    for (const id of known?.networks ?? []) this.#evictIfUnused(id);
-    if (own === undefined) this.#own.delete(nodeId);
-    else this.#own.set(nodeId, own);
+    for (const id of cached?.networks ?? []) this.#evictIfUnused(id);
+    if (own === undefined) this.#nodeItems.delete(nodeId);
+    else this.#nodeItems.set(nodeId, own);
     return own;
   }
 
@@ -243,8 +243,8 @@ export class Assigner {
   }
 
   #getNetworkPart(id: NetworkId): NetworkPart {
-    const known = this.#networks.get(id);
-    if (known !== undefined) return known;
+    const cached = this.#networks.get(id);
+    if (cached !== undefined) return cached;
     const view = this.#view();
     const part = new SharedPart();
     const network = view.network(id);
@@ -357,11 +357,11 @@ function put(part: SharedPart, key: string, item: AssignmentItem | undefined): v
 function canWait(before: AssignmentItem | undefined, after: AssignmentItem | undefined): boolean {
   if (after === undefined) return before?.kind === "endpoint";
   if (before?.kind !== "service" || after.kind !== "service" || before.backends.length === 0) return false;
-  const known = new Set([...after.backends, ...(after.starting ?? [])].map((task) => JSON.stringify(task)));
+  const cached = new Set([...after.backends, ...(after.starting ?? [])].map((task) => JSON.stringify(task)));
   const withoutTasks = ({ backends: _backends, starting: _starting, ...rest }: ServiceItem): string =>
     JSON.stringify(rest);
   return (
-    [...before.backends, ...(before.starting ?? [])].every((task) => known.has(JSON.stringify(task))) &&
+    [...before.backends, ...(before.starting ?? [])].every((task) => cached.has(JSON.stringify(task))) &&
     withoutTasks(before) === withoutTasks(after)
   );
 }

@@ -24,19 +24,19 @@ import { getPublishOptions, isBackend, toBackends } from "./shared-items.ts";
 /** Caches items by row, so that callers get the same object until the row changes. */
 export class ItemCache {
   readonly #tasks = new WeakMap<Task, { readonly item: TaskItem; readonly registryAuth: string | undefined }>();
-  readonly #payloads = new WeakMap<object, SecretOrConfigItem>();
+  readonly #secretsAndConfigs = new WeakMap<object, SecretOrConfigItem>();
 
   task(task: Task, registryAuth: string | undefined): TaskItem {
-    const known = this.#tasks.get(task);
-    if (known !== undefined && known.registryAuth === registryAuth) return known.item;
+    const cached = this.#tasks.get(task);
+    if (cached !== undefined && cached.registryAuth === registryAuth) return cached.item;
     const item = taskItem(task, registryAuth && getAuthForImage(registryAuth, task.spec.ContainerSpec.Image));
     this.#tasks.set(task, { item, registryAuth });
     return item;
   }
 
-  payload(kind: SecretOrConfigItem["kind"], row: PayloadRow): SecretOrConfigItem {
-    const known = this.#payloads.get(row);
-    if (known !== undefined) return known;
+  payload(kind: SecretOrConfigItem["kind"], row: SecretOrConfigRow): SecretOrConfigItem {
+    const cached = this.#secretsAndConfigs.get(row);
+    if (cached !== undefined) return cached;
     const { Name: name, Data: data = "", Templating } = row.spec;
     const item: SecretOrConfigItem = {
       kind,
@@ -45,7 +45,7 @@ export class ItemCache {
       data,
       ...(Templating !== undefined && { template: true }),
     };
-    this.#payloads.set(row, item);
+    this.#secretsAndConfigs.set(row, item);
     return item;
   }
 }
@@ -72,7 +72,7 @@ export function buildNodeItems(
       return ports === item.ports ? item : { ...item, ports };
     }),
     ...hostPortItems(view, activeTasks, guard),
-    ...payloadItems(view, activeTasks, { memory, guard }),
+    ...buildSecretAndConfigItems(view, activeTasks, { memory, guard }),
   ];
 }
 
@@ -179,12 +179,12 @@ function getHostPorts(view: IndexedView, task: Task): readonly PortItem[] {
   }));
 }
 
-interface PayloadRow {
+interface SecretOrConfigRow {
   readonly id: string;
   readonly spec: SecretOrConfigSpec;
 }
 
-function payloadItems(
+function buildSecretAndConfigItems(
   view: IndexedView,
   activeTasks: readonly Task[],
   { memory, guard }: BuildContext,
@@ -194,7 +194,10 @@ function payloadItems(
   ];
   const secrets = collectIds((task) => task.spec.ContainerSpec.Secrets?.map(({ SecretID }) => SecretID));
   const configs = collectIds((task) => task.spec.ContainerSpec.Configs?.map(({ ConfigID }) => ConfigID));
-  const item = (kind: SecretOrConfigItem["kind"], row: PayloadRow | undefined): readonly SecretOrConfigItem[] => {
+  const item = (
+    kind: SecretOrConfigItem["kind"],
+    row: SecretOrConfigRow | undefined,
+  ): readonly SecretOrConfigItem[] => {
     const built = row === undefined ? undefined : guard.make(row, () => memory.payload(kind, row));
     return built === undefined ? [] : [built];
   };

@@ -32,7 +32,7 @@ test("creates a cluster with its default networks and first node", () => {
     ["host", "predefined", 0, "", ""],
     ["none", "predefined", 0, "", ""],
   ]);
-  expect([...state.nodes()].map(({ slice, role, manager }) => [slice, role, manager])).toEqual([
+  expect([...state.nodes()].map(({ slice: nodeIndex, role, manager }) => [nodeIndex, role, manager])).toEqual([
     [1, "manager", { raftId: 1, address: "m1" }],
   ]);
 });
@@ -342,8 +342,8 @@ test("extends the routing mesh into the next free /16 and reserves that range", 
       dataPathAddress: "1.2.3.4",
     });
   for (let number = 2; number <= 300; number += 1) join(number);
-  const sliceOf = (number: number) => harness.state.node(asId(`w${number}`))?.slice;
-  expect([sliceOf(2), sliceOf(255), sliceOf(256), sliceOf(300)]).toEqual([2, 255, 512, 556]);
+  const getNodeIndex = (number: number) => harness.state.node(asId(`w${number}`))?.slice;
+  expect([getNodeIndex(2), getNodeIndex(255), getNodeIndex(256), getNodeIndex(300)]).toEqual([2, 255, 512, 556]);
   const refused = (text: string) => outcome(harness, { kind: "createNetwork", spec: subnet(text) });
   expect(refused("10.202.9.0/24")).toContain("Pool overlaps with other one on this address space");
   expect(refused("10.200.9.0/24")).toContain("Pool overlaps with other one on this address space");
@@ -360,9 +360,9 @@ test("does not duplicate a node that repeats its join request", () => {
     dataPathAddress: "1.2.3.4",
   } as const;
   harness.mustRun(join);
-  const slice = harness.state.node(asId("w1"))?.slice;
+  const nodeIndex = harness.state.node(asId("w1"))?.slice;
   harness.mustRun({ ...join, dataPathAddress: "1.2.3.5" });
-  expect([slice, harness.state.node(asId("w1"))?.slice, harness.state.node(asId("w1"))?.dataPathAddress]).toEqual([
+  expect([nodeIndex, harness.state.node(asId("w1"))?.slice, harness.state.node(asId("w1"))?.dataPathAddress]).toEqual([
     2,
     2,
     "1.2.3.5",

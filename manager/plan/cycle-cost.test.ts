@@ -82,7 +82,7 @@ class Cluster {
   readonly world: TestLeader;
   readonly #assigner: Assigner;
   #nodes = 0;
-  #told = 0;
+  #assignerReads = 0;
 
   constructor(nodes: number, services: number) {
     let view: CountingView | undefined;
@@ -113,12 +113,12 @@ class Cluster {
     this.#converge();
     CountingView.rows = 0;
     this.#nodes = 0;
-    this.#told = 0;
+    this.#assignerReads = 0;
     const { changes } = operation(this);
-    const [nodes, told] = [this.#nodes, this.#told];
+    const [nodes, assignerReads] = [this.#nodes, this.#assignerReads];
     const cost = {
-      rows: CountingView.rows - told,
-      rowsByNode: told / Math.max(1, nodes),
+      rows: CountingView.rows - assignerReads,
+      rowsByNode: assignerReads / Math.max(1, nodes),
       nodes,
       changes: changes.length,
     };
@@ -216,7 +216,7 @@ class Cluster {
     const nodes = affected.affectsAll ? [...this.world.state.nodes()].map(({ id }) => id) : [...affected.nodes];
     this.#nodes += nodes.length;
     for (const id of nodes) this.#assigner.getAssignments(id);
-    this.#told += CountingView.rows - before;
+    this.#assignerReads += CountingView.rows - before;
   }
 
   #service(name: string): Service {

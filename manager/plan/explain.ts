@@ -68,11 +68,11 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
   return (node) => {
     const tasks = serviceLoad.liveOn(node.id);
     const host = clusterIndex.fleet.get(node.id) ?? new Host(node);
-    const elsewhere = [...awaiting].filter(([home]) => home !== node.id);
+    const elsewhere = [...awaiting].filter(([volumeNodeId]) => volumeNodeId !== node.id);
     const reasons = [
       ...getRejectionReasons(requirements, host),
       ...undecided,
-      ...elsewhere.map(([home, slots]) => describeVolumeNode(slots, view.node(home))),
+      ...elsewhere.map(([volumeNodeId, slots]) => describeVolumeNode(slots, view.node(volumeNodeId))),
     ];
     // If this node holds the volume data, mention the data only if the node also rejects the task for another reason.
     const slots = awaiting.get(node.id);

@@ -20,12 +20,12 @@ function cluster(count: number): TestLeader {
  * of cycles.
  */
 function finish(world: TestLeader): number {
-  let turns = 0;
-  for (; world.wakeAt <= world.now; turns += 1) {
-    expect(turns).toBeLessThan(200);
+  let cycles = 0;
+  for (; world.wakeAt <= world.now; cycles += 1) {
+    expect(cycles).toBeLessThan(200);
     world.turn([]);
   }
-  return turns;
+  return cycles;
 }
 
 function countAll(

@@ -7,7 +7,7 @@ import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/t
 import type { Draft } from "../store/draft.ts";
 import type { PlanContext } from "./index/plan-context.ts";
 import { getSlotKey } from "./index/slot.ts";
-import { getHomesToSave } from "./place/volume-affinity.ts";
+import { getVolumeNodesToSave } from "./place/volume-affinity.ts";
 import { isOrphanedAfterTimeout } from "./reconcile/down-node.ts";
 import { releaseStandaloneContainers } from "./standalone-containers.ts";
 
@@ -21,10 +21,10 @@ export function reapService(draft: Draft, service: Service, tasks: readonly Task
   const ended = tasks.filter((task) => task.desiredState === "remove" && canBeDeleted(draft, task));
   const due = [...ended, ...findExcessHistory(draft, service, tasks)];
   const deletedTasks = due.slice(0, limits.taskDeletionsPerCycleMax);
-  const homes = getHomesToSave(deletedTasks, { view: draft, service, tasks });
-  if (homes !== undefined && !cycle.budget.spendService(service)) return false;
+  const volumeNodes = getVolumeNodesToSave(deletedTasks, { view: draft, service, tasks });
+  if (volumeNodes !== undefined && !cycle.budget.spendService(service)) return false;
   for (const task of deletedTasks) draft.drop("task", task.id);
-  if (homes !== undefined) draft.put("service", { ...service, homes });
+  if (volumeNodes !== undefined) draft.put("service", { ...service, homes: volumeNodes });
   if (service.removedAt !== undefined && !draft.has("task", "service", service.id)) draft.drop("service", service.id);
   return deletedTasks.length === due.length;
 }

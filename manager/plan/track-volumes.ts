@@ -127,13 +127,13 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
     draft.drop("volume", previous.id);
     draft.put("volume", {
       ...current,
-      formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxFormerNodeIds),
+      formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxPreviousNodeIds),
       ...(previous.isStale === true && { isStale: true }),
     });
   }
 }
 
-const maxFormerNodeIds = 8;
+const maxPreviousNodeIds = 8;
 
 /**
  * Whether two rows with the same volume name and hostname describe the same copy. If there is no store ID to compare,

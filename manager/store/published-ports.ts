@@ -125,6 +125,8 @@ function rejectSharedPort(port: PortConfig, other: Service): void {
   );
   const ingress = otherPorts.some((candidate) => candidate.PublishMode === "ingress");
   if (!ingress && port.PublishMode === "host") return;
-  const how = ingress ? "as an ingress port" : "as a host-published port";
-  throw invalid(`port '${port.PublishedPort}' is already in use by service '${other.spec.Name}' (${other.id}) ${how}`);
+  const portDescription = ingress ? "as an ingress port" : "as a host-published port";
+  throw invalid(
+    `port '${port.PublishedPort}' is already in use by service '${other.spec.Name}' (${other.id}) ${portDescription}`,
+  );
 }

@@ -139,13 +139,13 @@ export function inferUnreportedCopies(
   { now, findNode }: { readonly now: Instant; readonly findNode: (id: NodeId) => Node | undefined },
 ): readonly Volume[] {
   if (!followsVolumes(service)) return [];
-  const homes = new Map(Object.entries(service.homes ?? {}).map(([slot, nodeId]) => [Number(slot), nodeId]));
+  const volumeNodes = new Map(Object.entries(service.homes ?? {}).map(([slot, nodeId]) => [Number(slot), nodeId]));
   const tasks = [...view.tasksOfService(service.id)].sort((left, right) => left.meta.createdAt - right.meta.createdAt);
   for (const { slot, nodeId, homeId, status } of tasks) {
-    const home = status.runningAt === undefined ? homeId : nodeId;
-    if (home !== undefined) homes.set(slot, home);
+    const volumeNodeId = status.runningAt === undefined ? homeId : nodeId;
+    if (volumeNodeId !== undefined) volumeNodes.set(slot, volumeNodeId);
   }
-  return [...homes].flatMap(([slot, nodeId]) => {
+  return [...volumeNodes].flatMap(([slot, nodeId]) => {
     const node = view.volumeReport(nodeId) === undefined ? findNode(nodeId) : undefined;
     return node === undefined ? [] : inferCopies(view, getNextTask(service, slot), { node, now });
   });

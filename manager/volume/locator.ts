@@ -198,10 +198,10 @@ export class VolumeLocator {
 
   #findUnclaimedCopies(copies: readonly Volume[], slot: number): Volume[] {
     const isOtherSlot = (number: number): boolean => number !== slot && number <= this.#slotCount;
-    const homes = Object.entries(this.#service.homes ?? {}).filter(([number]) => isOtherSlot(Number(number)));
+    const volumeNodes = Object.entries(this.#service.homes ?? {}).filter(([number]) => isOtherSlot(Number(number)));
     const tasks = [...this.#view.tasksOfService(this.#service.id)].filter((task) => task.slot !== slot);
     const claimed = new Set([
-      ...homes.map(([, nodeId]) => nodeId),
+      ...volumeNodes.map(([, nodeId]) => nodeId),
       ...tasks.flatMap((task) => getClaim(task, isOtherSlot)),
     ]);
     const unclaimed = copies.filter(

@@ -5,7 +5,7 @@ import type {
   Counters,
   CurrentUsage,
   HistoricalUsage,
-  MachineUsage,
+  HostUsage,
   PackedSeries,
   PackedTrack,
   TaskUsage,
@@ -46,15 +46,15 @@ const measurementFields = {
   counters: objectSchema<Counters>(counterFields, { defaults: zeroUsage }),
 };
 
-const emptyMachineUsage = { usage: zeroUsage, counters: zeroUsage, diskSize: 0 };
-const machine = objectSchema<MachineUsage>({ ...measurementFields, diskSize: amount }, { defaults: emptyMachineUsage });
+const emptyHostUsage = { usage: zeroUsage, counters: zeroUsage, diskSize: 0 };
+const machine = objectSchema<HostUsage>({ ...measurementFields, diskSize: amount }, { defaults: emptyHostUsage });
 const task = objectSchema<TaskUsage>(
   { id, ...measurementFields, oomKills: count },
   { defaults: { id: "", usage: zeroUsage, counters: zeroUsage, oomKills: 0 } },
 );
 const currentUsageSchema = objectSchema<CurrentUsage>(
   { machine, tasks: list(task, maxSeries) },
-  { defaults: { machine: emptyMachineUsage, tasks: [] } },
+  { defaults: { machine: emptyHostUsage, tasks: [] } },
 );
 
 const noTrack = { first: 0, samples: "" };
@@ -65,5 +65,5 @@ const series = objectSchema<PackedSeries>(
 );
 const historicalUsageSchema = objectSchema<HistoricalUsage>(
   { now: instant, machine, series: list(series, maxSeries) },
-  { defaults: { now: 0, machine: emptyMachineUsage, series: [] } },
+  { defaults: { now: 0, machine: emptyHostUsage, series: [] } },
 );

@@ -17,7 +17,7 @@ export interface Usage extends Counters {
   readonly disk: number;
 }
 
-export interface MachineUsage {
+export interface HostUsage {
   readonly usage: Usage;
   readonly counters: Counters;
   readonly diskSize: number;
@@ -33,7 +33,7 @@ export interface TaskUsage {
 
 /** A node's reply on the `usage` topic: its resource usage over the last few seconds. */
 export interface CurrentUsage {
-  readonly machine: MachineUsage;
+  readonly machine: HostUsage;
   readonly tasks: readonly TaskUsage[];
 }
 
@@ -42,7 +42,7 @@ export interface HistoricalUsage {
   /** The current time on the node's clock. The time steps in `series` use the same clock. */
   readonly now: Instant;
   /** The host's usage in the last minute. */
-  readonly machine: MachineUsage;
+  readonly machine: HostUsage;
   readonly series: readonly PackedSeries[];
 }
 

@@ -74,8 +74,8 @@ test.each([
 test("hides other stacks' services in scheduling explanations", async () => {
   endpoint.caller = authenticate("shop");
   endpoint.manager.put("service", sample.service("shopweb", sample.spec("shop_web", { Labels: getLabels("shop") })));
-  const [verdict] = endpoint.manager.explain(sample.service("x", sample.spec("x")));
-  endpoint.manager.explain = () => (verdict === undefined ? [] : [{ ...verdict, reasons: ["beside bank_db"] }]);
+  const [nodeFit] = endpoint.manager.explain(sample.service("x", sample.spec("x")));
+  endpoint.manager.explain = () => (nodeFit === undefined ? [] : [{ ...nodeFit, reasons: ["beside bank_db"] }]);
   const { text } = await endpoint.get("/skein/v1/services/shop_web/explain");
   expect(text).toContain("beside (of another stack)");
 });

@@ -2,14 +2,14 @@ import { asId } from "../../../base/id.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { formatTaskName } from "../../../model/service/service.ts";
 import { getEnforcedMemoryLimit } from "../../../model/service/unsupported-limits.ts";
-import type { MachineUsage, TaskUsage } from "../../../model/usage/usage.ts";
+import type { HostUsage, TaskUsage } from "../../../model/usage/usage.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { formatLabel, type Labelled, type MetricFamily, renderFamilies } from "./text-format.ts";
 
-type HostSample = MachineUsage & Labelled & { readonly cores: number; readonly memorySize: number };
+type HostSample = HostUsage & Labelled & { readonly cores: number; readonly memorySize: number };
 type TaskSample = TaskUsage & Labelled & { readonly memoryLimit: number };
 
-const commonFamilies: readonly MetricFamily<MachineUsage | TaskUsage>[] = [
+const commonFamilies: readonly MetricFamily<HostUsage | TaskUsage>[] = [
   ["cpu_seconds_total", "Total CPU time in seconds", ({ counters }) => counters.cpu],
   ["memory_bytes", "Non-reclaimable memory in bytes", ({ usage }) => usage.memory],
   ["disk_read_bytes_total", "Total bytes read from disk", ({ counters }) => counters.read],
@@ -34,14 +34,14 @@ const taskFamilies: readonly MetricFamily<TaskSample>[] = [
 export async function renderUsageMetrics(manager: ManagerBackend): Promise<string> {
   const replies = await manager.usage.current([...manager.view().nodes()].map(({ id }) => id));
   const view = manager.view();
-  const machines: HostSample[] = [];
+  const hosts: HostSample[] = [];
   const tasks: TaskSample[] = [];
   for (const node of view.nodes()) {
     const reply = replies.get(node.id);
     if (reply === undefined) continue;
     const { nanoCpus = 0, memoryBytes: memorySize = 0 } = node.description ?? {};
     const nodeLabel = formatLabel("node", getHostname(node));
-    machines.push({
+    hosts.push({
       ...reply.machine,
       labels: `${nodeLabel},${formatLabel("node_id", node.id)}`,
       cores: nanoCpus / 1e9,
@@ -55,5 +55,5 @@ export async function renderUsageMetrics(manager: ManagerBackend): Promise<strin
       tasks.push({ ...used, labels, memoryLimit: getEnforcedMemoryLimit(task.spec, node) });
     }
   }
-  return renderFamilies("skein_machine", hostFamilies, machines) + renderFamilies("skein_task", taskFamilies, tasks);
+  return renderFamilies("skein_machine", hostFamilies, hosts) + renderFamilies("skein_task", taskFamilies, tasks);
 }

@@ -50,7 +50,7 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
   requireEncryption(draft, { id: nodeId, ...descriptionField }, role);
   if (role === "manager") requireMultiSubnetSupport(draft, descriptionField);
   if (role === "manager") requireLocalNetworkSupport(draft, descriptionField);
-  const slice = allocateFreeNodeIndex(draft);
+  const nodeIndex = allocateFreeNodeIndex(draft);
   draft.put("node", {
     id: nodeId,
     meta: newMeta(context.now),
@@ -59,7 +59,7 @@ export function joinNode(draft: Draft, command: JoinCommand, context: Context): 
     ...descriptionField,
     ...certificateField,
     status: { state: "unknown", message: "", address: "" },
-    slice,
+    slice: nodeIndex,
     dataPathAddress,
   });
   return { ...done, id: nodeId };
@@ -170,7 +170,7 @@ function allocateFreeNodeIndex(draft: Draft): number {
     return conflictingBlocks.has(block);
   };
   return allocateNodeIndex(
-    (slice) => draft.has("node", "slice", `${slice}`) || isConflictingBlock(getMeshBlock(slice)),
+    (nodeIndex) => draft.has("node", "slice", `${nodeIndex}`) || isConflictingBlock(getMeshBlock(nodeIndex)),
   );
 }
 

@@ -48,10 +48,10 @@ describe("creating an object that a concurrent deploy has already created", () =
   test.each([
     ["in the same planning cycle", true],
     ["in an earlier planning cycle", false],
-  ])("returns the existing object when it was created %s", (_, isSameTurn) => {
+  ])("returns the existing object when it was created %s", (_, isSameCycle) => {
     const harness = new TestLeader();
-    const turns = isSameTurn ? [[...creations(), ...creations()]] : [creations(), creations()];
-    const ids = turns.flatMap((commands) => getWarnings(harness.turn(commands).results));
+    const cycles = isSameCycle ? [[...creations(), ...creations()]] : [creations(), creations()];
+    const ids = cycles.flatMap((commands) => getWarnings(harness.turn(commands).results));
     expect(ids.slice(4)).toEqual(ids.slice(0, 4));
     expect(new Set(ids).size).toBe(4);
     expect(web(harness).previousSpec).toBeUndefined();
@@ -61,11 +61,11 @@ describe("creating an object that a concurrent deploy has already created", () =
   test.each([
     ["in the same planning cycle", true],
     ["in an earlier planning cycle", false],
-  ])("replaces the existing service's spec when the specs differ (service created %s)", (_, isSameTurn) => {
+  ])("replaces the existing service's spec when the specs differ (service created %s)", (_, isSameCycle) => {
     const harness = new TestLeader();
     const other = creations(["image=web:2", "replicas=3"]);
-    const turns = isSameTurn ? [[...creations(), ...other]] : [creations(), other];
-    const ids = turns.flatMap((commands) => getWarnings(harness.turn(commands).results));
+    const cycles = isSameCycle ? [[...creations(), ...other]] : [creations(), other];
+    const ids = cycles.flatMap((commands) => getWarnings(harness.turn(commands).results));
     expect(ids[7]).toBe(ids[3]);
     expect(web(harness).spec).toMatchObject({
       Mode: { Replicated: { Replicas: 3 } },

@@ -85,7 +85,7 @@ export class DrainCoordinator {
   }
 
   #request(node: NodeId): void {
-    const waiting = this.#waitingFor(node);
+    const waiting = this.#getDrainsWaitingFor(node);
     const queries = this.#options.questionsOf(node);
     if (this.#options.assigner.isDown(node)) this.#confirm(node, waiting);
     else if (queries?.knows(drainTopic) === true) void this.#sendRequest(node, queries, firstBatch(waiting));
@@ -108,10 +108,10 @@ export class DrainCoordinator {
       this.#inFlight.delete(node);
     }
     this.#confirm(node, batch);
-    if (this.#waitingFor(node).length > 0) this.#rounds.request("soon");
+    if (this.#getDrainsWaitingFor(node).length > 0) this.#rounds.request("soon");
   }
 
-  #waitingFor(node: NodeId): readonly PendingDrain[] {
+  #getDrainsWaitingFor(node: NodeId): readonly PendingDrain[] {
     return [...this.#pending].filter(({ unconfirmed }) => unconfirmed.has(node));
   }
 

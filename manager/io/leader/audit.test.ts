@@ -16,7 +16,7 @@ class TestLeader {
 
   run(...commands: readonly Command[]): readonly string[] {
     this.#now += 32; // The timestamps are chosen so that every cycle prunes old audit entries.
-    const turn = runPlanningCycle(
+    const cycle = runPlanningCycle(
       this.state,
       commands.map((command) => ({ kind: "command", command })),
       {
@@ -26,8 +26,8 @@ class TestLeader {
         onInternalError: fail,
       },
     );
-    if (turn.entry !== undefined) apply(this.state, { index: this.#now, ...turn.entry });
-    return turn.outcomes.map((outcome) => (outcome.kind === "done" ? "done" : outcome.error.code));
+    if (cycle.entry !== undefined) apply(this.state, { index: this.#now, ...cycle.entry });
+    return cycle.outcomes.map((outcome) => (outcome.kind === "done" ? "done" : outcome.error.code));
   }
 
   get audited(): readonly (AuditedChange & Pick<AuditBatch, "meta">)[] {
@@ -99,8 +99,8 @@ test("keeps other users' entries when one user floods the log", () => {
   const cycles = new TestLeader();
   cycles.run(createSecret("key", "alice"), remove("nothing", "alice"));
   const size = limits.auditedChangesMax;
-  for (const turn of [1, 2, 3])
-    cycles.run(...Array.from({ length: size }, (_, at) => remove(`${turn}-${at}`, "mallory")));
+  for (const cycle of [1, 2, 3])
+    cycles.run(...Array.from({ length: size }, (_, at) => remove(`${cycle}-${at}`, "mallory")));
   const of = (name: string) => cycles.audited.filter(({ by }) => by === name).map(({ asked: requested }) => requested);
   expect(of("alice")).toEqual(["secret create key", "secret rm nothing"]);
   expect(of("mallory")).toHaveLength(limits.auditedDenialsMax - 1);

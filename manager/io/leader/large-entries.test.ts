@@ -42,17 +42,17 @@ class Leader {
     const outcomes: Outcome[] = [];
     for (let cycles = 0, wakeAt = now; outcomes.length < inputs.length || wakeAt <= now; cycles += 1) {
       expect(cycles).toBeLessThan(500);
-      const turn = runPlanningCycle(this.state, inputs.slice(outcomes.length), {
+      const cycle = runPlanningCycle(this.state, inputs.slice(outcomes.length), {
         context: { now, mint, voters: [] },
         plan: (draft) => this.#planning.plan(draft, { now, mint }),
         quarantine: (error) => this.quarantine.push(...this.#planning.quarantine(error, now)),
         onInternalError: (error) => expect.unreachable(error.stack),
       });
-      expect(turn.entry?.bytes.length ?? 0).toBeLessThanOrEqual(limits.proposalBytesMax);
-      if (turn.entry !== undefined) this.store(turn.entry.changes);
+      expect(cycle.entry?.bytes.length ?? 0).toBeLessThanOrEqual(limits.proposalBytesMax);
+      if (cycle.entry !== undefined) this.store(cycle.entry.changes);
       this.#planning.markCommitted();
-      outcomes.push(...turn.outcomes);
-      wakeAt = turn.wakeAt;
+      outcomes.push(...cycle.outcomes);
+      wakeAt = cycle.wakeAt;
     }
     for (const outcome of outcomes) if (outcome.kind === "refused") throw outcome.error;
   }
@@ -179,13 +179,13 @@ test("rejects only the command that makes planning fail", () => {
   };
   const input = { kind: "command", command: { kind: "createService", spec: serviceSpec("bad", []) } } as const;
   const ignore = (): void => undefined;
-  const turn = runPlanningCycle(state, [input], {
+  const cycle = runPlanningCycle(state, [input], {
     context: { now: 1, mint, voters: [] },
     plan,
     quarantine: ignore,
     onInternalError: ignore,
   });
-  expect(turn).toMatchObject({ outcomes: [{ kind: "refused" }], entry: { changes: [{ id: network.id }] } });
+  expect(cycle).toMatchObject({ outcomes: [{ kind: "refused" }], entry: { changes: [{ id: network.id }] } });
 });
 
 test("runs the planner at most twice per cycle for large commands", () => {
@@ -200,13 +200,13 @@ test("runs the planner at most twice per cycle for large commands", () => {
   );
   let plans = 0;
   const plan = (): number => ++plans;
-  const turn = runPlanningCycle(state, inputs, {
+  const cycle = runPlanningCycle(state, inputs, {
     context: { now: 1, mint, voters: [] },
     plan,
     quarantine: () => expect.unreachable(),
     onInternalError: () => expect.unreachable(),
   });
-  expect({ plans, taken: turn.outcomes.length }).toEqual({ plans: 2, taken: 1 });
+  expect({ plans, taken: cycle.outcomes.length }).toEqual({ plans: 2, taken: 1 });
 });
 
 test("rejects a service that needs more host ports than a node has", () => {

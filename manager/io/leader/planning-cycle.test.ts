@@ -64,14 +64,14 @@ describe("an internal error", () => {
       if (bad !== undefined) throw new UnplannableError([{ table: "service", id: bad.id, cause }], { cause });
       return never;
     };
-    const turn = runPlanningCycle(state, inputs, {
+    const cycle = runPlanningCycle(state, inputs, {
       context,
       plan,
       quarantine: ({ faultyRows: culprits }) => quarantine.push(...culprits.map(({ id }) => id)),
       onInternalError: ({ message }) => internalErrors.push(message),
     });
     return {
-      outcomes: turn.outcomes.map((one) => (one.kind === "done" ? "done" : one.error.code)),
+      outcomes: cycle.outcomes.map((one) => (one.kind === "done" ? "done" : one.error.code)),
       aside: quarantine,
       mistakes: internalErrors,
     };

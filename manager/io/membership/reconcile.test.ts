@@ -44,17 +44,24 @@ describe("nextMembershipAction", () => {
   });
 
   test("never removes a member needed for quorum", () => {
-    const away = (gone: readonly number[], ...ids: number[]) =>
-      members(...ids).map((one) => ({ ...one, reachable: !gone.includes(one.id) }));
+    const withUnreachable = (unreachableIds: readonly number[], ...ids: number[]) =>
+      members(...ids).map((one) => ({ ...one, reachable: !unreachableIds.includes(one.id) }));
     const nodes = [...settled, node("n3", "worker", 3), node("n4", "worker", 4), node("n5", "manager", 5)];
-    expect(nextAction({ nodes, members: away([4, 5], 1, 2, 3, 4, 5) })).toEqual({
+    expect(nextAction({ nodes, members: withUnreachable([4, 5], 1, 2, 3, 4, 5) })).toEqual({
       kind: "demote",
       nodeId: "n4",
       raftId: 4,
     });
-    expect(nextAction({ nodes, members: away([5], 1, 2, 3, 5) })).toEqual({ kind: "demote", nodeId: "n3", raftId: 3 });
-    expect(nextAction({ nodes, members: away([2, 5], 1, 2, 3, 5) })).toEqual({ kind: "clearRow", nodeId: "n4" });
-    expect(nextAction({ nodes: nodes.slice(0, 4), members: away([2], 1, 2, 3) })).toBeUndefined();
+    expect(nextAction({ nodes, members: withUnreachable([5], 1, 2, 3, 5) })).toEqual({
+      kind: "demote",
+      nodeId: "n3",
+      raftId: 3,
+    });
+    expect(nextAction({ nodes, members: withUnreachable([2, 5], 1, 2, 3, 5) })).toEqual({
+      kind: "clearRow",
+      nodeId: "n4",
+    });
+    expect(nextAction({ nodes: nodes.slice(0, 4), members: withUnreachable([2], 1, 2, 3) })).toBeUndefined();
   });
 
   test("updates the node rows after a recovery from loss of quorum", () => {

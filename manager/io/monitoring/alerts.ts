@@ -49,14 +49,14 @@ export class AlertNotifier {
     if (alerts.length === 0) return this.#changedAt.clear();
     const now = clock.now();
     const problems = new Map(findProblems(view(), now).map((problem) => [problem.id, problem]));
-    const told = new Set(alerts.flatMap((alert) => alert.told.map(({ id }) => id)));
+    const notifiedIds = new Set(alerts.flatMap((alert) => alert.told.map(({ id }) => id)));
     const changingIds = [...problems.keys()]
-      .filter((id) => !told.has(id))
-      .concat([...told].filter((id) => !problems.has(id)));
+      .filter((id) => !notifiedIds.has(id))
+      .concat([...notifiedIds].filter((id) => !problems.has(id)));
     this.#changedAt = new Map(changingIds.map((id) => [id, this.#changedAt.get(id) ?? now]));
     const isSettled = (id: string): boolean => now - (this.#changedAt.get(id) ?? now) >= settleMs;
     // A newly added webhook immediately receives the alerts that other webhooks already have.
-    const isLasting = ({ id }: Problem): boolean => told.has(id) || isSettled(id);
+    const isLasting = ({ id }: Problem): boolean => notifiedIds.has(id) || isSettled(id);
     const lasting = [...problems.values()].filter(isLasting);
     const isResolved = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);
     await Promise.all(alerts.map((alert) => this.#notify(alert, { lasting, isResolved, now }, signal)));
@@ -66,7 +66,7 @@ export class AlertNotifier {
     const { now } = update;
     const backoff = this.#backoffs.get(alert.id);
     if (backoff !== undefined && backoff.until > now) return;
-    let { told, isGreeted } = alert;
+    let { told: notifiedIds, isGreeted } = alert;
     let failure: string | undefined;
     const send = async (message: AlertMessage): Promise<void> =>
       this.#port.post(buildWebhookRequest(alert, message), signal);
@@ -75,11 +75,11 @@ export class AlertNotifier {
       isGreeted = true;
       for (const problem of update.lasting.filter(({ id }) => !alert.told.some((sent) => sent.id === id))) {
         await send({ kind: "begins", problem });
-        told = [...told, { id: problem.id, title: problem.title, since: problem.since }];
+        notifiedIds = [...notifiedIds, { id: problem.id, title: problem.title, since: problem.since }];
       }
       for (const problem of alert.told.filter(update.isResolved)) {
         await send({ kind: "ends", problem, now });
-        told = told.filter(({ id }) => id !== problem.id);
+        notifiedIds = notifiedIds.filter(({ id }) => id !== problem.id);
       }
       this.#backoffs.delete(alert.id);
     } catch (error) {
@@ -89,16 +89,16 @@ export class AlertNotifier {
       // backoff.
       const ms = nextBackoffDelay(
         { first: periodMs, max: maxRetryDelayMs },
-        told === alert.told ? backoff?.ms : undefined,
+        notifiedIds === alert.told ? backoff?.ms : undefined,
       );
       this.#backoffs.set(alert.id, { until: now + ms, ms });
     }
-    const isSame = told === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
+    const isSame = notifiedIds === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
     if (isSame) return;
     const command = {
       kind: "noteTold",
       id: alert.id,
-      told,
+      told: notifiedIds,
       isGreeted,
       ...(failure !== undefined && { failure }),
     } as const;

@@ -6,7 +6,7 @@ import { wait } from "../../../base/io/wait.ts";
 import { parseCurrentUsage, parsePastUsage } from "../../../model/parse/usage-message.ts";
 import { getStepNumber, minuteMs, spans, UsageHistory } from "../../../model/usage/history.ts";
 import { buildUsage } from "../../../model/usage/track.ts";
-import type { CurrentUsage, MachineUsage, Span, Usage, UsageChart } from "../../../model/usage/usage.ts";
+import type { CurrentUsage, HostUsage, Span, Usage, UsageChart } from "../../../model/usage/usage.ts";
 import type { UsageBackend, UsageSubject } from "../../api/backend.ts";
 import type { NodeQueryClient } from "../dispatcher/node-queries.ts";
 
@@ -29,7 +29,7 @@ interface HistoryCopy {
   /** The node's time at its last reply, and its offset from the leader's clock. */
   readonly now: Instant;
   readonly aheadMs: number;
-  readonly machine: MachineUsage;
+  readonly machine: HostUsage;
 }
 
 /**
@@ -89,7 +89,7 @@ export class UsageCollector implements UsageBackend {
     return found;
   }
 
-  async machines(): Promise<ReadonlyMap<NodeId, MachineUsage>> {
+  async machines(): Promise<ReadonlyMap<NodeId, HostUsage>> {
     await this.#update(this.#port.nodes());
     const reachableCopies = [...this.#copies].filter(([node]) => this.#port.questionsOf(node)?.knows("usage-history"));
     return new Map(reachableCopies.map(([node, { machine }]) => [node, machine]));

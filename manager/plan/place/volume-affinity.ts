@@ -51,7 +51,7 @@ export class SlotVolumeLocator {
     const locator = this.#locators.get(specVersion) ?? new VolumeLocator(this.#view, this.#service, spec);
     this.#locators.set(specVersion, locator);
     const tasks = this.#tasksBySlot.in(slot);
-    const location = locator.locate(slot, findLatestHome(tasks) ?? this.#service.homes?.[slot]);
+    const location = locator.locate(slot, findLatestVolumeNode(tasks) ?? this.#service.homes?.[slot]);
     if (location.kind !== "anywhere" || location.preferred.length === 0) return location;
     // Do not prefer nodes that this slot has already tried. A failed start leaves an empty volume there, which would
     // otherwise draw the next attempt to the same node.
@@ -84,11 +84,11 @@ export function relocateWaitingTasks(
   { budget, clusterIndex }: PlanContext,
 ): number | undefined {
   if (service.removedAt !== undefined || !getServiceSettings(service.spec).keepsVolumes) return 0;
-  const homes = new SlotVolumeLocator(draft, service, new TasksBySlot(draft, service, clusterIndex));
+  const volumeLocator = new SlotVolumeLocator(draft, service, new TasksBySlot(draft, service, clusterIndex));
   let changed = 0;
   for (const task of tasks) {
     if (task.homeId === undefined || task.nodeId === undefined || isAssigned(task) || !isLive(task)) continue;
-    const next = withLocation(task, homes.locate(task));
+    const next = withLocation(task, volumeLocator.locate(task));
     if (next === task) continue;
     if (!budget.spend(task)) return undefined;
     draft.put("task", next);
@@ -102,18 +102,22 @@ export function relocateWaitingTasks(
  * when deleting tasks would lose that information. Returns undefined if there is nothing to save. `tasks` must contain
  * all tasks of each slot.
  */
-export function getHomesToSave(
+export function getVolumeNodesToSave(
   deletedTasks: readonly Task[],
   { view, service, tasks }: { readonly view: View; readonly service: Service; readonly tasks: readonly Task[] },
 ): Service["homes"] {
   if (deletedTasks.length === 0 || service.removedAt !== undefined || !followsVolumes(service)) return undefined;
-  const known = new Set(tasks.filter((task) => !deletedTasks.includes(task) && getHome(task)).map(({ slot }) => slot));
+  const known = new Set(
+    tasks.filter((task) => !deletedTasks.includes(task) && getVolumeNode(task)).map(({ slot }) => slot),
+  );
   const lost = [...Map.groupBy(deletedTasks, ({ slot }) => slot)].filter(([slot]) => !known.has(slot));
   const found = lost.flatMap(([slot, members]) => {
-    const home = findLatestHome(members);
-    return home === undefined || view.node(home) === undefined ? [] : [[String(slot), home] as const];
+    const volumeNodeId = findLatestVolumeNode(members);
+    return volumeNodeId === undefined || view.node(volumeNodeId) === undefined
+      ? []
+      : [[String(slot), volumeNodeId] as const];
   });
-  if (found.every(([slot, home]) => service.homes?.[slot] === home)) return undefined;
+  if (found.every(([slot, volumeNodeId]) => service.homes?.[slot] === volumeNodeId)) return undefined;
   return { ...service.homes, ...Object.fromEntries(found) };
 }
 
@@ -146,10 +150,10 @@ export function explainVolumeWait(task: Task, { node }: Host, reason: string): s
 export function volumeWaitReasons(service: Service, view: View): readonly string[] {
   if (!followsVolumes(service)) return [];
   const bySlot = Map.groupBy(view.tasksOfService(service.id), ({ slot }): SlotKey => slot);
-  const homes = new SlotVolumeLocator(view, service, { in: (slot) => bySlot.get(slot) ?? [] });
+  const volumeLocator = new SlotVolumeLocator(view, service, { in: (slot) => bySlot.get(slot) ?? [] });
   const waiting = [...bySlot.values()].flat().filter((task) => isLive(task) && task.nodeId === undefined);
   const reasons = waiting
-    .map((task) => homes.locate(task))
+    .map((task) => volumeLocator.locate(task))
     .flatMap((location) => (location.kind === "wait" ? [location.reason] : []));
   return reasons.length === waiting.length ? [...new Set(reasons)] : [];
 }
@@ -179,15 +183,15 @@ export function describeVolumeNode(slots: readonly number[], node: Node | undefi
 
 const availabilities = { active: undefined, pause: ", which is paused", drain: ", which is drained" } as const;
 
-function findLatestHome(tasks: readonly Task[]): NodeId | undefined {
+function findLatestVolumeNode(tasks: readonly Task[]): NodeId | undefined {
   const newest = tasks
-    .filter((task) => getHome(task) !== undefined)
+    .filter((task) => getVolumeNode(task) !== undefined)
     .reduce<Task | undefined>((last, task) => (last === undefined || isNewer(task, last) ? task : last), undefined);
-  return newest === undefined ? undefined : getHome(newest);
+  return newest === undefined ? undefined : getVolumeNode(newest);
 }
 
 /** Returns the node on which the task ran or, if it never ran, the node that it was pinned to. */
-function getHome(task: Task): NodeId | undefined {
+function getVolumeNode(task: Task): NodeId | undefined {
   return task.status.runningAt === undefined ? task.homeId : task.nodeId;
 }
 

@@ -24,7 +24,7 @@ export function isNodeRetained(service: Service, node: Node, now: Instant): bool
  * Sets `away` on tasks that may still be running on a down node, so that they receive no traffic. The next status
  * report for a task clears the field.
  */
-export function markAwayTasks(
+export function markUnreachableTasks(
   evaluations: readonly { readonly task: Task; readonly node: Node | undefined }[],
 ): readonly Action[] {
   return evaluations.flatMap(({ task, node }): readonly Action[] => {
@@ -44,12 +44,12 @@ export function findSurplusTasks(tasks: readonly Task[]): readonly Task[] {
   if (survivor === undefined) return [];
   const candidates = [
     ...live.filter((task) => task !== survivor && task.away === undefined),
-    ...getNewerAwayTasks(live, survivor),
+    ...getNewerUnreachableTasks(live, survivor),
   ];
   return candidates.filter((task) => task.specVersion === survivor.specVersion && task.replaces !== survivor.id);
 }
 
-function getNewerAwayTasks(live: readonly Task[], survivor: Task): readonly Task[] {
+function getNewerUnreachableTasks(live: readonly Task[], survivor: Task): readonly Task[] {
   return live.slice(live.indexOf(survivor) + 1).filter((task) => task.away !== undefined);
 }
 

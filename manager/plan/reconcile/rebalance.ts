@@ -72,8 +72,8 @@ function continueRebalance(service: Service, status: RebalanceStatus, context: R
   const stranded = created.filter((task) => isUnplaced(task) && task.status.error !== undefined);
   const [first] = stranded;
   if (first !== undefined) return stopped(first.status.error ?? "", setDesiredStates(stranded, "shutdown"));
-  const away = created.filter((task) => isAbandoned(task, service, context));
-  if (away.length > 0) return { actions: setDesiredStates(away, "shutdown"), wakeAt: never };
+  const abandoned = created.filter((task) => isAbandoned(task, service, context));
+  if (abandoned.length > 0) return { actions: setDesiredStates(abandoned, "shutdown"), wakeAt: never };
   const tasks = getPlacedTasks(view, service.id);
   const moves = computeMoves(service, stayingTasks(tasks), context);
   const { Parallelism = 1, Delay = 0 } = service.spec.UpdateConfig ?? {};

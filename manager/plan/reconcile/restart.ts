@@ -12,7 +12,7 @@ import {
   getReplacementTime,
   isFenced,
   isNodeRetained,
-  markAwayTasks,
+  markUnreachableTasks,
 } from "./down-node.ts";
 import { inheritsResourcesFrom, isBlockedByUnkillableTask } from "./handover.ts";
 import { evaluateSlot, isDisplaced, type Loss, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
@@ -32,13 +32,16 @@ export function repairSlot(
   // A task on a down node (`away`) keeps its desired state. If the task is still running when its node returns, the
   // task is kept and its replacement is stopped.
   const [ended, staying] = [evaluations.filter(mustStop), evaluations.filter((candidate) => !mustStop(candidate))];
-  const awayActions = markAwayTasks(staying);
+  const unreachableActions = markUnreachableTasks(staying);
   // Do not stop other tasks in the pass that marks a task as `away`.
   const surplus =
-    awayActions.length > 0
+    unreachableActions.length > 0
       ? []
       : findSurplusTasks(staying.map(({ task }) => task)).filter((task) => disruptionBudget.take([task]));
-  const actions = [...awayActions, ...setDesiredStates([...ended.map(({ task }) => task), ...surplus], "shutdown")];
+  const actions = [
+    ...unreachableActions,
+    ...setDesiredStates([...ended.map(({ task }) => task), ...surplus], "shutdown"),
+  ];
   const wakeAt = Math.min(never, ...evaluations.map((candidate) => getRecheckTime(candidate, context)));
   const newest = lost.at(-1);
   const hasLiveTask = lost.length < slot.wanted.length;

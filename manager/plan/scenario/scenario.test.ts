@@ -75,9 +75,9 @@ test.each(failures)("handles pending tasks stored by older versions: %s", (file)
       if (table !== "task") return row;
       // The cast is safe because the table name determines the row type.
       const { blocked: _, ...status } = (row as Task).status;
-      const former = seen.get(row) ?? { ...row, status };
-      seen.set(row, former);
-      return former as Rows[Name]; // The cast is safe because the row matches the table.
+      const previous = seen.get(row) ?? { ...row, status };
+      seen.set(row, previous);
+      return previous as Rows[Name]; // The cast is safe because the row matches the table.
     },
   };
   const want = readFileSync(new URL(file, directory), "utf8");

@@ -6,7 +6,7 @@ import { replaceFile } from "../../../base/io/replace-file.ts";
 import { wait } from "../../../base/io/wait.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { minuteMs, UsageHistory } from "../../../model/usage/history.ts";
-import type { CurrentUsage, HistoricalUsage, MachineUsage, PackedSeries, Usage } from "../../../model/usage/usage.ts";
+import type { CurrentUsage, HistoricalUsage, HostUsage, PackedSeries, Usage } from "../../../model/usage/usage.ts";
 import type { Log } from "../log.ts";
 import type { Topics } from "../session/reply.ts";
 import type { KernelMounts } from "./container-meter.ts";
@@ -50,7 +50,7 @@ export class UsageRecorder {
   readonly #history = new UsageHistory();
   readonly #loaded: Promise<void>;
   #snapshot: Snapshot | undefined;
-  #lastMinute: MachineUsage | undefined;
+  #lastMinute: HostUsage | undefined;
   #lastRequest: { readonly at: number; readonly snapshot: Snapshot; readonly reply: CurrentUsage } | undefined;
   #engineDisk: DiskSpace | undefined;
   #fullDisks: readonly string[] = [];
@@ -134,7 +134,7 @@ export class UsageRecorder {
     return takeSnapshot(this.#options.kernel, this.#options.running(), this.#snapshot);
   }
 
-  #hostUsage(usage: Usage, { machine }: Snapshot): MachineUsage {
+  #hostUsage(usage: Usage, { machine }: Snapshot): HostUsage {
     const { used = 0, size = 0 } = this.#engineDisk ?? {};
     return { usage: { ...usage, disk: used }, counters: machine.counters, diskSize: size };
   }
