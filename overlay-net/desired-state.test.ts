@@ -134,12 +134,12 @@ describe("desired state", () => {
     expect(computeDesiredState(toAssignments(nowhere), 1_500)).toBeUndefined();
   });
 
-  test("does not list the node itself as a peer, or its own tasks as remote endpoints", () => {
+  test("excludes the local node from the peers and remote endpoints", () => {
     expect(desired.peers.map((peer) => peer.nodeId)).toEqual(["n2", "n3"]);
     expect(desired.networks.get(app)?.remotes).toEqual([{ address: "10.0.1.11", dataPathAddress: "192.0.2.2" }]);
   });
 
-  test("uses the network's MTU option if set, and otherwise the largest MTU that fits in the tunnel", () => {
+  test("defaults a network's MTU to the largest value that fits in the tunnel", () => {
     expect([app, back].map((id) => buildDesired(assignments, 9_000).networks.get(id)?.mtu)).toEqual([8_950, 1_300]);
   });
 
@@ -173,7 +173,7 @@ describe("host rules", () => {
     expect(rules).toContain("add element ip skein published { tcp . 8080 : goto port-tcp-8080 }");
   });
 
-  test("applies a published port only to its configured addresses when it has any", () => {
+  test("restricts a published port to its configured addresses", () => {
     const on = ["127.0.0.1", "10.0.0.0/8", "10.1.0.0/16"];
     const some = items.map((item): AssignmentItem => (item.kind === "port" ? { ...item, on } : item));
     expect(buildHostRules(buildDesired(toAssignments(some)))).toContain(
@@ -182,15 +182,15 @@ describe("host rules", () => {
     );
   });
 
-  test("adds no rule for a port without ready tasks, so that the host refuses connections", () => {
+  test("adds no rule for a port without ready tasks", () => {
     expect(rules).not.toContain("port-udp-53");
   });
 
-  test("maps each peer's MAC address to the packet mark that routes replies back to that peer", () => {
+  test("maps each peer's MAC address to its reply packet mark", () => {
     expect(rules).toContain("elements = { 02:ee:00:00:00:02 : 0x5c020000, 02:ee:00:00:00:fe : 0x5cfe0000 };");
   });
 
-  test("generates packet marks, MAC addresses and mesh address blocks for more than 256 nodes", () => {
+  test("supports more than 256 nodes", () => {
     const peers = [
       ...desired.peers,
       { kind: "peer", nodeId: asId<"node">("n4"), slice: 1_027, dataPathAddress: "192.0.2.4" } as const,
@@ -219,7 +219,7 @@ describe("host rules", () => {
 });
 
 describe("rules inside a container", () => {
-  test("includes only services on the container's networks, and rejects traffic to a service without backends", () => {
+  test("includes only services on the container's networks", () => {
     const rules = buildVipRules(getVirtualServices(desired.networks, [app]));
     expect(rules).toContain("dnat to numgen random mod 2 map { 0 : 10.0.1.10, 1 : 10.0.1.11 };");
     expect(rules).toContain("add element ip skein services { 10.0.1.100 : goto to-10-0-1-100 }");
@@ -289,12 +289,12 @@ describe("mesh", () => {
     expect(planMeshSetup(desired, 1_450, built)).toEqual([]);
   });
 
-  test("restores the configuration that a network manager removed, bringing the interface up first", () => {
+  test("restores the configuration that a network manager removed", () => {
     const left = { ...built, link: { ...built.link, isUp: false }, routes: [], rules: [], replyRoutes: [] };
     expect(planMeshSetup(desired, 1_450, left)).toEqual([up, ...peerRoutes, ...replyRouting]);
   });
 
-  test("removes the routes for a node that has left and for this node's previous node index", () => {
+  test("removes stale routes", () => {
     const observed = {
       ...built,
       routes: [...built.routes, { ...route, to: "10.200.9.0/24", via: "10.200.9.1" }],
@@ -306,7 +306,7 @@ describe("mesh", () => {
     ]);
   });
 
-  test("removes a departed node's routing rule and table for replies, and keeps other programs' rules", () => {
+  test("removes a departed node's routing rule and routing table", () => {
     const left = { ...route, to: "default", via: "10.200.9.1", table: 50_770_009 };
     const rules = [...built.rules, { ...peerRule, table: left.table }, { ...peerRule, table: 100 }];
     expect(planMeshSetup(desired, 1_450, { ...built, rules, replyRoutes: [...built.replyRoutes, left] })).toEqual([
@@ -355,7 +355,7 @@ describe("DNS names", () => {
   });
 });
 
-test("forwards a task's external queries only if the task is on a non-internal network and has no custom nameservers", () => {
+test("forwards external queries only for tasks that are allowed to use the host's nameservers", () => {
   const ContainerSpec = { ...job.spec.ContainerSpec, DNSConfig: { Nameservers: ["9.9.9.9"] } };
   const named = {
     ...web1,
@@ -372,7 +372,7 @@ test("forwards a task's external queries only if the task is on a non-internal n
 });
 
 describe("container network configuration", () => {
-  test("lists the task's overlay networks in order, then the gateway network, and sets a single DNS server", () => {
+  test("lists the task's overlay networks before the gateway network", () => {
     const { attachments, dns } = getContainerNetworking(web1, assignments);
     expect(attachments.map(({ network, address }) => [network.name, address, network.internal])).toEqual([
       ["back", "10.0.2.10", true],
@@ -389,7 +389,7 @@ describe("container network configuration", () => {
     expect(dns).toEqual(["10.200.1.1"]);
   });
 
-  test("makes the first network eth0 and routes egress through the first non-internal network", () => {
+  test("routes egress through the first non-internal network", () => {
     const given = web1.attachments.map((attachment) =>
       attachment.networkId === app ? { ...attachment, driverOptions: { a: "b" } } : attachment,
     );
@@ -408,7 +408,7 @@ describe("container network configuration", () => {
     });
   });
 
-  test("gives a standalone container its own gateway network, so that containers on other networks cannot resolve the container's name", () => {
+  test("gives a standalone container its own gateway network", () => {
     const standalone = { ...job, spec: { ...job.spec, Runtime: "attachment" as const } };
     const getGateway = (task: typeof job) => getContainerNetworking(task, assignments).attachments.at(-1);
     const [shared, dedicated] = [getGateway(job), getGateway(standalone)];
@@ -449,7 +449,7 @@ describe("container network configuration", () => {
     });
   });
 
-  test("throws when the node has not yet received an assignment that the task needs", () => {
+  test("throws when a required assignment is missing", () => {
     const unknown = toAssignments(items.filter((item) => item.kind !== "network"));
     expect(() => getContainerNetworking(job, unknown)).toThrow("network n-back not found");
     expect(() => getContainerNetworking(job, new Map())).toThrow(SkeinError);

@@ -116,7 +116,7 @@ test("does not let any field value inject tokens into the generated scripts", ()
   );
 });
 
-test("skips a node with an invalid address, logs the reason, and serves all other nodes", () => {
+test("skips only the node that has an invalid address", () => {
   const bad = { ...peer(4), dataPathAddress: "192.0.2.4\nflush ruleset" };
   const messages: string[] = [];
   expect(buildAllRules([...items, bad], (message) => messages.push(message))).toBe(baseline);

@@ -13,7 +13,7 @@ const part = (complete: boolean, last: boolean, ...steps: AssignmentPart["steps"
 });
 const keys = (assignments: Assignments | undefined): string[] | undefined => assignments && [...assignments.keys()];
 
-test("replaces all assignments once the last message of a complete set has arrived", () => {
+test("replaces all assignments when a complete set arrives", () => {
   const reader = new AssignmentReader();
   const before = createReader("old");
   expect(reader.read(before, part(true, false, { put: [sampleTask("a")], drop: [] }))).toBe(undefined);
@@ -58,7 +58,7 @@ const hostPort: AssignmentItem = {
 };
 const setOf = (...items: AssignmentItem[]): Assignments => new Map(items.map((item) => [getItemKey(item), item]));
 
-test("drops old buckets when a complete assignment set arrives, unless the leader confirmed that they are unchanged", () => {
+test("keeps only the buckets that the leader confirms as unchanged", () => {
   const held = setOf(sampleTask("a"), peer("1a"), peer("1b"), hostPort);
   // The previous leader has assigned more items since the session began. The new leader has not seen those items.
   const current = setOf(sampleTask("a"), peer("1a", 2), peer("2a"), peer("1b"), hostPort);
@@ -70,7 +70,7 @@ test("drops old buckets when a complete assignment set arrives, unless the leade
   expect(keys(reader.read(after ?? new Map(), part(true, true)))).toEqual([]);
 });
 
-test("keeps items from an interrupted assignment transfer if the leader confirms them in the next session", () => {
+test("resumes an interrupted assignment transfer in the next session", () => {
   const current = createReader("old");
   const first = new AssignmentReader(current);
   first.read(current, part(true, false, { put: [sampleTask("a"), sampleTask("b")], drop: [] }));
@@ -80,7 +80,7 @@ test("keeps items from an interrupted assignment transfer if the leader confirms
   expect(keys(new AssignmentReader(received).read(current, rest))).toEqual(["task/a", "task/c"]);
 });
 
-test("takes unchanged items from the current assignments when a second complete set arrives in the same session", () => {
+test("reuses unchanged items when a second complete set arrives", () => {
   const reader = new AssignmentReader();
   reader.read(createReader(), part(true, true));
   expect(keys(reader.read(createReader("a", "b"), { ...part(true, true), kept: ["task/b"] }))).toEqual(["task/b"]);

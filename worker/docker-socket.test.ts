@@ -22,7 +22,7 @@ test.each([
   },
 );
 
-test("bind-mounts the read-only API socket as read-only, so that containers cannot change its owner or mode", () => {
+test("mounts the read-only API socket as read-only", () => {
   const Mounts = [{ ...bind("/var/run/docker.sock"), ReadOnly: false }];
   const ContainerSpec = { Image: "traefik", Labels: { "skein.docker-socket": "view" }, Mounts };
   const spec: TaskSpec = { ContainerSpec, ForceUpdate: 0, Runtime: "container" };

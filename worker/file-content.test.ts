@@ -71,7 +71,7 @@ test.each([
   ['{{config "key"}}', "template: config target key not found"],
   ['{{secret "late"}}', "secret late not found"],
   ["{{.Nothing}} hush", "expanding config c9 failed: template: can't evaluate field Nothing"],
-])("rejects an invalid template without revealing the rest of the file in the error (%s)", (text, reason) => {
+])("rejects an invalid template without revealing its content (%s)", (text, reason) => {
   const run = (): string => expanded(payload("config", "c9", text));
   expect(run).toThrow(reason);
   expect(run).not.toThrow("hush");

@@ -20,7 +20,7 @@ function searching(known: readonly string[], fraction = 0): LeaderSearch {
 }
 
 describe("dial order", () => {
-  test("dials one manager after another at intervals while no manager responds, starting with a random manager", () => {
+  test("dials the managers one after another until one responds", () => {
     for (const [fraction, order] of [
       [0, ["a", "b", "c"]],
       [0.5, ["b", "c", "a"]],
@@ -79,7 +79,7 @@ describe("dial order", () => {
     }
   });
 
-  test("tries the next manager immediately when the attempt to the first manager fails", () => {
+  test("tries the next manager immediately after a failed attempt", () => {
     const leaderSearch = searching(["a", "b"]);
     expect(getDialedAddresses(leaderSearch, 0)).toEqual(["a"]);
     leaderSearch.markFailed("a", 3);
@@ -93,7 +93,7 @@ describe("dial order", () => {
     expect(getDialedAddresses(leaderSearch, 1)).toEqual(["x"]);
   });
 
-  test("tries a confirmed leader first, and delays the attempts to other managers", () => {
+  test("tries a confirmed leader first", () => {
     const leaderSearch = new LeaderSearch(["a", "b"], createFixedRandom(0));
     leaderSearch.confirmLeader("b");
     leaderSearch.begin(0);
@@ -107,7 +107,7 @@ describe("dial order", () => {
     expect([2_100, 2_300, 2_500].map((now) => getDialedAddresses(leaderSearch, now))).toEqual([["b"], [], []]);
   });
 
-  test("tries the leader next when a follower redirects to it, even if the leader's address was unknown", () => {
+  test("tries the leader next when a follower redirects to it", () => {
     const leaderSearch = searching(["a", "b"]);
     getDialedAddresses(leaderSearch, 0);
     leaderSearch.hint("x");
@@ -115,7 +115,7 @@ describe("dial order", () => {
     expect(getDialedAddresses(leaderSearch, 5)).toEqual(["x"]);
   });
 
-  test("does not dial a manager that already has a pending attempt or an open session", () => {
+  test("does not dial a manager twice at the same time", () => {
     const leaderSearch = searching(["a"]);
     getDialedAddresses(leaderSearch, 0);
     leaderSearch.hint("a");
@@ -171,13 +171,13 @@ describe("backoff", () => {
     });
   }
 
-  test("retries quickly during a new leader's reconnect grace period, and slowly afterwards", () => {
+  test("retries quickly during a new leader's reconnect grace period", () => {
     const leaderSearch = searching(["a"], 0.5);
     expect(retryDelays(leaderSearch, 0, 5)).toEqual([100, 200, 300, 300, 300]);
     expect(retryDelays(leaderSearch, 20_000, 2)).toEqual([2_000, 2_000]);
   });
 
-  test("resets the backoff after a stable session, but not after a short-lived session", () => {
+  test("resets the backoff only after a stable session", () => {
     for (const { lasted, pause } of [
       { lasted: 1_999, pause: 2_000 },
       { lasted: 2_000, pause: 100 },
@@ -262,7 +262,7 @@ describe("when the leader's host disappears", () => {
   });
 
   test.each(fractions)(
-    "finds the new leader just as quickly when the old session had already ended (random value %d)",
+    "finds the new leader quickly when the old session has already ended (random value %d)",
     (fraction) => {
       const leaderSearch = new LeaderSearch(["old", "follower", "next"], createFixedRandom(fraction));
       const alone: Host = () => ({ afterMs: 20, says: "welcome" });
@@ -273,7 +273,7 @@ describe("when the leader's host disappears", () => {
     },
   );
 
-  test("finds the only live manager within one round of connection attempts when six other managers are dead", () => {
+  test("finds the only live manager of seven within one round of attempts", () => {
     const names = ["d1", "d2", "d3", "d4", "d5", "d6"];
     const hosts: Record<string, Host> = { live: () => ({ afterMs: 20, says: "welcome" }) };
     expect(search(new LeaderSearch([...names, "live"], createFixedRandom(0)), hosts, 0)).toBe(6 * 200 + 20);

@@ -34,7 +34,7 @@ test("limits the number of reports per message", () => {
   ]);
 });
 
-test("delays a report that is not due yet, and drops it when a newer report replaces it", () => {
+test("replaces a delayed report with a newer report", () => {
   const outbox = new Outbox();
   for (const task of ["a", "b"]) outbox.add(report(task, "starting"));
   outbox.add(report("c", "running"));
@@ -44,7 +44,7 @@ test("delays a report that is not due yet, and drops it when a newer report repl
   expect(summarize(outbox.next(9, all))).toBe("2: a running, b starting");
 });
 
-test("keeps a report until it is committed, even when an older report for the same task is acknowledged", () => {
+test("keeps a report until it is committed", () => {
   const outbox = new Outbox();
   outbox.add(report("a", "ready"));
   outbox.next(9, all);

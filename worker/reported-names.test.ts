@@ -8,7 +8,7 @@ import { sampleContainer, sampleTask } from "./test/sample.ts";
 const task = sampleTask("t1", { attachments: [{ networkId: asId("n1"), address: "10.0.1.3/24", aliases: [] }] });
 const standalone: TaskItem = { ...task, spec: { ...task.spec, Runtime: "attachment" } };
 
-test("reports a container as started and includes its hostname, even before its ports are open", () => {
+test("reports a container's hostname before its ports are open", () => {
   const container = { hostname: "peer1", exposedPorts: [80] };
   expect(collectReports(task, container, { state: "starting" })).toMatchObject([
     { state: "starting", isStarted: true, hostname: "peer1" },
@@ -19,11 +19,11 @@ test("does not report the container as started until its health check has passed
   expect(collectReports(task, { health: "starting", exposedPorts: [80] }, { state: "starting" })).toEqual([]);
 });
 
-test("reports a running task's hostname once when an older Skein version's report omitted it", () => {
+test("reports a hostname that an older Skein version omitted", () => {
   expect(collectReports(task, { hostname: "peer1" })).toMatchObject([{ state: "running", hostname: "peer1" }]);
 });
 
-test("sends no hostname report when the hostname is unknown or is the short container ID, or when the task has no network", () => {
+test("sends no hostname report when there is no hostname to register", () => {
   expect(collectReports(task, { hostname: "c1" })).toEqual([]);
   expect(collectReports(task, {}, { hostname: "peer1" })).toEqual([]);
   expect(collectReports(sampleTask("t1"), { hostname: "peer1" })).toEqual([]);

@@ -318,7 +318,7 @@ describe("stopping", () => {
     ]);
   });
 
-  test("delays the stop signal until other nodes' load balancers stop using the task or a timeout expires", () => {
+  test("delays the stop signal until the task is drained from other nodes", () => {
     const draining = { ...stopping, item: sampleTask("t1", { desiredState: "shutdown", isDraining: true }) };
     expect(timeline(draining, () => true)[0]).toBe(`+${drainWaitMs + times.drainMs} signal SIGTERM`);
     const released = { ...stopping, stop: { because: "wanted", since: now - 700 } } as const;
@@ -340,7 +340,7 @@ describe("stopping", () => {
     ]);
   });
 
-  test("sends a single report when the container is still running a minute after SIGKILL", () => {
+  test("reports a container that survives SIGKILL only once", () => {
     const lines = timeline(stopping, () => false);
     const killedAt = times.drainMs + times.stopGraceMs;
     const runningReports = lines.filter((line) => line.includes("running: "));
@@ -374,7 +374,7 @@ describe("stopping", () => {
     expect(timeline(starting, () => true)).toEqual(["+0 signal SIGTERM", "+0 shutdown: shutdown"]);
   });
 
-  test("delays the stop until the data plane has applied the change or a timeout expires", () => {
+  test("delays the stop until the data plane has applied the change", () => {
     const lines = timeline({ ...stopping, path: { ready: false, since: now } }, () => true);
     expect(lines[0]).toBe("+3500 signal SIGTERM");
   });
@@ -422,7 +422,7 @@ test("includes the container's details and host ports in reports", () => {
   expect(nextStep(context({ state: "running", container: exited(3) }), now)).toMatchObject({ report: { exitCode: 3 } });
 });
 
-test("reports a task as rejected when an error occurs before it starts, and as failed when an error occurs later", () => {
+test("marks a task as rejected or failed depending on when the error occurs", () => {
   const failureState = (state: TaskState): string => failureReport(context({ state }), "no").state;
   expect([failureState("accepted"), failureState("preparing"), failureState("ready")]).toEqual([
     "rejected",

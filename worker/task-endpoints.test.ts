@@ -4,7 +4,7 @@ import { type AssignmentItem, getItemKey } from "../model/task/assignment.ts";
 import { findPublishedTasksWithoutOverlay } from "./task-endpoints.ts";
 import { taskWith } from "./test/sample.ts";
 
-test("selects only tasks that have no network and belong to a service with a published port", () => {
+test("selects only tasks that have a published port and no network", () => {
   const [alone, silent, connected] = ["alone", "silent", "connected"].map((id) => ({
     ...taskWith(id, {}),
     attachments: [],
@@ -25,7 +25,7 @@ test("selects only tasks that have no network and belong to a service with a pub
   expect(found.map(({ id }) => id)).toEqual([alone.id]);
 });
 
-test("selects a task without a network when its service has a route, also on a node without a proxy", () => {
+test("selects a task without a network when its service has a route", () => {
   const ports = [{ Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" }] as const;
   const task = { ...taskWith("routed", {}), attachments: [], ports };
   expect(findPublishedTasksWithoutOverlay(new Map([[getItemKey(task), task]]))).toEqual([task]);

@@ -39,7 +39,7 @@ test("normalizes the units of a tmpfs size", () => {
   expect(matchesRequest(sized("1m"), sized("2m"))).toBe(false);
 });
 
-test("always compares a plugin volume's driver name, but compares its options only if the engine reports them", () => {
+test("compares a plugin volume's options only if the engine reports them", () => {
   const requested = volume({ size: "10" }, "vieux/sshfs");
   expect(matchesRequest(volume({}, "vieux/sshfs:latest"), requested)).toBe(true);
   expect(matchesRequest(volume({ size: "20" }, "vieux/sshfs:latest"), requested)).toBe(false);

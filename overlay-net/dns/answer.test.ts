@@ -37,7 +37,7 @@ describe("DNS responses", () => {
     expect([first(0), first(1)]).toMatchObject([{ data: "10.0.1.10" }, { data: "10.0.1.11", ttl: 5 }]);
   });
 
-  test("accounts for the larger size of IPv6 records and supports IPv6 reverse lookups", () => {
+  test("supports IPv6 records and reverse lookups", () => {
     expect(respond("some", "AAAA")).toMatchObject({ flag_tc: true, answers: { length: 17 } });
     const { answers = [] } = respond("some.app", "AAAA", { protocol: "tcp", rotation: 0 });
     expect([answers.length, answers[0]]).toMatchObject([18, { type: "AAAA", data: "fd00::1" }]);
@@ -55,7 +55,7 @@ describe("DNS responses", () => {
     [undefined, 30],
     [1_232, 75],
     [65_535, 254],
-  ])("truncates the response to the client's EDNS size and sets the TC flag (size: %s)", (udpPayloadSize, length) => {
+  ])("truncates the response to the client's EDNS size (size: %s)", (udpPayloadSize, length) => {
     const edns = { type: "OPT", name: ".", udpPayloadSize } as OptAnswer;
     const additionals = udpPayloadSize === undefined ? [] : [edns];
     const query = assertPresent(
@@ -68,17 +68,14 @@ describe("DNS responses", () => {
     expect(decode(Buffer.from(message))).toMatchObject({ flag_tc: true, answers: { length } });
   });
 
-  test.each([1, 2])(
-    "rotates truncated responses so that a client eventually receives every address (rotation step: %d)",
-    (stride) => {
-      const answers = Array.from({ length: 50 }, (_, at) =>
-        respond("many", "A", { protocol: "udp", rotation: at * stride }),
-      );
-      expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((record) => JSON.stringify(record)))).size).toBe(
-        1_500,
-      );
-    },
-  );
+  test.each([1, 2])("rotates truncated responses through all addresses (rotation step: %d)", (stride) => {
+    const answers = Array.from({ length: 50 }, (_, at) =>
+      respond("many", "A", { protocol: "udp", rotation: at * stride }),
+    );
+    expect(new Set(answers.flatMap(({ answers = [] }) => answers.map((record) => JSON.stringify(record)))).size).toBe(
+      1_500,
+    );
+  });
 
   test("includes as many records as fit in a TCP message", () => {
     const sizes = (["some", "many"] as const).map(

@@ -12,7 +12,7 @@ test("enforces the per-client slot limit", () => {
   expect(acquire(limiter, "a")).toBeDefined();
 });
 
-test("frees a slot in a full limiter by evicting the busiest client's oldest request, but only if that is fairer", () => {
+test("evicts the busiest client's oldest request when the limiter is full", () => {
   const limiter = new FairLimiter({ perClientMax: 10, totalMax: 4 });
   const greedy = ["a", "a", "a", "b"].map((client) => acquire(limiter, client));
   const lost = (): (boolean | undefined)[] => greedy.map((slot) => slot?.isLost);
@@ -23,7 +23,7 @@ test("frees a slot in a full limiter by evicting the busiest client's oldest req
   expect(limiter.count).toBe(4);
 });
 
-test("never exceeds its limits, and always admits a client's first request, even if another request must be evicted", () => {
+test("admits every client's first request without exceeding its limits", () => {
   const move = fc.record({ client: fc.constantFrom("a", "b", "c", "d"), leaves: fc.boolean() });
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), (moves) => {

@@ -40,7 +40,7 @@ test("parses queries encoded by dns-packet", () => {
   expect(parseQuery(encodeQuery({ name: ".", type: "A" }))).toMatchObject({ name: "" });
 });
 
-test("handles arbitrary input by returning a matching response, a FORMERR with the same ID, or nothing", () => {
+test("never returns a mismatched response to arbitrary input", () => {
   fc.assert(
     fc.property(arbitraryBytes, fc.nat(200), (message, count) => {
       const question = parseQuery(message);
@@ -91,7 +91,7 @@ test.each([
   });
 });
 
-test("quickly parses a message with thousands of records and long chains of compression pointers", () => {
+test("quickly parses a large message with long compression pointer chains", () => {
   const message = Buffer.alloc(16_000, 0);
   Buffer.from([...header, 0, 0, 1, 0, 1]).copy(message);
   message.writeUInt16BE(1_000, 10);
@@ -119,7 +119,7 @@ describe("upstream response matching", () => {
     expect(isResponseTo(question, answer(change as Partial<Packet>))).toBe(matches);
   });
 
-  test('ignores case only in names, so record types 65 and 97 (ASCII "A" and "a") do not match', () => {
+  test("does not apply case-insensitive matching to record types", () => {
     const [sent, other] = [encodeQuery({ name: "web.example", type: "TXT" }), answer({})];
     sent.writeUInt16BE(65, sent.length - 4);
     expect(isResponseTo(parseOrThrow(sent), other)).toBe(false);

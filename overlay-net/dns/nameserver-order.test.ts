@@ -82,7 +82,7 @@ describe("nameserver selection", () => {
     expect(simulateQuery(servers)).toEqual(expected);
   });
 
-  test("always terminates, never queries a server twice, and returns the answer if any fast nameserver has it", () => {
+  test("returns the answer when any fast nameserver has it", () => {
     const reply = fc.option(
       fc.tuple(fc.integer({ min: 0, max: 5_000 }), fc.constantFrom<DnsOutcome>("answer", "denial", "failure")),
     );
@@ -105,7 +105,7 @@ describe("nameserver selection", () => {
 describe("nameserver health", () => {
   const dead: Servers = { a: undefined, b: [5, "answer"] };
 
-  test("deprioritizes a nameserver for a minute once it has been slower than the other nameservers on three queries", () => {
+  test("deprioritizes a nameserver for a minute after three slow queries", () => {
     const health = new NameserverHealth();
     const took = [0, 2_000, 4_000, 6_000, 64_000, 66_000].map((start) => simulateQuery(dead, health, start).tookMs);
     expect(took).toEqual([1_005, 1_005, 1_005, 5, 5, 1_005]);
@@ -119,7 +119,7 @@ describe("nameserver health", () => {
     }
   });
 
-  test("waits for an unresponsive nameserver only on the first query when another nameserver returns NXDOMAIN", () => {
+  test("waits for an unresponsive nameserver only on the first query", () => {
     const health = new NameserverHealth();
     const denied: Servers = { a: undefined, b: [5, "denial"] };
     expect([0, 5_000, 10_000].map((start) => simulateQuery(denied, health, start).tookMs)).toEqual([timeoutMs, 5, 5]);

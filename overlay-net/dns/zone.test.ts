@@ -22,7 +22,7 @@ test("prefers the client's first network when a name exists on both networks", (
   expect(lookUpAddresses(buildTestZone(["10.0.1.2"], ["10.0.2.2"]), "client", "db")).toEqual(["10.0.1.2"]);
 });
 
-test("falls back to the second network when the name has no running tasks on the first network", () => {
+test("falls back to the second network when the first has no running tasks", () => {
   const zone = buildTestZone([], ["10.0.2.2"]);
   expect(lookUpAddresses(zone, "client", "db")).toEqual(["10.0.2.2"]);
   expect(lookUpAddresses(zone, "client", "db.net0")).toEqual([]);

@@ -97,7 +97,7 @@ test("lets a task reach itself through its own service and published port", asyn
   expect(tally(published.map(getServer))).toEqual(["web1", "web2"]);
 });
 
-test.each(hosts)("serves the published port on every host and preserves the client address (%s)", async (host) => {
+test.each(hosts)("serves the published port with the client address preserved (%s)", async (host) => {
   const responses = splitLines(await cluster.onHost("client", requestCommand(hostAddresses[host], web, 30)));
   expect(tally(responses)).toEqual([`web1 ${client}`, `web2 ${client}`]);
   expect(responses).toHaveLength(30);
@@ -122,7 +122,7 @@ test("serves published UDP ports", async () => {
   expect(tally(responses)).toEqual([`web1 ${client}`, `web2 ${client}`]);
 });
 
-test("lets a node reach published ports on its own address, on loopback and on other nodes", async () => {
+test("lets a node reach local and remote published ports", async () => {
   const targets = ["127.0.0.1", hostAddresses.w1, hostAddresses.w2, hostAddresses.w3];
   for (const target of targets) {
     const responses = splitLines(await cluster.onHost("w1", requestCommand(target, web, 20)));
@@ -163,7 +163,7 @@ test("resolves only names on the task's own networks", async () => {
   expect(await cluster.inTask("alone", "nslookup tasks.rr 2>&1 || :")).toMatch(/NXDOMAIN|SERVFAIL/);
 });
 
-test("sends a task's external DNS queries to its custom nameservers from inside the task's container", async () => {
+test("sends a task's external DNS queries to its custom nameservers", async () => {
   // Responds to every A query with the client's source address.
   const server = `
     const socket = require("dgram").createSocket("udp4");
@@ -234,7 +234,7 @@ test("updates every load balancer when a task becomes ready or unready", async (
   });
 });
 
-test("sends each client of a sticky service to the same task through any node, and spreads clients across tasks", async () => {
+test("sends each client of a sticky service to the same task", async () => {
   const services = base.services.map((service) => ({ ...service, isSticky: true as const }));
   await cluster.apply({ ...base, services });
   const servers = await Promise.all(
@@ -247,7 +247,7 @@ test("sends each client of a sticky service to the same task through any node, a
   await cluster.apply(base);
 });
 
-test("moves an active UDP flow from an exited task to its replacement, even if the replacement starts late", async () => {
+test("moves an active UDP flow from an exited task to its replacement", async () => {
   const outside = startUdpClient(cluster, { address: hostAddresses.w3, port: udp });
   const clients = await Promise.all([
     outside,
@@ -265,7 +265,7 @@ test("moves an active UDP flow from an exited task to its replacement, even if t
   await cluster.apply(base);
 });
 
-test("drops no requests when the node agents restart under load, even if one agent loses its endpoint records", async () => {
+test("drops no requests when the node agents restart under load", async () => {
   const load = startLoad();
   // Also sends requests by service name. A DNS query that is lost while the resolver is down is retried.
   const loop = `until [ -e /stop ]; do x=$(${requestCommand("web", 80, 1)}); echo "got $x" >>/answers; done`;
@@ -347,7 +347,7 @@ test("rebuilds the data plane from the assignments after a power loss", async ()
   ]);
 });
 
-test("resolves external names when one of the host's nameservers refuses the query and the other takes three seconds", async () => {
+test("resolves external names when the only working nameserver is slow", async () => {
   // The nameservers listen on the host's loopback interface, which tasks cannot reach.
   const servers = `
     const listen = (address, code, delayMs) => {

@@ -59,7 +59,7 @@ const items: readonly AssignmentItem[] = [
   },
 ];
 
-test.runIf(isRoot)("after a restart, responds to DNS queries even before the kernel state is reconciled", async () => {
+test.runIf(isRoot)("responds to DNS queries immediately after a restart", async () => {
   await new AttachmentStore(directory).setSelf(self);
   writeFileSync(join(directory, "netns"), ""); // Creates a file in place of the directory, so that every reconcile fails before changing the kernel.
   const dataPlane = createDataPlane({ stateDir: directory, pluginDir: join(directory, "plugins"), log: () => {} });
@@ -74,40 +74,37 @@ test.runIf(isRoot)("after a restart, responds to DNS queries even before the ker
   }
 });
 
-test.runIf(isRoot)(
-  "forwards external queries from an internal network if the container is also on an engine network",
-  async () => {
-    const stateDir = join(directory, "aside");
-    const store = new AttachmentStore(stateDir);
-    await store.setSelf(self);
-    writeFileSync(join(stateDir, "netns"), "");
-    writeFileSync(join(stateDir, "resolv.conf"), "nameserver 127.0.0.75\n");
-    const upstream = createSocket("udp4").bind(53, "127.0.0.75");
-    upstream.on("message", (packet, { port, address }) => {
-      upstream.send(encode({ ...decode(packet), type: "response", flags: 5, additionals: [] }), port, address); // Responds with REFUSED.
-    });
-    const internal = items.map((item) => (item.kind === "network" ? { ...item, internal: true } : item));
-    const query = async (): Promise<unknown> => {
-      const options = { stateDir, pluginDir: join(stateDir, "plugins"), resolvConf: join(stateDir, "resolv.conf") };
-      const dataPlane = createDataPlane({ ...options, log: () => {} });
-      await dataPlane.start();
-      try {
-        await expect(dataPlane.apply(new Map(internal.map((item) => [getItemKey(item), item])))).rejects.toThrow(
-          "ENOTDIR",
-        );
-        const resolver = new Resolver({ timeout: 10_000, tries: 1 });
-        resolver.setServers(["127.200.1.1:61053"]);
-        return await resolver.resolve4("x.example").catch(({ code }: { code: string }) => code);
-      } finally {
-        await dataPlane.stop();
-      }
-    };
-    expect(await query()).toBe("ENOTFOUND");
-    store.setEndpoint("e1", { network: "gateway", address: "127.0.0.1", isAside: true });
-    expect(await query()).toBe("EREFUSED");
-    upstream.close();
-  },
-);
+test.runIf(isRoot)("forwards external queries from a container on both an internal and an engine network", async () => {
+  const stateDir = join(directory, "aside");
+  const store = new AttachmentStore(stateDir);
+  await store.setSelf(self);
+  writeFileSync(join(stateDir, "netns"), "");
+  writeFileSync(join(stateDir, "resolv.conf"), "nameserver 127.0.0.75\n");
+  const upstream = createSocket("udp4").bind(53, "127.0.0.75");
+  upstream.on("message", (packet, { port, address }) => {
+    upstream.send(encode({ ...decode(packet), type: "response", flags: 5, additionals: [] }), port, address); // Responds with REFUSED.
+  });
+  const internal = items.map((item) => (item.kind === "network" ? { ...item, internal: true } : item));
+  const query = async (): Promise<unknown> => {
+    const options = { stateDir, pluginDir: join(stateDir, "plugins"), resolvConf: join(stateDir, "resolv.conf") };
+    const dataPlane = createDataPlane({ ...options, log: () => {} });
+    await dataPlane.start();
+    try {
+      await expect(dataPlane.apply(new Map(internal.map((item) => [getItemKey(item), item])))).rejects.toThrow(
+        "ENOTDIR",
+      );
+      const resolver = new Resolver({ timeout: 10_000, tries: 1 });
+      resolver.setServers(["127.200.1.1:61053"]);
+      return await resolver.resolve4("x.example").catch(({ code }: { code: string }) => code);
+    } finally {
+      await dataPlane.stop();
+    }
+  };
+  expect(await query()).toBe("ENOTFOUND");
+  store.setEndpoint("e1", { network: "gateway", address: "127.0.0.1", isAside: true });
+  expect(await query()).toBe("EREFUSED");
+  upstream.close();
+});
 
 test("logs an invalid assignment only once, even when other assignments change", async () => {
   const logged: string[] = [];
@@ -148,7 +145,7 @@ test.each([
   [3, "10.200.3.7", 32],
   [3, "10.201.44.7", 24], // No node uses this block of the mesh pool, so the address may belong to an overlay network.
 ])(
-  "chooses the prefix length according to whether an address is a mesh address (node index %d, address %s, prefix /%d)",
+  "uses a /32 prefix only for mesh addresses (node index %d, address %s, prefix /%d)",
   async (slice, address, prefix) => {
     const stateDir = join(directory, `ipam-${slice}-${prefix}`);
     await new AttachmentStore(stateDir).setSelf({ ...self, slice, meshPool: "10.200.0.0/16" });

@@ -33,7 +33,7 @@ function startMonitor() {
   return { monitor, target, log, onCutOff, stop };
 }
 
-test("runs a full check on the first poll, and then once a minute while nothing changes", async () => {
+test("runs a full check once a minute while nothing changes", async () => {
   const { target } = startMonitor();
   await vi.advanceTimersByTimeAsync(1_000);
   expect(target.runFullCheck).toHaveBeenCalledTimes(1);
@@ -102,7 +102,7 @@ test("reconciles after a failed full check, and then repeats the check", async (
   expect(target.runFullCheck).toHaveBeenCalledTimes(3);
 });
 
-test("reports loss of connectivity after 20 seconds of failed repairs, and clears the report on recovery", async () => {
+test("reports loss of connectivity after 20 seconds of failed repairs", async () => {
   const { monitor, target, onCutOff } = startMonitor();
   target.reconcile.mockRejectedValue(new Error("nft failed"));
   monitor.markApplying();

@@ -83,7 +83,7 @@ test("keeps traffic flowing after a firewalld reload", async () => {
   await untilAllFlows();
 });
 
-test("keeps an interface in the zone that the administrator chose, even if that zone rejects requests", async () => {
+test("keeps an interface in the zone that the administrator chose", async () => {
   await on(
     "w1",
     "firewall-cmd --zone=public --change-interface=mesh0; firewall-cmd --zone=trusted --remove-interface=sku+",

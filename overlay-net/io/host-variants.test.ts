@@ -51,7 +51,7 @@ describe.runIf(isRoot).each([
     await expect.poll(() => cluster.request("task2", virtualIp, 80), pollOptions).toBe("10.0.1.12");
   });
 
-  test("resolves names when another DNS server already uses the host's port 53, even after a crash", async () => {
+  test("resolves names when another DNS server uses the host's port 53", async () => {
     for (const isRestarted of [false, true]) {
       if (isRestarted) await cluster.startNode(1);
       for (const task of ["task1", "gatewayTask"] as const)
@@ -72,7 +72,7 @@ describe.runIf(isRoot).each([
     expect(await cluster.request("client", "10.99.2.2", 53)).toBe("host");
   });
 
-  test("resolves names when the firewall allows only port 53 and a container also publishes port 53", async () => {
+  test("resolves names when a container also publishes port 53", async () => {
     await cluster.at.node1.sh(`nft 'table ip firewall {
       chain input { type filter hook input priority 0; iifname "skg*" meta l4proto { tcp, udp } th dport != 53 drop; }
       chain docker { type nat hook prerouting priority -100; iifname "skg*" udp dport 53 dnat to 172.17.0.2; }
@@ -97,7 +97,7 @@ describe.runIf(isRoot).each([
     expect(await cluster.resolve("gatewayTask", "udp")).toBe(virtualIp);
   });
 
-  test("removes the routing configuration that older versions used for replies when it starts", async () => {
+  test("removes the obsolete reply routes of older versions at startup", async () => {
     await cluster.killNode(2);
     await cluster.at.node2.sh(`
       nft add table netdev skein
@@ -148,13 +148,13 @@ describe.runIf(isRoot)("when node 2 advertises an address behind 1:1 NAT", { tim
 
   test("carries overlay and mesh traffic", expectTraffic);
 
-  test("carries traffic when node 2's packets keep their private source address, as within a VPC", async () => {
+  test("carries traffic when node 2's packets keep their private source address", async () => {
     await cluster.at.router.sh(`nft 'flush chain ip nat outbound
       table ip nat { chain direct { type filter hook prerouting priority -300; ip saddr 10.99.2.2 udp dport 4789 notrack; }; }'`);
     await expectTraffic();
   });
 
-  test("fails the `doctor` mesh check when a firewall drops forwarded client requests but no other traffic", async () => {
+  test("fails the `doctor` mesh check when a firewall drops forwarded requests", async () => {
     await cluster.at.node2.sh(`nft 'table ip strict {
       chain filter { type filter hook prerouting priority 0; iifname mesh0 fib saddr . iif oif missing drop; }
     }'`);

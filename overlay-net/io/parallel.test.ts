@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { awaitAll, runInParallel } from "./parallel.ts";
 
-test("runs all jobs within the concurrency limit, and reports the first failure after all jobs have finished", async () => {
+test("runs all jobs within the concurrency limit", async () => {
   let [running, peak, done] = [0, 0, 0];
   const work = runInParallel([1, 2, 3, 4, 5], 2, async (item) => {
     running += 1;

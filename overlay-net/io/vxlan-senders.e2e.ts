@@ -41,7 +41,7 @@ afterAll(async () => {
   await lab.down();
 });
 
-test("drops VXLAN frames from hosts outside the cluster even while the agent is down, and accepts frames from a new node immediately", async () => {
+test("drops VXLAN frames from hosts outside the cluster", async () => {
   // The client uses valid VXLAN identifiers, IP addresses and MAC addresses.
   const routes = [
     { link: "vx1", vni: 4_097, from: "10.0.1.99", to: "10.0.1.10", mac: "02:42:0a:00:01:0a" },

@@ -21,7 +21,7 @@ describe("node indexes", () => {
   const upTo = (last: number) => new Set(Array.from({ length: last }, (_, index) => index + 1));
   const allocate = (taken: ReadonlySet<number>) => allocateNodeIndex((slice) => taken.has(slice));
 
-  test("allocates consecutive indexes, and needs only a few lookups for each allocation", () => {
+  test("allocates consecutive indexes with few lookups", () => {
     expect([0, 1, 2, 3, 7, 254, 255, 300, 8_000].map((last) => allocate(upTo(last)))).toEqual([
       1, 2, 3, 4, 8, 255, 256, 301, 8_001,
     ]);
@@ -41,7 +41,7 @@ describe("node indexes", () => {
     expect(() => allocate(upTo(8_191))).toThrow("the routing mesh is full: it supports at most 8191 nodes");
   });
 
-  test("gives each index a /24 subnet in which the node has address .1, and uses the next /16 when the pool is full", () => {
+  test("gives each index its own /24 subnet", () => {
     expect(getNodeSubnet(meshPool, 254)).toBe("10.200.254.0/24");
     expect(getNodeGateway(meshPool, 3)).toBe("10.200.3.1");
     expect(getNodeSubnet(meshPool, 8_191)).toBe("10.231.255.0/24");
@@ -55,7 +55,7 @@ describe("node indexes", () => {
     ]);
   });
 
-  test("gives each index a unique packet mark for replies, and all marks share the same three tag bits", () => {
+  test("gives each index a unique packet mark for replies", () => {
     const marks = [...upTo(8_191)].map((slice) => Number(formatReplyMark(slice)));
     expect(new Set(marks).size).toBe(8_191);
     expect(marks.every((mark) => mark >>> 29 === 2 && (mark & 0xffff) === 0)).toBe(true);

@@ -11,7 +11,7 @@ describe("allocateSubnet", () => {
     expect(allocateSubnet({ pools, size: 24, taken: ["10.0.0.0/24", "10.0.2.0/24"] })).toBe("10.0.1.0/24");
   });
 
-  test("skips existing networks of any size, the mesh pool, and subnets that partly overlap the address pool", () => {
+  test("skips address ranges that are already in use", () => {
     expect(allocateSubnet({ pools, size: 24, taken: ["10.0.0.0/9"] })).toBe("10.128.0.0/24");
     expect(allocateSubnet({ pools, size: 16, taken: ["10.0.0.128/25"] })).toBe("10.1.0.0/16");
     expect(allocateSubnet({ pools: ["10.200.0.0/15"], size: 24, taken: ["10.200.0.0/16"] })).toBe("10.201.0.0/24");
@@ -116,7 +116,7 @@ describe("allocateAddress", () => {
   });
 });
 
-test("finds the last free subnet when 65,535 subnets of the default pool are taken, and then reports that the pool is exhausted", () => {
+test("finds the last free subnet in the default pool", () => {
   const taken = Array.from({ length: 65_536 }, (_, at) => `10.${at >> 8}.${at & 255}.0/24`).reverse();
   const request = { pools: ["10.0.0.0/8"], size: 24 };
   expect(allocateSubnet({ ...request, taken: taken.slice(1) })).toBe("10.255.255.0/24");

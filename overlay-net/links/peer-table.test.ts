@@ -17,7 +17,7 @@ test("adds a bridge neighbour entry and two VXLAN forwarding entries for a remot
   ]);
 });
 
-test("updates peers that moved, removes peers that left, and does not touch unchanged peers", () => {
+test("updates only the peers that changed", () => {
   const before = buildPeerTable([one, other], overlayLinks);
   expect(diffPeerTable(before, [{ ...one, tunnel: "192.0.2.9" }], overlayLinks)).toEqual([
     { do: "deleteNeighbour", link: "br0", address: other.address },
@@ -83,7 +83,7 @@ test("ignores entries that the kernel created", () => {
   );
 });
 
-test("sets up an overlay once, and recreates its VXLAN when the node's address changes", () => {
+test("recreates an overlay's VXLAN only when the node's address changes", () => {
   const self = {
     kind: "self",
     nodeId: "n1",

@@ -51,7 +51,7 @@ function startTracker(...slices: readonly number[]): LivenessTracker {
 }
 
 describe("failure detection", () => {
-  test("marks a failed node unresponsive after four seconds, and restores it on its first response", () => {
+  test("marks a failed node unresponsive after four seconds", () => {
     const { changes } = run(startTracker(2, 3), [0, 60_000], (slice, now) => slice === 2 || now >= 20_000);
     expect(changes).toEqual(["4000: 3", "20501: "]);
   });
@@ -143,7 +143,7 @@ describe("backend filtering", () => {
     expect(listBackends(withoutUnresponsive(desired, new Set([2])))).toEqual(["t1,t3", "t2", "t1,t3"]);
     expect(listBackends(withoutUnresponsive(desired, new Set([2, 3])))).toEqual(["t1", "t2", "t1"]);
   });
-  test("probes the nodes of the proxy's backends, and lists the backends on unresponsive nodes", () => {
+  test("lists the proxy's backends that are on unresponsive nodes", () => {
     const routed = {
       ...desired,
       ports: [],
@@ -157,7 +157,7 @@ describe("backend filtering", () => {
     const { networks } = withoutUnresponsive(desired, new Set([2]));
     expect(networks.get(network)?.remotes).toEqual(desired.networks.get(network)?.remotes);
   });
-  test("probes only nodes that have tasks, and uses an address that is never assigned to a task", () => {
+  test("probes only nodes that have tasks", () => {
     expect([...getBackendNodeIndexes(desired)]).toEqual([2, 3]);
     expect([getProbeAddress("10.200.0.0/16", 3), getProbeAddress("10.200.0.0/16", 259)]).toEqual([
       "10.200.3.255",

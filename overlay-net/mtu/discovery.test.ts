@@ -22,7 +22,7 @@ test("finds the exact path MTU regardless of the previous value", () => {
   );
 });
 
-test("confirms an unchanged path MTU with one packet, or with three when the path MTU is below the interface MTU", () => {
+test("confirms an unchanged path MTU with at most three packets", () => {
   expect(runSearch(() => true, 1_500)).toEqual({ mtu: 1_500, packets: 1 });
   expect(runSearch((size) => size <= 1_420, 1_500, 1_420)).toEqual({ mtu: 1_420, packets: 3 });
 });
@@ -34,7 +34,7 @@ test("does not mistake an unresponsive peer or 33% packet loss for a low MTU", (
   expect(new Set(results)).toEqual(new Set([1_500]));
 });
 
-test("uses the cluster's smallest path MTU on every node, unless an older node does not report its path MTU", () => {
+test("uses the cluster's smallest path MTU on every node", () => {
   expect(getClusterMtu(9_000, [{ pathMtu: 1_500 }, { pathMtu: 1_420 }])).toBe(1_420);
   expect(getClusterMtu(1_400, [{ pathMtu: 1_500 }, { pathMtu: Number.NaN }])).toBe(1_400);
   expect(getClusterMtu(1_500, [{ pathMtu: 1 }])).toBe(576);

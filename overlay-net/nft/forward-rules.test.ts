@@ -33,7 +33,7 @@ test("changes nothing when the rules are already correct", () => {
   expect(planForwardRules([...docker, skeinJump, dockerJump, ...skeinChain])).toBeUndefined();
 });
 
-test("moves the jump to Skein's chain back to right after DOCKER-USER when Docker inserts rules ahead of the jump", () => {
+test("restores the position of Skein's jump rule after Docker inserts rules", () => {
   const [policy = "", chain = "", jump = ""] = docker;
   expect(forwardAfter([policy, chain, skeinJump, jump, ...skeinChain])).toEqual(["-j DOCKER-USER", "-j SKEIN-FORWARD"]);
   const far = [policy, chain, jump, "-A FORWARD -j REJECT", skeinJump, skeinJump, ...skeinChain];

@@ -34,7 +34,7 @@ test("ignores outbound flows that only pass through the host, regardless of port
   expect(isStale({ address: "192.0.2.9", port: 514, backend: "192.0.2.9", backendPort: 514 })).toBe(false);
 });
 
-test("checks only flows to virtual IPs when looking for stale flows inside a container", () => {
+test("checks only flows to virtual IPs inside a container", () => {
   const isStale = isStaleInContainer([makeService("10.0.1.100", ["10.0.1.10"]), makeService("10.0.1.101", [])]);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.10" })).toBe(false);
   expect(isStale({ address: "10.0.1.100", backend: "10.0.1.11" })).toBe(true);
@@ -63,15 +63,12 @@ test.each([
     ],
     false,
   ],
-])(
-  "defers a container's rule update only if it removes nothing and adds no service (%s: from %j to %j)",
-  (_, before, after, expected) => {
-    const addresses = ["10.0.1.10", "10.0.1.11"];
-    const services = (list: typeof before) =>
-      list.map(([address, count]) => makeService(String(address), addresses.slice(0, Number(count))));
-    expect(onlyAddsBackends(services(before), services(after))).toBe(expected);
-  },
-);
+])("defers only non-urgent rule updates (%s: from %j to %j)", (_, before, after, expected) => {
+  const addresses = ["10.0.1.10", "10.0.1.11"];
+  const services = (list: typeof before) =>
+    list.map(([address, count]) => makeService(String(address), addresses.slice(0, Number(count))));
+  expect(onlyAddsBackends(services(before), services(after))).toBe(expected);
+});
 
 function makePort(publishedPort: number, addresses: readonly string[]): PortItem {
   const backends = addresses.map((address) => ({ taskId: asId<"task">(address), address, port: 5_140 }));

@@ -17,7 +17,7 @@ function buildConfig(...nodes: PeerItem[]): WireguardConfig {
 
 const learned = parseDump("private\tpublic\t4790\toff\nkey2\tshared\t203.0.113.9:61000\t240.0.0.2/32\t17\t0\t0\t25\n");
 
-test("uses a peer's data path address as its WireGuard endpoint unless the peer is behind a different NAT router", () => {
+test("chooses a peer's WireGuard endpoint based on its NAT router", () => {
   const translated = [node(3, { translatedTo: "203.0.113.1" }), node(4, { translatedTo: "203.0.113.9" })];
   expect(buildConfig(node(2), ...translated, node(5, {}, "fd00::5")).peers.map(({ endpoint }) => endpoint)).toEqual([
     "192.0.2.2:4790",
@@ -27,7 +27,7 @@ test("uses a peer's data path address as its WireGuard endpoint unless the peer 
   ]);
 });
 
-test("keeps a peer's learned WireGuard endpoint when its key changes, but not when its address changes", () => {
+test("resets a peer's learned WireGuard endpoint only when its address changes", () => {
   const before = buildConfig(node(2));
   expect(diffConfig(learned, before)).toEqual({ text: "", removedKeys: [] });
   expect(diffConfig(learned, buildConfig(node(2, { publicKey: "next" })), before)).toEqual({
@@ -37,7 +37,7 @@ test("keeps a peer's learned WireGuard endpoint when its key changes, but not wh
   expect(diffConfig(learned, buildConfig(node(2, {}, "192.0.2.99")), before).text).toContain("192.0.2.99:4790");
 });
 
-test("does not let a node take over another node's address by claiming that node's key", () => {
+test("does not let a node take over an address by claiming another node's key", () => {
   expect(buildConfig(node(2), node(300, { publicKey: "key2" })).peers).toMatchObject([
     { publicKey: "key2", allowedIps: "240.0.0.2/32,240.0.1.44/32" },
   ]);

@@ -43,7 +43,7 @@ function task(id: string, slot: number, container: Partial<ContainerSpec> = slee
   return taskWith(id, { Image: image, ...container }, slot);
 }
 
-test("runs ten tasks, keeps them running across a worker restart, and removes them on request", async () => {
+test("keeps ten tasks running across a worker restart", async () => {
   const tasks = Array.from({ length: 10 }, (_, index) => task(`ten${index}`, index + 1));
   leader.change(tasks);
   await Promise.all(tasks.map(({ id }) => harness.untilState(id, "running")));
@@ -144,7 +144,7 @@ test("mounts readable secrets, and streams logs", async () => {
   leader.send({ logCancel: { id: "l1" } });
 });
 
-test("applies labels, file owners and file modes, and keeps secrets off the disk, even secrets inside configs", async () => {
+test("applies file settings and keeps secrets off the disk", async () => {
   const inspectScript =
     "stat -c '%u:%g %a %n' $FILES; stat -f -c %T /run/secrets/key /etc/app; cat /etc/app; echo; exec sleep 1000";
   const secret = { Name: "key", UID: "1000", GID: "100", Mode: 0o400 };

@@ -69,7 +69,7 @@ test("replaces a mounted Docker socket with Skein's socket, unless the task opts
   expect(mounted("web.1.t2")).toEqual(Mounts);
 });
 
-test("removes a task from the data plane before sending the stop signal, and removes the container when the task is unassigned", async () => {
+test("removes a task from the data plane before sending the stop signal", async () => {
   harness.leader.assign(sampleTask("t1"));
   await harness.start();
   await harness.untilState("t1", "running");
@@ -82,7 +82,7 @@ test("removes a task from the data plane before sending the stop signal, and rem
   await until("the container is gone", () => engine.containers.size === 0);
 });
 
-test("inspects a container only when it starts and exits, and looks up its image only once", async () => {
+test("avoids redundant container and image inspections", async () => {
   const [inspect, imageId] = [vi.spyOn(engine, "inspect"), vi.spyOn(engine, "imageId")];
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   await harness.start();
@@ -127,7 +127,7 @@ test("keeps a prepared task in the ready state until its desired state is runnin
   await harness.untilState("t1", "running");
 });
 
-test("pulls the image and creates the container of a replacement task while the old task is running", async () => {
+test("prepares a replacement task while the old task is running", async () => {
   const digest = "busybox:latest@sha256:b";
   engine.registry.add(digest);
   harness.leader.assign(sampleTask("t1"));
@@ -174,13 +174,13 @@ describe("when a task publishes a port", () => {
     expect(harness.leader.lastOf("t1")?.state).toBe("starting");
   });
 
-  test("reports a task that never listens on the port as running after a timeout", async () => {
+  test("reports the task as running when waiting for the port times out", async () => {
     await harness.untilState("t1", "starting");
     harness.clock.passedMs = listenTimeoutMs;
     await harness.untilState("t1", "running");
   });
 
-  test("fails a task that exits before listening on the port, and never reports it as running", async () => {
+  test("fails a task that exits before listening on the port", async () => {
     await harness.untilState("t1", "starting");
     await rm(sockets, { recursive: true }); // The process disappears from /proc before the engine reports the exit.
     engine.exit("web.1.t1", 3);
@@ -248,7 +248,7 @@ test("remembers across a restart which images were pulled for tasks", async () =
   }
 });
 
-test("marks a task as rejected for an engine error before the container starts, and as failed for an error during the start", async () => {
+test("marks a task as rejected or failed depending on when the engine error occurs", async () => {
   engine.failNext("create", new EngineError("refused", 'invalid mount config for type "bind"'));
   harness.leader.assign(sampleTask("t1"));
   await harness.start();
@@ -328,7 +328,7 @@ test("stores secrets in memory and configs on disk for as long as the task exist
   expect(engine.containers.size).toBe(0);
 });
 
-test("expands a config template that includes a secret, and stores the result only in memory", async () => {
+test("keeps a config in memory when its template includes a secret", async () => {
   const file = { Name: "key", UID: "0", GID: "0", Mode: 0o400 };
   const task = taskWith("t1", {
     Secrets: [{ File: file, SecretID: "s1", SecretName: "key" }],
@@ -375,7 +375,7 @@ test("removes a network that no task needs", async () => {
   await until("the network is gone", async () => (await engine.networks(label.managed)).length === 0);
 });
 
-test("omits a terminated task from the data plane, even after a worker restart, because the task's address may be reused", async () => {
+test("omits a terminated task from the data plane", async () => {
   harness.leader.assign(sampleTask("t1"));
   const first = await harness.start();
   await harness.untilState("t1", "running");

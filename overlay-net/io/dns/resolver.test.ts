@@ -98,7 +98,7 @@ describe.runIf(isRoot)("name resolution", () => {
 });
 
 describe.runIf(isRoot)("with an unresponsive nameserver", () => {
-  test("refuses queries from a task that exceeds its limit, while still forwarding queries from other tasks", async () => {
+  test("limits queries per task", async () => {
     assigned.resolve(zone);
     const client = await udp(task);
     const forwarded: string[] = [];
@@ -170,7 +170,7 @@ describe.runIf(isRoot)("over TCP", () => {
     );
   });
 
-  test("closes connections from a task that exceeds its limit, while still accepting connections from other tasks", async () => {
+  test("limits connections per task", async () => {
     assigned.resolve(zone);
     for (let count = 0; count < limits.dnsConnectionsPerTaskMax; count += 1) await tcp(task);
     const next = await tcp(task);

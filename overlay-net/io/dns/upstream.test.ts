@@ -137,23 +137,20 @@ test.runIf(isRoot)("ignores responses that do not match the query or come from a
   for (const socket of [server, other]) socket.close();
 });
 
-test.runIf(isRoot)(
-  "ignores mismatched TCP responses regardless of chunking, and closes the connection afterwards",
-  async () => {
-    const server = createServer({ noDelay: true }, (stream) => {
-      stream.on("close", () => server.close());
-      stream.once("data", () => {
-        for (const byte of Buffer.concat([...mismatchedResponses, response].map(frameMessage)))
-          stream.write(Uint8Array.of(byte));
-      });
+test.runIf(isRoot)("ignores mismatched TCP responses regardless of chunking", async () => {
+  const server = createServer({ noDelay: true }, (stream) => {
+    stream.on("close", () => server.close());
+    stream.once("data", () => {
+      for (const byte of Buffer.concat([...mismatchedResponses, response].map(frameMessage)))
+        stream.write(Uint8Array.of(byte));
     });
-    server.listen(53, "127.0.0.73");
-    await once(server, "listening");
-    const closed = once(server, "close");
-    expect(Buffer.from((await sendQuery("127.0.0.73", "tcp")) ?? [])).toEqual(response);
-    await closed;
-  },
-);
+  });
+  server.listen(53, "127.0.0.73");
+  await once(server, "listening");
+  const closed = once(server, "close");
+  expect(Buffer.from((await sendQuery("127.0.0.73", "tcp")) ?? [])).toEqual(response);
+  await closed;
+});
 
 test.runIf(isRoot).each(["udp", "tcp"] as const)(
   "stops waiting and closes its sockets when aborted (%s)",

@@ -10,19 +10,16 @@ test.each<[Pick<DesiredNetwork, "mtu" | "ipv6">, number]>([
   [{ mtu: 1_280 }, 1],
   [{ mtu: 1_280, ipv6 }, 0],
   [{ mtu: 1_300, ipv6 }, 1],
-])(
-  "warns when an encrypted network's MTU is too large for a path MTU of 1400 (network: %j, warnings: %i)",
-  (overrides, count) => {
-    const network = {
-      id: asId<"network">("n"),
-      name: "n",
-      vni: 1,
-      isEncrypted: true,
-      remotes: [],
-      services: [],
-      ...overrides,
-    };
-    const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as DesiredDataPlane; // The function under test reads no other fields, so a partial object is enough.
-    expect(findOversizedNetworks(desired, 1_350)).toHaveLength(count);
-  },
-);
+])("warns when an encrypted network's MTU exceeds the path MTU (network: %j, warnings: %i)", (overrides, count) => {
+  const network = {
+    id: asId<"network">("n"),
+    name: "n",
+    vni: 1,
+    isEncrypted: true,
+    remotes: [],
+    services: [],
+    ...overrides,
+  };
+  const desired = { self: {}, networks: new Map([[network.id, network]]) } as unknown as DesiredDataPlane; // The function under test reads no other fields, so a partial object is enough.
+  expect(findOversizedNetworks(desired, 1_350)).toHaveLength(count);
+});

@@ -6,7 +6,7 @@ test("reads the neighbour table limit from the running kernel", async () => {
   expect(subjects).toContain("net.ipv4.neigh.default.gc_thresh3");
 });
 
-test("fails with the kernel's default neighbour table limit, and passes with the limit that Skein's package sets", () => {
+test("fails when the neighbour table limit is too low", () => {
   const tables = [
     { family: "inet", thresh3: 1_024, table_fulls: 7 },
     { family: "inet", dev: "lo" },

@@ -36,7 +36,7 @@ test("keeps network records after a power loss even if endpoint records are lost
   expect([after.self, after.network("engine-app"), after.endpoints.size]).toEqual([self, app, 0]);
 });
 
-test("shares its file format with older Skein versions, so that each version reads the other's changes", async () => {
+test("uses a file format that is compatible with older Skein versions", async () => {
   const file = join(directory, "attachments.json");
   const store = new AttachmentStore(directory);
   await store.setSelf(self);
@@ -51,7 +51,7 @@ test("shares its file format with older Skein versions, so that each version rea
   expect([after.self, after.network("engine-other"), [...after.endpoints.keys()]]).toEqual([later.self, other, ["e2"]]);
 });
 
-test("does not rewrite the file when an endpoint is removed, because stale endpoint records are detected after a crash anyway", async () => {
+test("does not rewrite the file when an endpoint is removed", async () => {
   const file = join(directory, "attachments.json");
   const written = (): unknown => JSON.parse(readFileSync(file, "utf8")).endpoints;
   const store = new AttachmentStore(directory);
@@ -65,7 +65,7 @@ test("does not rewrite the file when an endpoint is removed, because stale endpo
   expect(written()).toEqual({});
 });
 
-test("records that the mesh is encrypted, but does not store the swarm's secret", async () => {
+test("does not store the swarm's encryption secret", async () => {
   const encryption = { covers: "mesh", port: 4_790, generation: 0, secret: "open sesame" } as const;
   await new AttachmentStore(directory).setSelf({ ...self, encryption });
   expect(new AttachmentStore(directory).self?.encryption?.covers).toBe("mesh");

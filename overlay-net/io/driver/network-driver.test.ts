@@ -105,7 +105,7 @@ test.each([
   },
 );
 
-test("adds no default route for a container's additional networks, and numbers their interfaces after eth0", async () => {
+test("adds no default route for a container's additional networks", async () => {
   const call = { NetworkID: "engine-app", EndpointID: "further", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.interface": "eth1" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.0.1.21/24" }, Options });
@@ -115,7 +115,7 @@ test("adds no default route for a container's additional networks, and numbers t
   });
 });
 
-test("routes outbound traffic through the mesh when a container on the default bridge publishes a port", async () => {
+test("routes egress through the mesh for a default bridge container with a published port", async () => {
   const call = { NetworkID: "engine-gateway", EndpointID: "later", SandboxKey: "/run/docker/netns/x" };
   const Options = { "skein.default-route": "override" };
   await methods["/NetworkDriver.CreateEndpoint"]?.({ ...call, Interface: { Address: "10.200.3.21/32" }, Options });

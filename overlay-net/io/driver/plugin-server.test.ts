@@ -89,7 +89,7 @@ test("serves connections that are still in the accept queue when it closes", asy
   await closed;
 });
 
-test("delivers a call made during a restart to the new process, including the request body", async () => {
+test("delivers a call made during a restart to the new process", async () => {
   const first = await serve("restart", () => "first");
   await first.engine.call(joinCall, { EndpointID: "e0" });
   await once(first.server.close(), "close");
@@ -102,7 +102,7 @@ test("delivers a call made during a restart to the new process, including the re
   await once(second.server.close(), "close");
 });
 
-test("rejects a retried call whose body is missing, unless the call takes no arguments", async () => {
+test("rejects a retried call whose required body is missing", async () => {
   const calls: unknown[] = [];
   const { server, engine } = await serve("killed", (call) => {
     calls.push(call);

@@ -42,7 +42,7 @@ afterAll(() => {
   rmSync(directory, { recursive: true });
 });
 
-test("restores the lost records of running containers and their networks, and keeps existing records", async () => {
+test("restores the lost records of running containers", async () => {
   const store = new AttachmentStore(join(directory, "state"));
   const recorded = { network: "app", address: "10.0.1.11", sandbox: "/run/docker/netns/c2" };
   store.setEndpoint("e2-app", recorded);

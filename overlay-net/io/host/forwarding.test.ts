@@ -18,7 +18,7 @@ test("runs iptables only after firewall rules have changed", async () => {
   expect(allow).toHaveBeenCalledTimes(2);
 });
 
-test("waits until the next full check to run iptables after Skein's own firewall changes, and then runs it once", async () => {
+test("defers iptables to the next full check after Skein's own firewall changes", async () => {
   const { allow, forwarding } = setUp();
   await forwarding.ensure();
   forwarding.recordChanges({ rules: false, anyRules: true });

@@ -34,7 +34,7 @@ async function changesAfter(line: string): Promise<unknown> {
   return watch.pollChanges();
 }
 
-test.runIf(isRoot)("reports each change made by another process once, and ignores Skein's own changes", async () => {
+test.runIf(isRoot)("reports only changes made by other processes", async () => {
   expect(await watch.pollChanges()).toEqual(ruleChange);
   expect(await watch.pollChanges()).toEqual(none);
   await host.nft(script`add table ip skein; add chain ip skein own`);

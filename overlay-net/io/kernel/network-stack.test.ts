@@ -29,45 +29,40 @@ afterEach(async () => {
 
 const mac = "02:42:0a:00:01:0b";
 
-test.runIf(isRoot)(
-  "creates a bridge with a port and peer entries, and adds a VXLAN interface from another namespace",
-  async () => {
-    await overlay.change([
-      { do: "addBridge", link: "br0", mac: "02:ff:00:10:01:01", mtu: 1_450 },
-      { do: "up", link: "br0" },
-    ]);
-    const vxlan = { vni: 4_097, local: "10.99.0.1", port: 4_789 };
-    await host.change([
-      { do: "addVxlan", link: "vx0", mtu: 1_450, namespace: overlayPath, ...vxlan },
-      { do: "addVeth", link: "skc1", mac, mtu: 1_450, peer: { link: "skp1", mtu: 1_450, namespace: overlayPath } },
-    ]);
-    await overlay.change([
-      { do: "up", link: "vx0", master: "br0" },
-      { do: "suppressPort", link: "vx0" },
-      { do: "up", link: "skp1", master: "br0" },
-      { do: "replaceTunnel", link: "vx0", mac, to: "10.99.0.2" },
-      { do: "replaceForwarding", link: "vx0", mac },
-      { do: "replaceNeighbour", link: "br0", address: "10.0.1.11", mac },
-    ]);
-    expect(runIn(names[1], "ip", "-d", "link", "show", "vx0")).toMatch(
-      /master br0 .*vxlan id 4097 local 10\.99\.0\.1 .*dstport 4789 nolearning.* learning off .*neigh_suppress on/s,
-    );
-    expect(runIn(names[1], "bridge", "fdb", "show", "dev", "vx0")).toContain(`${mac} dst 10.99.0.2`);
-    const table = { neighbours: new Map([["10.0.1.11", mac]]), tunnels: new Map([[mac, "10.99.0.2"]]) };
-    const links = { vxlan: "vx0", bridge: "br0" };
-    expect(observePeerTable(await overlay.peers(), links)).toEqual({ ...table, bridged: new Set([mac]) });
-    expect(await overlay.links()).toContainEqual(
-      expect.objectContaining({ name: "vx0", mtu: 1_450, isUp: true, vxlan }),
-    );
-    await overlay.change([
-      { do: "deleteTunnel", link: "vx0", mac, to: "10.99.0.2" },
-      { do: "deleteForwarding", link: "vx0", mac },
-      { do: "deleteNeighbour", link: "br0", address: "10.0.1.11" },
-    ]);
-    const empty = { neighbours: new Map(), tunnels: new Map(), bridged: new Set() };
-    expect(observePeerTable(await overlay.peers(), links)).toEqual(empty);
-  },
-);
+test.runIf(isRoot)("creates a bridge with a port, peer entries and a VXLAN interface", async () => {
+  await overlay.change([
+    { do: "addBridge", link: "br0", mac: "02:ff:00:10:01:01", mtu: 1_450 },
+    { do: "up", link: "br0" },
+  ]);
+  const vxlan = { vni: 4_097, local: "10.99.0.1", port: 4_789 };
+  await host.change([
+    { do: "addVxlan", link: "vx0", mtu: 1_450, namespace: overlayPath, ...vxlan },
+    { do: "addVeth", link: "skc1", mac, mtu: 1_450, peer: { link: "skp1", mtu: 1_450, namespace: overlayPath } },
+  ]);
+  await overlay.change([
+    { do: "up", link: "vx0", master: "br0" },
+    { do: "suppressPort", link: "vx0" },
+    { do: "up", link: "skp1", master: "br0" },
+    { do: "replaceTunnel", link: "vx0", mac, to: "10.99.0.2" },
+    { do: "replaceForwarding", link: "vx0", mac },
+    { do: "replaceNeighbour", link: "br0", address: "10.0.1.11", mac },
+  ]);
+  expect(runIn(names[1], "ip", "-d", "link", "show", "vx0")).toMatch(
+    /master br0 .*vxlan id 4097 local 10\.99\.0\.1 .*dstport 4789 nolearning.* learning off .*neigh_suppress on/s,
+  );
+  expect(runIn(names[1], "bridge", "fdb", "show", "dev", "vx0")).toContain(`${mac} dst 10.99.0.2`);
+  const table = { neighbours: new Map([["10.0.1.11", mac]]), tunnels: new Map([[mac, "10.99.0.2"]]) };
+  const links = { vxlan: "vx0", bridge: "br0" };
+  expect(observePeerTable(await overlay.peers(), links)).toEqual({ ...table, bridged: new Set([mac]) });
+  expect(await overlay.links()).toContainEqual(expect.objectContaining({ name: "vx0", mtu: 1_450, isUp: true, vxlan }));
+  await overlay.change([
+    { do: "deleteTunnel", link: "vx0", mac, to: "10.99.0.2" },
+    { do: "deleteForwarding", link: "vx0", mac },
+    { do: "deleteNeighbour", link: "br0", address: "10.0.1.11" },
+  ]);
+  const empty = { neighbours: new Map(), tunnels: new Map(), bridged: new Set() };
+  expect(observePeerTable(await overlay.peers(), links)).toEqual(empty);
+});
 
 test.runIf(isRoot)("adds and removes routes and rules", async () => {
   const link = "skg1";
@@ -109,7 +104,7 @@ test.runIf(isRoot)("finds an interface that another process deleted and recreate
   await expect(host.change([route])).rejects.toThrow("link skg1: ENODEV");
 });
 
-test.runIf(isRoot)("reports which change failed and why, but ignores attempts to remove a missing object", async () => {
+test.runIf(isRoot)("reports which change failed and why", async () => {
   await expect(
     host.change([
       { do: "addBlackhole", to: "10.0.0.0/8" },
@@ -136,7 +131,7 @@ test.runIf(isRoot)("updates nftables rules in place without leaving the process'
   expect(readlinkSync("/proc/self/ns/net")).toBe(before);
 });
 
-test.runIf(isRoot)("silently drops DNS queries to a closed port, but rejects other traffic", async () => {
+test.runIf(isRoot)("silently drops only DNS queries to a closed port", async () => {
   await host.change([
     { do: "addVeth", link: "near", mtu: 1_450, peer: { link: "far", mtu: 1_450, namespace: overlayPath } },
   ]);
@@ -153,7 +148,7 @@ test.runIf(isRoot)("silently drops DNS queries to a closed port, but rejects oth
   expect(runIn(names[0], "node", "-e", refused).trim()).toBe("54");
 });
 
-test.runIf(isRoot)("lists a UDP flow with the source address of its replies, and deletes the flow", async () => {
+test.runIf(isRoot)("lists and deletes a UDP flow", async () => {
   await overlay.change([{ do: "up", link: "lo" }]);
   const rules = [
     "table ip t {",

@@ -22,7 +22,7 @@ function start(peers: readonly PeerItem[]) {
   return { world, runSeconds };
 }
 
-test("reports a data plane outage only after five failed probe rounds, but reports recovery immediately", async () => {
+test("reports a data plane outage only after five failed probe rounds", async () => {
   const { world, runSeconds } = start([manager, worker(3)]);
   world.responding.add(2);
   await runSeconds(20);
@@ -36,7 +36,7 @@ test("reports a data plane outage only after five failed probe rounds, but repor
   expect(world.reported).toEqual(["managers", "none", "managers"]);
 });
 
-test("finds the only responding worker among many workers when no manager responds", async () => {
+test("finds a responding worker when no manager responds", async () => {
   const { world, runSeconds } = start([manager, ...Array.from({ length: 40 }, (_, at) => worker(3 + at))]);
   world.responding.add(42);
   await runSeconds(10);

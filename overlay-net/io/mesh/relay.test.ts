@@ -57,7 +57,7 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
     await expect(text(client)).rejects.toThrow("ECONNRESET");
   });
 
-  test("rejects clients over the limit, and keeps existing connections open after the published port is removed", async () => {
+  test("rejects clients over the connection limit", async () => {
     const { dial, relay } = await startRelay([await startTcpTask((socket) => socket.pipe(socket).write("hello"))]);
     const [first, second] = [dial(), dial()];
     await Promise.all([once(first, "data"), once(second, "data")]);
@@ -67,7 +67,7 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
     for (const client of [first, second]) expect(await text(client.end("still here"))).toBe("still here");
   });
 
-  test("sends a sticky client to the same task every time, and spreads other clients across tasks", async () => {
+  test("sends a sticky client to the same task every time", async () => {
     const tasks = await Promise.all(
       ["127.0.0.1", "127.0.0.2"].map((address) => startTcpTask((socket) => socket.resume().end(address), address)),
     );
@@ -90,7 +90,7 @@ describe.runIf(kernelHasIpv6() && listHostAddresses6().includes("::1"))("IPv6 re
     expect(await text(dial())).toBe("hello");
   });
 
-  test("keeps an active UDP flow when other clients connect, and closes the flow when its task is removed", async () => {
+  test("keeps a UDP flow open until its task is removed", async () => {
     const { relay, port } = await startRelay([await startUdpTask("a")], { protocol: "udp" });
     const open = (): UdpSocket => {
       const socket = createSocket("udp6");

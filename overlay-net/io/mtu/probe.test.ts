@@ -71,7 +71,7 @@ describe.runIf(process.getuid?.() === 0).each([
     for (const host of [router, 1, 2]) execFileSync("ip", ["netns", "del", getNamespaceName(host)]);
   });
 
-  test("detects a low path MTU behind a router, and detects jumbo frame support after the MTU is raised", async () => {
+  test("detects the path MTU behind a router", async () => {
     await expect.poll(() => measure(), { timeout: 20_000 }).toBe(9_000); // New links take a moment to come up.
     on(router, "ip link set to2 mtu 1420");
     expect(await measure()).toBe(1_420);

@@ -58,7 +58,7 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
     ["add a second protocol", [port(80, [2])], [port(80, [2]), port(80, [3, 4], { protocol: "udp" })]],
     ["add an address-restricted port", [], [port(80, [2], restricted)]],
     ["change tasks and addresses", [port(80, [2], restricted)], [port(80, [3, 4], { on: ["10.98.0.1/32"] })]],
-  ])("produces the same rules whether the table is updated incrementally or replaced (%s)", async (_, before, next) => {
+  ])("produces the same rules with incremental and full updates (%s)", async (_, before, next) => {
     await stack.nft(buildRules(next));
     const expected = listRuleset();
     await stack.nft(buildRules(before));
@@ -96,7 +96,7 @@ describe.runIf(process.getuid?.() === 0)("in the kernel", () => {
   });
 
   test.each([[[]], [[port(80, [2])]]])(
-    "rejects an incremental change after the ruleset was flushed, without leaving a partial table",
+    "rejects an incremental change after the ruleset was flushed",
     async (before) => {
       on("nft flush ruleset");
       await expect(stack.nft(diffPortRules(before, [port(80, [2, 3])]) ?? script``)).rejects.toThrow("refused");

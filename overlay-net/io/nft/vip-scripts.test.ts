@@ -84,7 +84,7 @@ test("balances traffic across exactly the current backends after each incrementa
   expect(exec("nft", "list", "ruleset").match(/chain random-\d+/g)).toEqual(["chain random-1", "chain random-1"]);
 });
 
-test("keeps sticky clients on the same backends when replacing an older version's nftables table", async () => {
+test("keeps sticky clients on the same backends after an upgrade", async () => {
   const sticky = Array.from({ length: 4 }, (_, at): VirtualService => {
     const backends = Array.from({ length: 9 }, (_, task) => `10.${at + 1}.0.${task + 1}`);
     return { ...service(`10.0.0.${at + 1}`, ...backends), isSticky: true };

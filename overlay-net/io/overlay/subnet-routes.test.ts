@@ -74,7 +74,7 @@ function countEntriesAfterCalls(): number {
   return all.flatMap((name) => sh(name, "ip -4 neigh").split("\n").filter(Boolean)).length;
 }
 
-test("needs only two ARP entries per container on a large network, instead of one for each pair of containers", async () => {
+test("needs only two ARP entries per container on a large network", async () => {
   await routes.apply(withContainers(routingThreshold - 1));
   expect(countEntriesAfterCalls()).toBe(6 * 5);
   await routes.apply(withContainers(routingThreshold));

@@ -34,7 +34,7 @@ async function startWith(secret: string): Promise<unknown> {
   return ensure.mock.lastCall?.[0].peers.map(({ presharedKey }) => presharedKey);
 }
 
-test("keeps the swarm's encryption secret across restarts, but configures no peers if a reboot lost the secret", async () => {
+test("keeps the swarm's encryption secret until the host reboots", async () => {
   const keys = await startWith("secret");
   expect(keys).toHaveLength(1);
   expect(await startWith("")).toEqual(keys);

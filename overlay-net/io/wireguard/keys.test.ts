@@ -11,7 +11,7 @@ test("stores the key so that it survives a restart and is unreadable by other us
   expect([readKeyPair(directory), statSync(`${directory}/key.json`).mode & 0o777]).toEqual([pair, 0o600]);
 });
 
-test("derives a preshared key that is the same on both nodes and unique to that node pair and swarm secret", () => {
+test("derives a unique preshared key for each node pair", () => {
   const [left, right, third] = [createKeyPair(directory, 0), createKeyPair(directory, 0), createKeyPair(directory, 0)];
   const key = createPresharedKeyDeriver(left, "secret")(right.publicKey);
   expect(createPresharedKeyDeriver(right, "secret")(left.publicKey)).toBe(key);

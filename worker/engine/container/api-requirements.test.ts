@@ -58,7 +58,7 @@ test.each([
   expect(findDiscardedLimit({ ...spec, Resources }, [])).toBeUndefined();
 });
 
-test("accepts a task when the engine ignores its swappiness setting, as happens with cgroup v2", () => {
+test("accepts a task when the engine ignores its swappiness setting", () => {
   const { spec } = sampleTask("t1");
   expect(findDiscardedLimit({ ...spec, Resources: { MemorySwappiness: 5 } }, warnings)).toBeUndefined();
 });

@@ -51,7 +51,7 @@ test.each(unstartedCases)("$what", async (field) => {
   expect((await call("GET", `/containers/${id}/json`))["HostConfig"]).toMatchObject(field.body.HostConfig ?? {});
 });
 
-test("either applies a newer field or, on an older engine, fails with an error that names the field", async () => {
+test("never silently ignores a field that needs a newer engine", async () => {
   const Healthcheck = { Test: ["CMD", "true"], StartPeriod: 1_000_000_000, StartInterval: 5_000_000 };
   const outcome = await createAndInspect({ what: "", container: { Healthcheck }, body: {} }).then(
     (inspected) => inspected["Config"],

@@ -66,7 +66,7 @@ test("omits the PID limit when it is unlimited", () => {
   expect(createBody(plan)["HostConfig"]).not.toHaveProperty("PidsLimit");
 });
 
-test("attaches the first network when the container is created, and lists Skein's DNS server before the user's DNS servers", () => {
+test("sets the container's first network and DNS servers", () => {
   const plan = {
     ...createPlan({ DNSConfig: { Nameservers: ["9.9.9.9"] } }),
     networking: {

@@ -8,7 +8,7 @@ const createPlan = (container: object, on = attachments) => ({
   spec: { ContainerSpec: { Image: "x", ...container }, ForceUpdate: 0, Runtime: "container" } as const,
 });
 
-test("maps the hostname to the first network's address when the container has several networks", () => {
+test("maps the hostname to the address on the container's first network", () => {
   const lines = formatHostsFile(createPlan({ Hosts: ["192.0.2.1 db"] }), "0123456789abcdef")
     .trimEnd()
     .split("\n");

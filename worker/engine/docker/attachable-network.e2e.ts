@@ -33,7 +33,7 @@ async function isAttachableAfterEnsure(): Promise<boolean | undefined> {
   return ((await http.call({ path: `/networks/${network.name}` })) as NetworkResponse).Attachable;
 }
 
-test("recreates a network that an older version created as attachable, but only when no container refers to it", async () => {
+test("recreates an older version's attachable network only when it is unused", async () => {
   const IPAM = { Config: [{ Subnet: network.subnet, Gateway: network.gateway }] };
   const older = { Name: network.name, Attachable: true, IPAM, Labels: { [owner]: "" } };
   await http.call({ method: "POST", path: "/networks/create", body: older });

@@ -9,20 +9,17 @@ test.each([
   ["shows", IPAM, []],
   ["hides", { Config: null }, []],
   ["hides, after a crash,", { Config: null }, ["skein_config_lan"]],
-])(
-  "copies the subnets of a config-only network whether or not the engine shows them (engine %s them)",
-  async (_, shown, left) => {
-    const networks = new Map(left.map((Name) => [Name, { Name }]));
-    networks.set("config", { Name: "config", ConfigOnly: true, IPAM: shown, Options: { parent: "eth0" } });
-    const call = async ({ method, path, body }) => {
-      const name = body?.Name ?? path.split("/")[2];
-      if (networks.has(name) === (method === "POST")) throw new EngineError(body ? "conflict" : "absent", name);
-      if (method === "POST") networks.set(name, { IPAM, ...body });
-      if (method === "DELETE") networks.delete(name);
-      return { ...networks.get(name), Id: name };
-    };
-    await ensureDockerNetwork({ call }, lan, "owner");
-    expect([...networks.keys()]).toEqual(["config", "lan"]);
-    expect(networks.get("lan")).toMatchObject({ IPAM, Options: { parent: "eth0" } });
-  },
-);
+])("copies the subnets of a config-only network (engine %s them)", async (_, shown, left) => {
+  const networks = new Map(left.map((Name) => [Name, { Name }]));
+  networks.set("config", { Name: "config", ConfigOnly: true, IPAM: shown, Options: { parent: "eth0" } });
+  const call = async ({ method, path, body }) => {
+    const name = body?.Name ?? path.split("/")[2];
+    if (networks.has(name) === (method === "POST")) throw new EngineError(body ? "conflict" : "absent", name);
+    if (method === "POST") networks.set(name, { IPAM, ...body });
+    if (method === "DELETE") networks.delete(name);
+    return { ...networks.get(name), Id: name };
+  };
+  await ensureDockerNetwork({ call }, lan, "owner");
+  expect([...networks.keys()]).toEqual(["config", "lan"]);
+  expect(networks.get("lan")).toMatchObject({ IPAM, Options: { parent: "eth0" } });
+});

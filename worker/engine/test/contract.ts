@@ -117,7 +117,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect(await engine.list(ownerLabel)).toEqual([]);
     });
 
-    test("keeps a volume's original options while it is in use, and removes it only when it is unused", async () => {
+    test("does not change or remove a volume that is in use", async () => {
       const { engine } = fixture;
       const withVolume = (o: string): Partial<ContainerSpec> => {
         const Options = { type: "tmpfs", device: "tmpfs", o };
@@ -152,7 +152,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect((await untilState(id, "exited")).exitCode).toBe(137);
     });
 
-    test("does not fail when removing, signaling or inspecting a container that no longer exists", async () => {
+    test("tolerates operations on a container that no longer exists", async () => {
       const id = await createAndStart();
       await fixture.engine.remove(id); // Force-removes the running container.
       await fixture.engine.remove(id);
@@ -242,7 +242,7 @@ export function engineContract(name: string, open: () => Promise<EngineFixture>)
       expect(await engine.networks(ownerLabel)).toEqual([]);
     });
 
-    test("recreates a network whose settings changed, and connects a container to a second network before starting the container", async () => {
+    test("recreates a network whose settings changed", async () => {
       const { engine, network } = fixture;
       const second = { ...network, name: `${network.name}-2`, subnet: "172.31.252.0/24", gateway: "172.31.252.1" };
       await engine.ensureNetwork(network, ownerLabel);

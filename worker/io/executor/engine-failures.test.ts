@@ -21,7 +21,7 @@ beforeEach(async () => {
 
 afterEach(() => harness.close());
 
-test("treats a container that cannot be inspected as exited, unless the engine lists it as running", async () => {
+test("falls back to the container list when a container cannot be inspected", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -58,7 +58,7 @@ test("keeps the task running and the node ready when inspecting a container time
   expect(harness.leader.statesOf("t1")).toEqual(["running"]);
 });
 
-test("stops other tasks and recovers from a worker restart even while some containers hang on start", async () => {
+test("keeps managing other tasks while some containers hang on start", async () => {
   harness.leader.assign(sampleTask("t0"));
   const first = await harness.start();
   await harness.untilState("t0", "running");
@@ -76,7 +76,7 @@ test("stops other tasks and recovers from a worker restart even while some conta
   for (const { id } of slow) await harness.untilState(id, "running");
 });
 
-test("does not fail any task while the engine is unavailable, and detects container changes once it is back", async () => {
+test("does not fail any task while the engine is unavailable", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   await harness.start();
   await harness.untilState("t1", "running");
@@ -91,7 +91,7 @@ test("does not fail any task while the engine is unavailable, and detects contai
   expect(harness.leader.statesOf("t1").at(-1)).toBe("running");
 });
 
-test("retries a failing engine operation until it succeeds, and logs the failure only once", async () => {
+test("retries a failing engine operation until it succeeds", async () => {
   const remove = vi.spyOn(engine, "remove").mockRejectedValue(new EngineError("refused", "device or resource busy"));
   harness.leader.assign(sampleTask("t1"));
   await harness.start([harness.leader.address], { ...realRandom, fraction: () => 0 });
@@ -103,7 +103,7 @@ test("retries a failing engine operation until it succeeds, and logs the failure
   await until("the removal", () => engine.containers.size === 0);
 });
 
-test("reports a container that the engine cannot kill, so that the managers stop waiting for it", async () => {
+test("reports a container that the engine cannot kill", async () => {
   harness.leader.assign(sampleTask("t1"));
   await harness.start([harness.leader.address], { ...realRandom, fraction: () => 0 });
   await harness.untilState("t1", "running");

@@ -95,7 +95,7 @@ const plugin = (Name: string, Enabled: boolean, ...Types: string[]) => ({
 const pluginNames = async (): Promise<string[]> =>
   (await engine.info()).plugins.map(({ type, name }) => `${type} ${name}`);
 
-test("lists enabled managed plugins by type, and reads them again after a plugin event", async () => {
+test("refreshes the list of managed plugins after a plugin event", async () => {
   const both = ["docker.volumedriver/1.0", "docker.logdriver/1.0"];
   responses["/plugins"] = [plugin("both:latest", true, ...both), plugin("loki:latest", false, "docker.logdriver/1.0")];
   expect(await pluginNames()).toEqual(["Log both:latest", "Volume both:latest", "Volume local"]);
@@ -105,7 +105,7 @@ test("lists enabled managed plugins by type, and reads them again after a plugin
   await vi.waitFor(async () => expect(await pluginNames()).toEqual(["Log loki:latest", "Volume local"]));
 });
 
-test("still builds the node description when the engine denies the request to list plugins", async () => {
+test("builds the node description even when listing plugins is denied", async () => {
   responses["/plugins"] = undefined;
   expect(await pluginNames()).toEqual(["Volume local"]);
 });
@@ -123,15 +123,12 @@ test.each([
   },
 );
 
-test.runIf(isRoot)(
-  "creates the container and logs a warning when the engine discards the swappiness setting on cgroup v2",
-  async () => {
-    setInfo({ CgroupVersion: "2" });
-    responses["/containers/create"] = { Id: "c1", Warnings: ["Memory swappiness discarded."] };
-    await create({ MemorySwappiness: 0 });
-    expect(warnings).toEqual(["the kernel cannot enforce Resources.MemorySwappiness"]);
-  },
-);
+test.runIf(isRoot)("logs a warning when the engine discards the swappiness setting", async () => {
+  setInfo({ CgroupVersion: "2" });
+  responses["/containers/create"] = { Id: "c1", Warnings: ["Memory swappiness discarded."] };
+  await create({ MemorySwappiness: 0 });
+  expect(warnings).toEqual(["the kernel cannot enforce Resources.MemorySwappiness"]);
+});
 
 test.runIf(isRoot).each([
   [
@@ -156,7 +153,7 @@ test.runIf(isRoot)("gives secrets and configs the container's SELinux label", as
   expect(execFileSync("stat", ["--format=%C", ...mounted], { encoding: "utf8" })).toBe(`${MountLabel}\n`.repeat(2));
 });
 
-test("reports an error that mentions SELinux and the cause when a file cannot be labeled", async () => {
+test("reports an SELinux error when a file cannot be labeled", async () => {
   responses["/containers/c1/json"] = { MountLabel: "system_u:object_r:container_file_t:s0" };
   await expect(engine.relabel("c1", [`${directory}/absent`])).rejects.toThrow(/SELinux label .*absent/);
 });

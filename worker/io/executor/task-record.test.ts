@@ -4,7 +4,7 @@ import { MemoryEngine } from "../../engine/test/memory.ts";
 import { sampleTask } from "../../test/sample.ts";
 import { TaskRecord } from "./task-record.ts";
 
-test("ignores a late inspection result for a removed container once a new container has replaced it", async () => {
+test("ignores a late inspection result for a replaced container", async () => {
   const engine = new MemoryEngine();
   engine.images.add("busybox:latest");
   const { spec } = sampleTask("t1");

@@ -56,7 +56,7 @@ async function pass(seconds: number): Promise<readonly string[]> {
   return [...new Set(notifications)];
 }
 
-test("checks all containers after an engine restart, without reporting the engine as unavailable", async () => {
+test("checks all containers after an engine restart", async () => {
   engine.setUnavailable(true);
   expect(await pass(14)).toEqual([]);
   engine.setUnavailable(false);
@@ -90,7 +90,7 @@ test("handles other containers' events while one inspection is slow", async () =
   expect(notifications).toEqual(["synced", "looks at t1", "looks at t2"]);
 });
 
-test("watches a task's container even if its service or image has the label that marks standalone containers", async () => {
+test("watches a task's container even if it has the standalone label", async () => {
   engine.images.add("busybox:latest");
   const task = sampleTask("t1");
   const labels = { "skein.attachment": "other", ...containerLabels(task, asId("node1")) };

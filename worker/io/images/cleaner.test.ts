@@ -68,7 +68,7 @@ test("keeps an image when a task starts to need it during the cleanup", async ()
   expect([...engine.images]).toEqual(["app:2", "by-hand"]);
 });
 
-test("continues after a failed image removal, and reports the error if the disk is still too full", async () => {
+test("continues after a failed image removal", async () => {
   const remove = engine.removeImage.bind(engine);
   const damaged = new EngineError("refused", "unrecognized image ID");
   vi.spyOn(engine, "removeImage").mockImplementation((image) =>

@@ -38,7 +38,7 @@ function labelled(task: TaskItem, rule: string): TaskItem {
   return { ...task, serviceLabels: { "skein.pull": rule } };
 }
 
-test("keeps tracking an image pulled for a task after its tag moves, but does not track images that a user pulled", async () => {
+test("keeps tracking a task's image after its tag moves", async () => {
   engine.registry.add("remote:1");
   await countPulls(labelled(taskWith("t1", { Image: "remote:1" }), "always"), labelled(app(), "always"));
   for (const image of ["remote:1", "app:1"]) engine.moveTag(image, `sha256:${image} moved`);

@@ -98,7 +98,7 @@ describe("when the image is not on the node", () => {
     expect(task.statuses.at(-1)?.warning).toBe(`restarted the pull of ${image}: no progress for 5m`);
   });
 
-  test("pulls no images from a registry during the backoff after that registry returns HTTP 429", async () => {
+  test("backs off from a registry that returns HTTP 429", async () => {
     const task = await startTask();
     engine.pulls[0]?.fail(rateLimit);
     await pass();
@@ -116,14 +116,14 @@ describe("when the image is not on the node", () => {
     expect([task.outcome, task.statuses.at(-1)]).toEqual(["ready", {}]);
   });
 
-  test("rejects the task on a pull error that is neither a rate limit nor a stall", async () => {
+  test("rejects the task on a non-retryable pull error", async () => {
     const task = await startTask();
     engine.pulls[0]?.fail("manifest for app:429 not found");
     await pass();
     expect(task.outcome).toContain(`No such image: ${image} (pull: manifest for app:429 not found)`);
   });
 
-  test("continues the pull for a replacement task, but cancels it when no task needs the image", async () => {
+  test("continues a pull only while a task needs the image", async () => {
     const first = await startTask();
     engine.pulls[0]?.download(1);
     first.stop();
@@ -136,7 +136,7 @@ describe("when the image is not on the node", () => {
     expect(engine.pulls.map(({ signal }) => signal.aborted)).toEqual([true]);
   });
 
-  test("pulls again for a new service version if the pull in progress has already resolved the tag", async () => {
+  test("starts a new pull for a new service version", async () => {
     await startTask();
     engine.pulls[0]?.download(1);
     const forced = await startTask(image, 1);
@@ -160,7 +160,7 @@ describe("when the image tag is cached on the node", () => {
     expect([task.outcome, task.statuses.at(-1)]).toEqual(["ready", {}]);
   });
 
-  test("uses the cached image and shows a warning when the registry does not respond, and retries the pull at the next start", async () => {
+  test("uses the cached image when the registry does not respond", async () => {
     const first = await startTask();
     await pass(minute);
     const warning = `pull failed, using cached image ${image}@sha256:${image}: no response from the registry in 1m`;
@@ -174,7 +174,7 @@ describe("when the image tag is cached on the node", () => {
     expect([third.outcome, third.statuses]).toEqual(["ready", [{}]]);
   });
 
-  test("uses the cached image without contacting the registry during the backoff after an HTTP 429", async () => {
+  test("uses the cached image during a rate limit backoff", async () => {
     await startTask();
     engine.pulls[0]?.fail(rateLimit);
     await pass();

@@ -51,7 +51,7 @@ test("waits for a slow engine", async () => {
   expect(receivedLines("t1")).toEqual(["web.1.t1"]);
 });
 
-test("times out a log request for an unresponsive container without delaying other log requests", async () => {
+test("times out a log request for an unresponsive container", async () => {
   engine.busy.add("web.1.t1");
   requestLog("t1");
   requestLog("t2");

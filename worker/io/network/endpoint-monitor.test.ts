@@ -113,7 +113,7 @@ test("sends no request to the engine while a container's routing table is unchan
   expect(engine.inspections).toBe(0);
 });
 
-test("reconnects a disconnected container with its previous address, and recreates the network if it was removed", async () => {
+test("reconnects a disconnected container with its previous address", async () => {
   const { engine, check, disconnect } = await startMonitor({ attachments: [blue] });
   disconnect();
   expect(await check(5)).toBeUndefined();
@@ -129,7 +129,7 @@ test("reconnects the container of a job", async () => {
   expect(engine.connections).toHaveLength(1);
 });
 
-test("fails the task when reconnecting keeps failing, but not while the engine is unavailable", async () => {
+test("fails the task when reconnecting keeps failing", async () => {
   const { engine, check, disconnect } = await startMonitor({ attachments: [blue] });
   disconnect();
   engine.connectError = new EngineError("away", "timeout");
@@ -159,7 +159,7 @@ test.each([
   expect(await check(1)).toMatch(/^network endpoint lost: the container was disconnected from network/);
 });
 
-test("does not fail a task on the default bridge when its service later starts publishing a port", async () => {
+test("keeps a default bridge task running when its service publishes a new port", async () => {
   const networking = { attachments: [bridge] };
   const { engine, check, change } = await startMonitor(networking, sampleTask("t1"));
   networking.attachments = [gateway];
@@ -189,17 +189,14 @@ test.each<[Partial<SandboxState>, string]>([
 test.each([
   ["veth", "network endpoint lost: interface eth0 of network blue has no carrier"],
   ["macvlan", undefined],
-])(
-  "fails the task at the next full check when an interface loses its carrier, but only if it is a veth interface (%s)",
-  async (kind, error) => {
-    const { kernel, check } = await startMonitor({ attachments: [blue] });
-    kernel.state = { ...kernel.state, interfaces: [{ ...eth0, kind, hasCarrier: false }] };
-    kernel.now += 30_000;
-    expect(await check(4)).toBe(error);
-  },
-);
+])("fails the task only when a veth interface loses its carrier (%s)", async (kind, error) => {
+  const { kernel, check } = await startMonitor({ attachments: [blue] });
+  kernel.state = { ...kernel.state, interfaces: [{ ...eth0, kind, hasCarrier: false }] };
+  kernel.now += 30_000;
+  expect(await check(4)).toBe(error);
+});
 
-test("lets a container with NET_ADMIN change its address and routes, but not remove its interface", async () => {
+test("lets a container with NET_ADMIN change its address and routes", async () => {
   const { engine, check, change } = await startMonitor({ attachments: [blue] });
   engine.network = { ...engine.network, isSelfManaged: true };
   const tunnel = { ...eth0, name: "wg0", kind: "wireguard", addresses: ["192.0.2.1"] };

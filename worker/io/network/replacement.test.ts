@@ -56,7 +56,7 @@ test("waits for the full stop grace period of a container on the old network", a
   await harness.untilState("t2", "running");
 });
 
-test("rejects a task when network creation fails with an unrelated conflict, even while another container is stopping", async () => {
+test("rejects a task when network creation fails with an unrelated conflict", async () => {
   const conflict = new EngineError(
     "conflict",
     "network blue already exists on this engine and is not managed by Skein",

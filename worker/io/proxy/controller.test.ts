@@ -135,7 +135,7 @@ test("omits tasks on unresponsive nodes unless no other task is left", async () 
   ]);
 });
 
-test("denies everyone while the password file is missing", async () => {
+test("denies all requests while the password file is missing", async () => {
   const { fake, update } = createController();
   const routes = createRoutes([], { "skein.http.auth": "secret:users" });
   expect((await update(routes))?.routes[0]?.users).toEqual([]);
@@ -146,7 +146,7 @@ test("denies everyone while the password file is missing", async () => {
   expect(fake.health.at(-1)).toEqual({});
 });
 
-test("gives a host that two services claim to the older service, and adds a route for redirects", async () => {
+test("assigns a hostname to the older service when two services claim it", async () => {
   const newer = createRoutes(
     [],
     { "skein.http.host": "a.test,b.test", "skein.http.redirect-from": "www.test" },
@@ -159,7 +159,7 @@ test("gives a host that two services claim to the older service, and adds a rout
   ]);
 });
 
-test("reports a task as busy while it is in a route or has a request in progress", async () => {
+test("reports a task as busy while it is routed or serving a request", async () => {
   const { controller, fake, update } = createController();
   const query = () => controller.topics[proxyDrainTopic]?.({ tasks: [{ id: "10.0.1.2", address: "10.0.1.2" }] });
   await update(createRoutes(["10.0.1.2"]));
@@ -171,7 +171,7 @@ test("reports a task as busy while it is in a route or has a request in progress
   expect(await query()).toEqual([]);
 });
 
-test("replies with the applied thumbprint, and with the newest log entries of one service", async () => {
+test("responds to thumbprint and access log requests", async () => {
   const { controller, update } = createController();
   await update(createRoutes([]), { kind: "proxySettings", trustedProxies: [], acmeThumbprint: "print" });
   expect(await controller.topics[proxyStatusTopic]?.(null)).toEqual({ routes: {}, acmeThumbprint: "print" });

@@ -68,7 +68,7 @@ test("checks the engine before reporting a task from the saved state as running"
   expect(harness.leader.statesOf("t2")).toEqual(["failed"]);
 });
 
-test("keeps tasks running and detects exits while no manager is reachable, but does not restart tasks", async () => {
+test("keeps tasks running while no manager is reachable", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -100,7 +100,7 @@ test("follows a redirect from a follower to the leader", async () => {
   expect(worker.leader()).toBe(harness.leader.address);
 });
 
-test("dials the last known leader first, regardless of its position in the manager list", async () => {
+test("dials the last known leader first", async () => {
   const followers = [await harness.startLeader(), await harness.startLeader()];
   for (const follower of followers) follower.redirect = { to: harness.leader.address };
   harness.leader.assign(sampleTask("t1"));
@@ -128,7 +128,7 @@ test("reports every task to a new leader without touching any container", async 
   expect(engine.calls).toEqual([]);
 });
 
-test("reconnects within the time window set by the leader when a session breaks", async () => {
+test("reconnects within the leader's reconnect window", async () => {
   const next = await harness.startLeader();
   harness.leader.spreadMs = 600;
   const worker = await harness.start([harness.leader.address], { ...realRandom, fraction: () => 0.5 });
@@ -150,7 +150,7 @@ test("closes the session when the leader stops responding", async () => {
   await until("another session", () => harness.leader.sessions > 1);
 });
 
-test("schedules periodic work to coincide with heartbeats, so that it causes no extra wakeups", async () => {
+test("aligns periodic work with heartbeats", async () => {
   vi.mocked(finishDueWaits).mockClear();
   harness.leader.heartbeatMs = 50;
   await harness.start();
@@ -219,7 +219,7 @@ describe("when a manager's host disappears", () => {
     expect(engine.calls).toEqual([]);
   });
 
-  test("switches as soon as the local Raft node announces a new leader, without waiting for missed heartbeats", async () => {
+  test("switches as soon as the local Raft node announces a new leader", async () => {
     const proxy = await openProxy(harness.leader.address);
     harness.leader.heartbeatMs = 3_600_000;
     const worker = await harness.start([proxy.address]);
@@ -234,7 +234,7 @@ describe("when a manager's host disappears", () => {
     expect(next.sessions).toBe(1);
   });
 
-  test("adds the leader to its manager list when the local Raft node announces that leader", async () => {
+  test("adds a newly announced leader to its manager list", async () => {
     const worker = await harness.start();
     await until("a session", () => worker.leader() === harness.leader.address);
     const next = await harness.startLeader();
@@ -243,7 +243,7 @@ describe("when a manager's host disappears", () => {
   });
 });
 
-test("closes the session and reports why during a long engine outage, and reconnects afterwards", async () => {
+test("closes the session during a long engine outage", async () => {
   harness.leader.assign(sampleTask("t1"));
   const worker = await harness.start();
   await harness.untilState("t1", "running");
@@ -260,7 +260,7 @@ test("closes the session and reports why during a long engine outage, and reconn
   expect(harness.leader.sessions).toBe(2);
 });
 
-test("closes the session and reports why when the network is down, and reconnects afterwards", async () => {
+test("closes the session while the network is down", async () => {
   harness.leader.assign(sampleTask("t1"));
   const worker = await harness.start();
   await harness.untilState("t1", "running");
@@ -283,7 +283,7 @@ test.each([
   expect(harness.leader.leaveReasons).toEqual([farewell]);
 });
 
-test("does not announce a restart to the leader when the engine stopped first, because the host may be shutting down", async () => {
+test("does not announce a restart when the engine stopped first", async () => {
   const worker = await harness.start();
   await until("a session", () => worker.leader() !== undefined);
   engine.setUnavailable(true);
@@ -294,7 +294,7 @@ test("does not announce a restart to the leader when the engine stopped first, b
   expect(harness.leader.leaveReasons).toEqual([]);
 });
 
-test("reports a missing engine at startup, and opens a session once the engine is available", async () => {
+test("opens a session only once the engine is available", async () => {
   const follower = await harness.startLeader();
   follower.redirect = { to: harness.leader.address };
   harness.leader.assign(sampleTask("t1"));
@@ -309,7 +309,7 @@ test("reports a missing engine at startup, and opens a session once the engine i
   expect(harness.leader.sessions).toBe(2);
 });
 
-test("keeps its session with a slow leader open while it tries to connect to other managers", async () => {
+test("keeps its session with a slow leader while dialing other managers", async () => {
   const follower = await harness.startLeader();
   follower.redirect = { to: harness.leader.address };
   harness.leader.heartbeatMs = 1_000;
@@ -343,7 +343,7 @@ test("reuses one connection for repeated session attempts while there is no lead
   await proxy.close();
 });
 
-test("removes unknown tasks' containers once all assignments have arrived, but keeps containers that Skein does not manage", async () => {
+test("removes unknown tasks' containers once all assignments have arrived", async () => {
   harness.leader.assign(sampleTask("t1"), sampleTask("t2", { slot: 2 }));
   const first = await harness.start();
   await harness.untilState("t1", "running");
@@ -368,7 +368,7 @@ test("removes unknown tasks' containers once all assignments have arrived, but k
   expect(engine.calls.filter((call) => call === "create web.1.t1").length).toBe(1);
 });
 
-test("removes task containers and secrets when the node leaves the swarm, but keeps standalone containers", async () => {
+test("removes task containers and secrets when the node leaves the swarm", async () => {
   const key = { File: { Name: "key", UID: "0", GID: "0", Mode: 0o400 }, SecretID: "s1", SecretName: "key" };
   harness.leader.assign(taskWith("t1", { Secrets: [key] }), { kind: "secret", id: "s1", name: "key", data: "" });
   const worker = await harness.start();
@@ -449,7 +449,7 @@ test("streams logs on request, and stops when the request is canceled", async ()
   expect(harness.leader.chunks.at(-1)).toEqual({ id: "l2", lines: [] });
 });
 
-test("leaves the data plane unchanged until the leader sends assignments when there is no saved state", async () => {
+test("leaves the data plane unchanged until the first assignments arrive", async () => {
   const worker = await harness.start([]);
   await worker.stop();
   expect(engine.calls).toEqual([]);

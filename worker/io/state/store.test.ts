@@ -104,7 +104,7 @@ test("never writes a secret", async () => {
   expect(readFileSync(file, "utf8")).not.toContain("opensesame");
 });
 
-test("writes only the manager addresses to worker.json while running, and the full state on a clean stop so that older versions can read it", async () => {
+test("writes the full state to worker.json only on a clean stop", async () => {
   const { disk, save } = await openDisk();
   const items = [sampleTask("t1"), config("c1", 5)];
   await save(createState(items));
@@ -123,7 +123,7 @@ test("ignores the journal when an older version has rewritten worker.json in the
   expect(await load()).toEqual(createState([sampleTask("t3")]));
 });
 
-test("keeps the proxy's keys off the disk, and its routes out of the assignments that older versions read", async () => {
+test("stores the proxy's routes separately and never writes its keys", async () => {
   const memory = join(directory, "memory");
   const key: AssignmentItem = { kind: "proxyFile", id: "secret/site", content: "PRIVATE" };
   const settings: AssignmentItem = { kind: "proxySettings", trustedProxies: [] };

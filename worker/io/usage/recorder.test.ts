@@ -160,7 +160,7 @@ test("keeps the history across a restart, and replaces a corrupt file", async ()
   expect(await lastMinute(newRecorder(), "t1")).toMatchObject({ cpu: 0.5 });
 });
 
-test("reports a disk as full when 90% of its space or inodes are used, with hysteresis", async () => {
+test("reports a disk as full at 90% usage", async () => {
   const recorder = newRecorder();
   const observed: unknown[] = [];
   for (const change of [{ used: 89 }, { used: 90 }, { used: 89 }, { used: 87 }, { inodes: 0.95 }]) {
@@ -170,7 +170,7 @@ test("reports a disk as full when 90% of its space or inodes are used, with hyst
   expect(observed).toEqual([undefined, "/engine", "/engine", undefined, "/engine"]);
 });
 
-test("measures the resident memory of a task's processes when the memory controller is disabled", async () => {
+test("falls back to resident memory when the memory controller is disabled", async () => {
   const processes = {
     [`sys/fs/cgroup/${scope}/cgroup.procs`]: "8",
     [`sys/fs/cgroup/${scope}/init.scope/cgroup.procs`]: "7",

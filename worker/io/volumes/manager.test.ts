@@ -34,7 +34,7 @@ function mounting(id: string, Options?: Record<string, string>, more: Partial<Ta
 
 const optionsNow = async () => (await engine.volume("data"))?.options;
 
-test("applies a new NFS server address after the old task has released the volume", async () => {
+test("applies a new NFS server address once the volume is unused", async () => {
   harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await harness.untilState("t1", "running");
   harness.leader.change([mounting("t2", nfs("192.0.2.8"), { desiredState: "ready" })]);
@@ -63,7 +63,7 @@ test("continues recreating the volume after a worker restart", async () => {
   expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
 });
 
-test("recreates an unused volume so that it has the requested options, and reuses it for a mount that specifies no options", async () => {
+test("recreates an unused volume with the requested options", async () => {
   harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await harness.untilState("t1", "running");
   harness.leader.assign();
@@ -78,7 +78,7 @@ test("recreates an unused volume so that it has the requested options, and reuse
   expect(await optionsNow()).toEqual(nfs("192.0.2.8"));
 });
 
-test("does not recreate a volume that other containers use, and suggests a fix in the task's error", async () => {
+test("does not recreate a volume that other containers use", async () => {
   harness.leader.assign(mounting("t1", nfs("192.0.2.7")));
   await harness.untilState("t1", "running");
   harness.leader.change([mounting("t2", nfs("192.0.2.8"), { slot: 2, desiredState: "ready" })]);
@@ -123,7 +123,7 @@ test("does not remove a volume while its directory is still a mount point", asyn
   expect(await optionsNow()).toEqual(nfs("192.0.2.7"));
 });
 
-test("rejects a task that was scheduled for a different Docker data directory, and does not create its volume", async () => {
+test("rejects a task that was scheduled for a different Docker data directory", async () => {
   harness.leader.assign(mounting("t1", undefined, { volumeStoreId: "the store of the original host" }));
   await harness.untilState("t1", "rejected");
   expect(await engine.volume("data")).toBeUndefined();
@@ -131,7 +131,7 @@ test("rejects a task that was scheduled for a different Docker data directory, a
   await harness.untilState("t2", "running");
 });
 
-test("rejects a task whose volume is still used by a container from before the host rejoined the swarm", async () => {
+test("rejects a task whose volume is used by a leftover container", async () => {
   const volumeStoreId = await engine.volumeStore.id();
   harness.leader.assign(mounting("t1", undefined, { volumeStoreId }));
   await harness.untilState("t1", "running");
