@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { AdaptiveDebounce } from "./adaptive-debounce.ts";
 
-test("doubles the delay while events keep arriving, and resets it after a quiet period", () => {
+test("adapts the delay to how often events arrive", () => {
   const debounce = new AdaptiveDebounce({ firstMs: 100, maxMs: 1_000 });
   const delays: number[] = [];
   for (let now = 0; now < 5_000; now += (delays.at(-1) ?? 0) + 10) delays.push(debounce.begin(now));

@@ -37,7 +37,7 @@ test("preserves the message when another Skein version words the error different
   expect(fromServiceError(serviceError)).toMatchObject({ code: "UNKNOWN", message: "gone" });
 });
 
-test('reports an unimplemented RPC as "the managers run an older version", without the RPC path', () => {
+test('reports an unimplemented RPC as "the managers run an older version"', () => {
   const details = "The server does not implement the method /skein.v1.Dispatcher/Attach";
   const serviceError = { code: grpc.status.UNIMPLEMENTED, details, metadata: new grpc.Metadata() };
   expect(fromServiceError(Object.assign(new Error(details), serviceError))).toMatchObject({

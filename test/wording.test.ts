@@ -71,7 +71,7 @@ function readFiles(...globs: readonly string[]): readonly (readonly [string, str
     .map((file) => [file, readFileSync(root + file, "utf8")]);
 }
 
-test("detects a nonstandard term in a string, a template literal or JSX, but not in code or comments", () => {
+test("detects nonstandard terms only in strings and JSX", () => {
   const source = `log("no sign of life"); // patience\nconst news = \`the \${shelf} goes on\`; <p>It is away</p>`;
   expect(findPhrases(extractMessages(source))).toEqual([
     "no sign of life (use: liveness probe, keepalive)",

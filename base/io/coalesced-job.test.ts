@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CoalescedJob } from "./coalesced-job.ts";
 
-test("runs the job serially, and resolves each request only after a run that started later than the request", async () => {
+test("resolves a request only after a run that started after the request", async () => {
   let running = 0;
   let started = 0;
   let maxRunning = 0;
@@ -44,7 +44,7 @@ test("serves all requests that arrive during a run with a single follow-up run",
   expect(started).toBe(2);
 });
 
-test("rejects only the requests that waited for a failed run, and still starts the next run", async () => {
+test("limits the effect of a failed run to the requests that waited for it", async () => {
   let started = 0;
   const job = new CoalescedJob(async () => {
     started += 1;
@@ -57,7 +57,7 @@ test("rejects only the requests that waited for a failed run, and still starts t
   expect(started).toBe(2);
 });
 
-test("becomes idle when the last requested run has finished, even if that run failed", async () => {
+test("becomes idle after the last run, even if that run failed", async () => {
   let ended = 0;
   const job = new CoalescedJob(async () => {
     await Promise.resolve();

@@ -79,7 +79,7 @@ test("sends a request field when the engine's API version supports the field", a
   });
 });
 
-test("rejects a field that the engine does not support, naming the field and the required API version", async () => {
+test("names the required API version when it rejects an unsupported field", async () => {
   offered = "1.41";
   await expect(create(withStartInterval)).rejects.toThrow(
     "Healthcheck.StartInterval needs engine API 1.44 (Docker Engine 25); this node's engine supports 1.41",
@@ -87,7 +87,7 @@ test("rejects a field that the engine does not support, naming the field and the
   expect(requests).toEqual(["GET /_ping"]);
 });
 
-test("uses the newest API version that Skein implements when the engine offers a newer version", async () => {
+test("caps the API version at the newest version that Skein implements", async () => {
   offered = "1.99";
   await create({});
   await create({});
@@ -159,7 +159,7 @@ test("caches the engine's info until the engine reloads its configuration", asyn
   });
 });
 
-test("treats a broken connection between the engine and the network driver as a retryable error", async () => {
+test("treats a broken network driver connection as a retryable error", async () => {
   offered = "1.41";
   ignored = "/start";
   const start = engine.start("c1");

@@ -11,7 +11,7 @@ const untilAborted = (signal: AbortSignal): Promise<never> =>
     signal.addEventListener("abort", () => reject(signal.reason), { once: true });
   });
 
-test("rejects slow work with a TimeoutError, and clears the timer when the work finishes", async () => {
+test("rejects slow work with a TimeoutError", async () => {
   vi.useFakeTimers();
   const late = expect(withTimeout(100, new AbortController().signal, untilAborted)).rejects.toThrow("due to timeout");
   await vi.advanceTimersByTimeAsync(100);

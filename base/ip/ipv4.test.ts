@@ -28,7 +28,7 @@ test("rejects a subnet that has host bits set, and suggests the correct subnet",
   expect(() => parseSubnet("10.0.1.5/24")).toThrow('subnet "10.0.1.5/24" has host bits set: did you mean 10.0.1.0/24?');
 });
 
-test("reports an overlap exactly when one subnet contains the first or last address of the other subnet", () => {
+test("detects whether two subnets overlap", () => {
   const subnet = fc
     .record({ prefix: fc.integer({ min: 0, max: 32 }), address: fc.integer({ min: 0, max: 2 ** 32 - 1 }) })
     .map(({ prefix, address }) => ({ prefix, base: address - (address % 2 ** (32 - prefix)) }));

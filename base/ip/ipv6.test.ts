@@ -34,7 +34,7 @@ test.each(["fd00::", "fd00::/129", "fd00::/064", "fd00::/64/1", "10.0.0.0/8", "f
   },
 );
 
-test("allows host bits in an interface address but not in a subnet", () => {
+test("allows host bits only in an interface address", () => {
   expect(() => parseSubnet6("fd00:1::5/64")).toThrow("did you mean fd00:1::/64?");
   expect(formatSubnet6(parseInterface6("FD00:1::5/64"))).toBe("fd00:1::/64");
 });

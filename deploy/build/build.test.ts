@@ -65,7 +65,7 @@ test("the built CLI runs without sources or node_modules", async () => {
   }
 });
 
-test("a worker does not load Raft, and the CLI loads only the code for its subcommand", () => {
+test("workers and CLI subcommands load only the code that they need", () => {
   expect(listLoadedSources("daemon/start.cjs").filter((source) => source.startsWith("raft/"))).toEqual([]);
   expect(listLoadedSources("manager/io/manager.cjs")).toContain("raft/io/raft-node.ts");
   const start = listLoadedSources("cli/main.cjs");
@@ -73,7 +73,7 @@ test("a worker does not load Raft, and the CLI loads only the code for its subco
   expect(start.filter((source) => /^node_modules|^cli\/(stack|compose)\//.test(source))).toEqual([]);
 });
 
-test("bundles contain only Latin-1 characters, so that V8 stores them with one byte per character", () => {
+test("bundles contain only Latin-1 characters", () => {
   const files = readdirSync(built, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".cjs"));
   expect(files).toContain("daemon/start.cjs");
   for (const file of files) expect(readFileSync(join(built, file), "utf8")).not.toMatch(/[\u0100-\uffff]/);

@@ -37,13 +37,13 @@ test("caches compiled code in a directory that only the current user can write t
   expect(await getCacheDirectory({ HOME: `${directory}/own`, NODE_COMPILE_CACHE: "/elsewhere" })).toBe("/elsewhere");
 });
 
-test("disables the compile cache when the directory is world-writable or there is no home directory", async () => {
+test("disables the compile cache when no safe directory is available", async () => {
   expect(await getCacheDirectory({ HOME: `${directory}/shared` })).toBe("none");
   expect(await getCacheDirectory({ HOME: "/proc/1/nowhere" })).toBe("none");
   expect(await getCacheDirectory({})).toBe("none");
 });
 
-test("skeind caches compiled code in the user's cache directory when run from a clone, but not when run from a build", async () => {
+test("skeind uses the user's cache directory only when run from a clone", async () => {
   const env = { HOME: `${directory}/own`, SKEIND_CORE: "1" };
   expect(await getCacheDirectory(env, "skeind")).toBe("none");
   writeFileSync(join(directory, "tsconfig.json"), "{}");

@@ -39,7 +39,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("skeind works when installed from a tarball, and the skein CLI can deploy a stack when installed from a git URL", async () => {
+test("Skein works when installed from a tarball or a git URL", async () => {
   for (const project of [skein.ofTarball, skein.ofGit]) {
     expect(readdirSync(`${project}/node_modules`).filter((name) => !name.startsWith("."))).toEqual([
       "@koromix",
@@ -69,7 +69,7 @@ test("skeind works when installed from a tarball, and the skein CLI can deploy a
   await response("stack", "rm", "shop");
 });
 
-test("raft-ts can be installed without Skein, from a tarball or from a git repository that contains only raft-ts", async () => {
+test("raft-ts can be installed without Skein", async () => {
   const program = 'import { startRaft } from "raft-ts";\nconsole.log(typeof startRaft);\n';
   for (const project of [raft.ofTarball, raft.ofGit]) {
     writeFileSync(`${project}/main.mjs`, program);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { findPackageDirectories, formatNotices } from "./notices.ts";
 
-test("finds the npm packages that the bundled files belong to, and lists each package once", () => {
+test("lists each bundled npm package once", () => {
   const files = ["/a/base/error.ts", "/a/node_modules/yaml/x.js", "/a/node_modules/yaml/y.js", "\0rolldown/runtime.js"];
   const nested = ["/a/node_modules/@grpc/grpc-js/build/z.js", "/a/node_modules/fastify/node_modules/semver/index.js"];
   expect(findPackageDirectories([...files, ...nested])).toEqual([

@@ -22,17 +22,17 @@ const machine = [
   row(80, 1, { innerPids: [80, 1], pidNamespace: "pid:[4]", argv: ["sh", "host-init.sh"], mark: "other/w1" }),
 ];
 
-test("finds a lab host's daemons among the children of its PID 1, and ignores the real machine's Docker Engine", () => {
+test("finds only the daemons that belong to a lab host", () => {
   const found = findHostProcesses(machine, host);
   assert.deepEqual([found.init?.pid, found.engine?.pid, found.agent?.pid], [50, 51, 53]);
 });
 
-test("lists a lab host's own containers among its processes, but not other hosts' containers", () => {
+test("lists only a lab host's own containers among its processes", () => {
   const pids = findHostProcesses(machine, host).all.map((sample) => sample.pid);
   assert.deepEqual(pids, [50, 51, 52, 53, 54, 55]);
 });
 
-test("treats a lab host without PID 1 as powered off, even if other processes have the host's marker environment variable", () => {
+test("treats a lab host without PID 1 as powered off", () => {
   const stray = [row(52, 1, { innerPids: [52], pidNamespace: "pid:[0]", mark: "lab/w1" })];
   assert.deepEqual(findHostProcesses(stray, host), { init: undefined, engine: undefined, agent: undefined, all: [] });
 });

@@ -20,7 +20,7 @@ test("does not extend timeouts when heartbeats are at most half an interval late
   expect(getFactorAfter(Array.from({ length: 100 }, (_, at) => 1 + (at % 6) / 10))).toBe(1);
 });
 
-test("ignores a single long gap between heartbeats, but extends timeouts after two long gaps", () => {
+test("extends timeouts only after the second long gap between heartbeats", () => {
   expect(getFactorAfter([1, 9, 1, 1])).toBe(1);
   expect(getFactorAfter([1, 9, 1, 5, 1])).toBeCloseTo(2.1, 1);
   expect(getFactorAfter([1, 5, 1, 9, 1])).toBeCloseTo(2.1, 1);
@@ -53,7 +53,7 @@ function createSlowCluster(silence: number): CoreNetwork {
   return net;
 }
 
-test("extends the election timeout and denies votes for longer when heartbeats are late", () => {
+test("extends the election timeout when heartbeats are late", () => {
   const fastNet = createSlowCluster(1);
   fastNet.tick(2, 10);
   expect(fastNet.core(2).soft.role).toBe("pre-candidate");
@@ -68,7 +68,7 @@ test("extends the election timeout and denies votes for longer when heartbeats a
   expect(slow.core(3).soft.role).toBe("leader");
 });
 
-test("delays the leader's quorum check when responses are late, but only up to a limit", () => {
+test("delays the leader's quorum check by a limited time when responses are late", () => {
   const fastNet = createSlowCluster(1);
   fastNet.tick(1, 20);
   expect(fastNet.core(1).soft.role).toBe("follower");

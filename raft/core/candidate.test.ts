@@ -11,7 +11,7 @@ test("requests votes only after the candidate's own vote is saved", () => {
   expect(ready.messagesAfterSave.map(({ kind, to }) => `${kind} ${to}`)).toEqual(["vote 2", "vote 3"]);
 });
 
-test("abandons a campaign and ignores further votes when the candidate learns that it was removed from the cluster", () => {
+test("abandons a campaign when the candidate is removed from the cluster", () => {
   const net = new CoreNetwork([1, 2, 3, 4], { voters: [1, 2, 3, 4] }, { preVote: false, checkQuorum: false });
   net.elect(1);
   // Member 3 receives the configuration change, but does not learn that the change is committed.

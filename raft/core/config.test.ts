@@ -44,12 +44,12 @@ test.each([
   expect(applyChanges(before, tokens)).toEqual(after);
 });
 
-test("uses a joint configuration for a single change if requested, and exits that configuration explicitly or automatically", () => {
+test("uses a joint configuration for a single change if requested", () => {
   expect(applyChanges({ voters: [1] }, "v2", "explicit")).toEqual({ voters: [1, 2], outgoing: [1] });
   expect(applyChanges({ voters: [1] }, "v2", "implicit")).toEqual({ voters: [1, 2], outgoing: [1], autoLeave: true });
 });
 
-test("exits a joint configuration on an empty change, and rejects an empty change when the configuration is not joint", () => {
+test("accepts an empty change only as the exit from a joint configuration", () => {
   expect(applyChanges({ voters: [1, 2], outgoing: [1] }, "", "explicit")).toEqual({ voters: [1, 2] });
   expect(applyChanges({ voters: [1] }, "", "explicit")).toBe("the configuration is not joint");
 });

@@ -93,7 +93,7 @@ test("revokes the lease for the rest of the term after sending TimeoutNow", () =
   expect(heartbeats(net)).toHaveLength(2);
 });
 
-test("makes a follower deny votes until the lease that it granted expires, even in a later term", () => {
+test("makes a follower deny votes until the lease that it granted expires", () => {
   const net = createLedCluster();
   net.tick(1, 1);
   const follower = net.core(2);

@@ -14,7 +14,7 @@ function createLog(terms: readonly number[], commit = 0): Log {
   return new Log({ base: { index: 0, term: 0 }, entries, applied: 0, snapshot: undefined, hard });
 }
 
-test("rejects a non-matching append, and truncates only conflicting entries on a matching append", () => {
+test("truncates only the entries that conflict with an append", () => {
   const log = createLog([1, 1, 2, 2]);
   expect(log.appendAfter({ index: 5, term: 2 }, [], 0)).toBeUndefined();
   expect(log.appendAfter({ index: 3, term: 1 }, [], 0)).toBeUndefined();
@@ -25,7 +25,7 @@ test("rejects a non-matching append, and truncates only conflicting entries on a
   expect(log.term(3)).toBe(3);
 });
 
-test("commits only up to the last index that an append has confirmed to match the leader's log", () => {
+test("commits only entries that are known to match the leader's log", () => {
   const log = createLog([1, 1, 2, 2]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1)], 4);
   expect(log.committed).toBe(2);
@@ -36,7 +36,7 @@ test("never overwrites committed entries", () => {
   expect(() => log.appendAfter({ index: 1, term: 1 }, [entry(2, 2)], 0)).toThrow("must be after the commit index");
 });
 
-test("does not commit entries from an older term without an entry from the current term", () => {
+test("commits entries from an older term only along with a current-term entry", () => {
   const log = createLog([1, 2]);
   expect(log.maybeCommit(2, 3)).toBe(false);
   log.append([entry(3, 3)]);
@@ -55,7 +55,7 @@ test.each([
   },
 );
 
-test("does not mark entries as durable when the completed save contained the entries that they overwrote", () => {
+test("does not mark replacement entries as durable when an outdated save completes", () => {
   const log = createLog([1]);
   log.appendAfter({ index: 1, term: 1 }, [entry(2, 1), entry(3, 1)], 0);
   log.takeUnsaved(1);
@@ -88,7 +88,7 @@ test("applies nothing while a snapshot is waiting to be installed", () => {
   expect(log.takeApplicable(false, 1_000).map(({ index }) => index)).toEqual([11]);
 });
 
-test("keeps the remaining entries after compaction, along with the term of the last discarded entry", () => {
+test("keeps the remaining entries and the last discarded term after compaction", () => {
   const log = createLog([1, 1, 2, 2], 4);
   log.takeApplicable(true, 1_000);
   log.appliedTo(3);

@@ -150,7 +150,7 @@ test("does not commit entries from an older term by counting replicas", () => {
   expect(net.texts(1)).toEqual([]);
 });
 
-test("delays a read until a quorum responds and an entry of the current term is committed", () => {
+test("delays a read until the leader has confirmed its leadership", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.passes = (message) => message.kind !== "append-reply";
   net.elect(1);
@@ -170,7 +170,7 @@ test("delays a read until a quorum responds and an entry of the current term is 
   expect(net.core(2).read(9)).toBe(false);
 });
 
-test("delays a read on a single member until an entry of the current term is committed", () => {
+test("delays a read on a single member until the term's first commit", () => {
   const core = createCore(1, { voters: [1] });
   core.campaign();
   for (let round = 0; round < 2; round += 1) core.saved(core.ready().sequence);
@@ -183,7 +183,7 @@ test("delays a read on a single member until an entry of the current term is com
   expect(core.ready().reads).toEqual([{ id: 2, index: 2 }]);
 });
 
-test("completes a pending read when the members that have not confirmed it are removed from the cluster", () => {
+test("completes a pending read when the unresponsive members are removed", () => {
   const net = new CoreNetwork([1, 2], { voters: [1, 2] });
   net.elect(1);
   net.passes = ({ kind }) => kind !== "heartbeat";
@@ -192,7 +192,7 @@ test("completes a pending read when the members that have not confirmed it are r
   expect(net.reads).toEqual([{ member: 1, id: 7, index: 2 }]);
 });
 
-test("transfers leadership once the target has caught up, and rejects proposals until then", () => {
+test("transfers leadership once the target has caught up", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = between(1, 3);
@@ -373,7 +373,7 @@ test("cancels a transfer when the target is the leader itself", () => {
   expect(net.core(1).soft.role).toBe("leader");
 });
 
-test("limits the total size of entries that the state machine has received but not yet applied", () => {
+test("limits the total size of entries that are being applied", () => {
   const core = createCore(2, threeVoters, { applyUnsaved: true, maxApplyBytes: 100 });
   const entries = [2, 3, 4].map((index) => ({ kind: "normal", index, term: 2, data: new Uint8Array(30) }) as const);
   const place = { previousIndex: 1, previousTerm: 1, commit: 4 };
@@ -407,7 +407,7 @@ test("returns a read index to a follower without contacting the third member", (
   expect(net.seen).toEqual([]);
 });
 
-test("returns no read index when the requesting member is in a later term than the leader", () => {
+test("returns no read index when the requester is in a later term", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = only(2, 3);
@@ -417,7 +417,7 @@ test("returns no read index when the requesting member is in a later term than t
   for (const reader of [2, 3]) expect(net.core(1).readIndexFor(reader, net.core(reader).hard.term)).toBeUndefined();
 });
 
-test("returns no read index before the first commit of the term, or when the leader and the requester are not a quorum", () => {
+test("returns no read index while leadership is unconfirmed", () => {
   const silent = new CoreNetwork([1, 2, 3], threeVoters);
   silent.passes = ({ kind }) => kind !== "append-reply";
   silent.elect(1);

@@ -16,7 +16,7 @@ test("sends TimeoutNow to the most up-to-date voter when stepping down", () => {
   expect(net.texts(2)).toEqual(["a"]);
 });
 
-test("waits for a normal election timeout when the leader steps down and no voter is reachable", () => {
+test("waits for a normal election when no voter is reachable at step-down", () => {
   const net = new CoreNetwork([1], { voters: [1] });
   net.elect(1);
   net.core(1).stepDown();
@@ -26,7 +26,7 @@ test("waits for a normal election timeout when the leader steps down and no vote
   expect(net.core(1).soft.role).toBe("leader");
 });
 
-test("lets an unelectable member vote, but not campaign or accept a leadership transfer", () => {
+test("allows an unelectable member only to vote", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).setElectable(false);
@@ -45,7 +45,7 @@ test("lets an unelectable member vote, but not campaign or accept a leadership t
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("when the leader's process exits, elects a new leader without waiting for the election timeout", () => {
+test("elects a new leader immediately when the leader's process exits", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.passes = ({ from, to }) => from !== 1 && to !== 1;
@@ -54,7 +54,7 @@ test("when the leader's process exits, elects a new leader without waiting for t
   expect(net.core(2).soft.role).toBe("leader");
 });
 
-test("follows the leader again with the normal election timeout when a report of its exit was wrong", () => {
+test("follows the leader again after a false report of its exit", () => {
   const net = new CoreNetwork([1, 2, 3], threeVoters);
   net.elect(1);
   net.core(2).suspectLeader(3);

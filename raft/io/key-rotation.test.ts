@@ -61,7 +61,7 @@ test("re-encrypts all files with the new key while the member keeps running", as
   expect(member.recorder.values).toEqual([...before]);
 });
 
-test("requires the old key when restarted during a rotation, and then completes the rotation", async () => {
+test("completes a key rotation that a restart interrupted", async () => {
   await bootstrapMember({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();
@@ -139,7 +139,7 @@ class CrashInjector {
   }
 }
 
-test("loses no data after a crash at any step of a key rotation, whichever key is current after the restart", async () => {
+test("loses no data after a crash at any step of a key rotation", async () => {
   await bootstrapMember({ encryptionKey: first });
   const values = [...member.recorder.values];
   await member.stop();

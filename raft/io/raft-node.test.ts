@@ -55,7 +55,7 @@ test("rejects proposals and reads on a follower with an error that identifies th
   await expect(follower?.running.readIndex()).rejects.toBeInstanceOf(NotLeaderError);
 });
 
-test("shows all earlier writes on a follower once it has applied the log up to the leader's read index", async () => {
+test("shows all earlier writes on a follower that has reached the read index", async () => {
   await threeMembers();
   const leader = await cluster.leader();
   const [follower] = await followers();
@@ -85,14 +85,14 @@ test("does not starve the event loop when a rejected caller retries immediately"
   }
 });
 
-test("rejects a proposal with a specific error when it exceeds a limit or is aborted", async () => {
+test("reports a specific error for each kind of failed proposal", async () => {
   const member = await cluster.bootstrap({ maxProposalBytes: 10 });
   await expect(member.running.propose(new Uint8Array(11))).rejects.toBeInstanceOf(ProposalTooLargeError);
   const signal = AbortSignal.abort(new Error("cancelled by the caller"));
   await expect(member.running.propose(bytes("x"), { signal })).rejects.toThrow("cancelled by the caller");
 });
 
-test("replaces a failed leader within two seconds at default timings without losing entries", async () => {
+test("replaces a failed leader within two seconds at default timings", async () => {
   const [first] = [
     await cluster.bootstrap({ tickMs: 100 }),
     await cluster.join({ tickMs: 100 }),
@@ -257,7 +257,7 @@ test("adds two members concurrently", async () => {
   ]);
 });
 
-test("allows removing an unreachable learner while `addMember` is still waiting for it to catch up", async () => {
+test("allows removing an unreachable learner while `addMember` is pending", async () => {
   const first = await cluster.bootstrap();
   const joining = first.running.addMember({ id: 9, address: "127.0.0.1:1" });
   const outcome = expect(joining).rejects.toMatchObject({ code: "MEMBER_UNKNOWN" });
@@ -323,7 +323,7 @@ test("rejects all pending calls on stop", async () => {
   expect((await outcomes).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
 });
 
-test("lets the leader of a busy two-member cluster remove itself and then stop immediately", async () => {
+test("lets the leader of a busy two-member cluster remove itself", async () => {
   const first = await cluster.bootstrap();
   const second = await cluster.join();
   const load = Promise.allSettled(Array.from({ length: 200 }, (_, at) => first.running.propose(bytes(String(at)))));
@@ -335,7 +335,7 @@ test("lets the leader of a busy two-member cluster remove itself and then stop i
   expect(second.recorder.values.at(-1)).toBe("alone");
 });
 
-test("makes a removed leader wait until the followers have applied the removal before it transfers leadership, even under load", async () => {
+test("delays a removed leader's leadership transfer until the followers have applied the removal", async () => {
   await threeMembers();
   const old = await cluster.leader();
   let isDone = false;

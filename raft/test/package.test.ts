@@ -77,7 +77,7 @@ console.log(started.map(({ counter }) => counter.sum).join(), parts.join());
 process.exit();
 `;
 
-test("runs the README's counter example on three members with only the `npm pack` output and Node.js", async () => {
+test("runs the README's counter example from the `npm pack` output", async () => {
   expect(counterExample().split("\n").length).toBeLessThan(60);
   await writeFile(join(project, "main.ts"), main);
   const { stdout } = await run(process.execPath, ["main.ts"], { cwd: project, env: {}, timeout: buildDeadlineMs });

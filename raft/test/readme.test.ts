@@ -64,7 +64,7 @@ test("documents the actual default values in the README", () => {
   expect(none.filter(([cell]) => extractName(cell) in settings)).toEqual([]);
 });
 
-test("lists every error code and error class in the README, and no nonexistent code or class", () => {
+test("lists exactly the existing error codes and classes in the README", () => {
   const text = source("io/errors.ts");
   const errors = [...text.matchAll(/^export class (\w+) extends RaftError \{[\s\S]*?super\(\s*"([A-Z_]+)"/gm)];
   expect(errors.length).toBe([...text.matchAll(/ extends RaftError /g)].length);
@@ -72,7 +72,7 @@ test("lists every error code and error class in the README, and no nonexistent c
   expect(rows.sort()).toEqual(errors.map(([, name, code]) => `${code} ${name}`).sort());
 });
 
-test("lists every method and event in the README, and no nonexistent method or event", () => {
+test("lists exactly the existing methods and events in the README", () => {
   const body = getInterfaceBody("RaftNode");
   const methods = new Set([...body.matchAll(/^ {2}(\w+)\(/gm)].map(([, name]) => name));
   expect(

@@ -23,7 +23,7 @@ async function measure(scale: number): Promise<{ cpuSeconds: number; peakMiB: nu
   return { cpuSeconds, peakMiB: process.resourceUsage().maxRSS / 1024 };
 }
 
-test("needs at most ten times the CPU time and memory when a long-lived cluster grows tenfold", async () => {
+test("uses CPU and memory at most in proportion to the size of a long-lived cluster", async () => {
   const baseMiB = process.memoryUsage.rss() / 2 ** 20;
   // Measure the small cluster first. A process's peak memory never decreases, so the large cluster's peak would hide
   // the small cluster's peak.

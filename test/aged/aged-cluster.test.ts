@@ -8,7 +8,7 @@ useTestCluster((fresh) => {
   world = fresh;
 });
 
-test("preserves a long-lived cluster's state across restarts, manager additions, loss of quorum and a restore from backup", async () => {
+test("preserves a long-lived cluster's state through restarts and disaster recovery", async () => {
   for (const [name, step] of new AgedCluster(world, 1).steps) {
     world.note(name);
     await step();

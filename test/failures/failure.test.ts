@@ -15,13 +15,10 @@ test("prints the first lines of a single failure, and truncates long lines", () 
   ]);
 });
 
-test.each([1, 5, 22, 30, 44, 45, 5_000])(
-  "keeps the report within the line limit, and states how many failures were omitted (%i failures)",
-  (count) => {
-    const lines = formatFailures(failures(count), 44);
-    expect(lines.length).toBeLessThanOrEqual(44);
-    const named = lines.filter((line) => line.startsWith("test ")).length;
-    const more = Number(/^and (\d+) more$/.exec(lines.at(-1) ?? "")?.[1] ?? 0);
-    expect(named + more).toBe(count);
-  },
-);
+test.each([1, 5, 22, 30, 44, 45, 5_000])("keeps the report within the line limit (%i failures)", (count) => {
+  const lines = formatFailures(failures(count), 44);
+  expect(lines.length).toBeLessThanOrEqual(44);
+  const named = lines.filter((line) => line.startsWith("test ")).length;
+  const more = Number(/^and (\d+) more$/.exec(lines.at(-1) ?? "")?.[1] ?? 0);
+  expect(named + more).toBe(count);
+});

@@ -57,12 +57,9 @@ const mayBeCorrupted = (change: (typeof rows)[number]): boolean =>
   change.id !== healthyService &&
   (change.table !== "task" || change.row?.serviceId !== healthyService);
 
-test.each(starts)(
-  "keeps planning for healthy objects when other stored objects are corrupt, starting from seed %i",
-  (start) => {
-    for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkOthers(item);
-  },
-);
+test.each(starts)("keeps planning for healthy objects when other objects are corrupt (first seed: %i)", (start) => {
+  for (let item = start; item < Math.min(start + perTest, first + runs); item += 1) checkOthers(item);
+});
 
 function checkOthers(item: number): void {
   const random = new Random(item);

@@ -56,7 +56,7 @@ test("quarantines a node with unreadable resources, keeps its tasks and reports 
   expect(leader.log).toEqual([reason]);
 });
 
-test("quarantines a node with an unreadable hostname, and places hostname-constrained tasks on other nodes", () => {
+test("quarantines a node with an unreadable hostname", () => {
   const leader = leaderWith({ hostname: 5 });
   leader.runUntilIdle();
   expect(leader.log).toEqual([]);
@@ -80,7 +80,7 @@ test("uses a quarantined node again as soon as it sends a new description", () =
   expect(leader.state.node(asId("w1"))?.status.message).toBe("");
 });
 
-test("creates networks when a node's stored network list is corrupt, and still honors the readable entries of that list", () => {
+test("creates networks when a node's stored network list is corrupt", () => {
   const leader = leaderWith({ networks: ["x", 5, "10.0.0.0/24"] });
   leader.mustRun({ kind: "createNetwork", spec: networkSpec("front", []) });
   expect(leader.state.networkByName("front")?.subnet).toBe("10.1.0.0/24");
@@ -94,7 +94,7 @@ test("publishes ports when a node's stored port list is corrupt", () => {
   expect(leader.log).toEqual([]);
 });
 
-test("leaves a quarantined service unchanged and reports the reason until the service is updated", () => {
+test("leaves a quarantined service unchanged until it is updated", () => {
   const world = cluster();
   for (const name of ["bad", "good"]) world.mustRun({ kind: "createService", spec: serviceSpec(name, ["replicas=2"]) });
   const { id } = assertPresent(world.state.serviceByName("bad"), "bad");

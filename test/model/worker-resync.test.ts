@@ -19,7 +19,7 @@ import { toText } from "./worker.ts";
 const seed = process.env["SEED"];
 const seeds = seed === undefined ? Array.from({ length: 1_500 }, (_, at) => at) : [Number(seed)];
 
-test("leaves a worker with exactly its assignments when messages are dropped, lost or duplicated", () => {
+test("resynchronizes a worker's assignments despite unreliable message delivery", () => {
   for (const item of seeds) {
     const random = new Random(item);
     const simulation = new SyncSimulation(random);

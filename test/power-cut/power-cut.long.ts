@@ -48,7 +48,7 @@ describe("a manager whose power is cut", { timeout }, () => {
     },
   );
 
-  test("loses acknowledged writes when fsync is disabled, which shows that these tests can fail", async () => {
+  test("loses acknowledged writes when fsync is disabled (negative control)", async () => {
     // Disable snapshots so that the log stays readable. Data loss then shows up as missing writes instead of a damaged
     // file.
     const { Version, Spec } = await manager.request<Swarm>("GET", "/swarm");

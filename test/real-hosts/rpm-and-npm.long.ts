@@ -59,7 +59,7 @@ describe("RPM scripts", () => {
 
   test("restarts skeind on upgrade without restarting any container", () => checkUpgrade(`${install} --replacepkgs`));
 
-  test("deletes the swarm's containers and networks when the package is removed, and restores the node when it is reinstalled", async () => {
+  test("deletes the swarm's containers and networks when the package is removed", async () => {
     const node = await machine.sh("skein info --format '{{.Swarm.NodeID}}'");
     await machine.sh("rpm --erase skein");
     await checkRemoval();

@@ -18,7 +18,7 @@ test("stores a thousand small payloads with little memory overhead", () => {
   expect(held).toBeLessThan(payload * 1.5);
 });
 
-test("copies a large payload into a dedicated buffer, unless the payload already has its own buffer", () => {
+test("gives a large payload a dedicated buffer", () => {
   const memory = new EntryArena();
   const large = createPooledSlice("x".repeat(30_000));
   expect(memory.store(large).buffer.byteLength).toBe(30_000);

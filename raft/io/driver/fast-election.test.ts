@@ -35,7 +35,7 @@ test("ignores repeated reports of the leader's exit, but retries a failed campai
   expect(collectReactions(states)).toEqual(["asks", "waits", "asks later", "asks later", "waits"]);
 });
 
-test("keeps suspecting an exited leader until a new leader is elected, even if delayed messages from the old leader arrive", () => {
+test("ignores delayed messages from a leader that has exited", () => {
   const states = [
     [3, "follower"],
     [3, "follower"],

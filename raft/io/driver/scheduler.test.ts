@@ -55,7 +55,7 @@ test("yields to the event loop when a run immediately requests another run", asy
   expect(seen.slice(0, 3)).toEqual(["turn", "round", "turn"]);
 });
 
-test("runs in the next event loop iteration, not in a microtask, when `scheduleSoon` follows `scheduleNext`", async () => {
+test("waits for the next event loop iteration when `scheduleSoon` follows `scheduleNext`", async () => {
   const { scheduler, seen, round } = createScheduler(() => 0);
   setImmediate(() => seen.push("round"));
   scheduler.scheduleNext();

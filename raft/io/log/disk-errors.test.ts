@@ -133,7 +133,7 @@ test.each([0, 1, 39, 40, 41, 200, 350])(
   },
 );
 
-test("keeps writing to the current segment when there is no space to preallocate the next segment", async () => {
+test("keeps writing to the current segment when the next segment cannot be preallocated", async () => {
   let isFailing = false;
   let created = 0;
   let refused = 0;
@@ -185,43 +185,40 @@ const faults: readonly Fault[] = [
   },
 ];
 
-test.each(faults)(
-  "stops confirming saves after a disk error, and keeps the saves already confirmed ($code from $label)",
-  async (fault) => {
-    for (const healthy of [0, 1, 2, 3, 5, 8]) {
-      await rm(directory, { recursive: true, force: true });
-      let armed = false;
-      let left = healthy;
-      const files = faultyFiles((call) => {
-        if (!armed || !fault.hits(call)) return undefined;
-        left -= 1;
-        if (left < 0) throw systemError(fault.code);
-        return undefined;
-      });
-      const { log, errors, events } = await open(files);
-      const appender = new Appender(log);
-      armed = true;
-      for (let index = 1; index <= 200 && errors.length === 0; index += 1) {
-        appender.append(index);
-        await eventually(() => appender.saved.at(-1) === index || errors.length > 0, "an outcome");
-      }
-      expect(errors, `after ${healthy}`).toHaveLength(1);
-      expect(errors[0]).toBeInstanceOf(DiskError);
-      expect(errors[0]?.message).toContain(fault.code);
-      armed = false;
-      const saved = [...appender.saved];
-      appender.append(saved.length + 2);
-      await log.close();
-      expect(appender.saved).toEqual(saved);
-      expect(events).toEqual([]);
-      const again = await open();
-      expect(getIndexes(again).slice(0, saved.length)).toEqual(saved);
-      await again.log.close();
+test.each(faults)("stops confirming saves after a disk error ($code from $label)", async (fault) => {
+  for (const healthy of [0, 1, 2, 3, 5, 8]) {
+    await rm(directory, { recursive: true, force: true });
+    let armed = false;
+    let left = healthy;
+    const files = faultyFiles((call) => {
+      if (!armed || !fault.hits(call)) return undefined;
+      left -= 1;
+      if (left < 0) throw systemError(fault.code);
+      return undefined;
+    });
+    const { log, errors, events } = await open(files);
+    const appender = new Appender(log);
+    armed = true;
+    for (let index = 1; index <= 200 && errors.length === 0; index += 1) {
+      appender.append(index);
+      await eventually(() => appender.saved.at(-1) === index || errors.length > 0, "an outcome");
     }
-  },
-);
+    expect(errors, `after ${healthy}`).toHaveLength(1);
+    expect(errors[0]).toBeInstanceOf(DiskError);
+    expect(errors[0]?.message).toContain(fault.code);
+    armed = false;
+    const saved = [...appender.saved];
+    appender.append(saved.length + 2);
+    await log.close();
+    expect(appender.saved).toEqual(saved);
+    expect(events).toEqual([]);
+    const again = await open();
+    expect(getIndexes(again).slice(0, saved.length)).toEqual(saved);
+    await again.log.close();
+  }
+});
 
-test("fails to start and reports the file name when reading the log returns EIO", async () => {
+test("fails to start when reading the log returns EIO", async () => {
   const { log } = await open();
   await new Appender(log).appended(1, 20);
   await log.close();
@@ -240,7 +237,7 @@ test("fails to start and reports the file name when reading the log returns EIO"
   await again.log.close();
 });
 
-test("stops the leader on its first failed fdatasync, and keeps the other members running", async () => {
+test("stops only the leader when its fdatasync fails", async () => {
   const cluster = await TestCluster.create();
   try {
     let broken = false;

@@ -102,7 +102,7 @@ test.each(variants)("keeps all complete saves when the last segment is truncated
   }
 });
 
-test("rejects a compacted log whose only segment is truncated before the first hard state record", () => {
+test("rejects a compacted log that has lost its hard state record", () => {
   const log = writeLog(groups, { key: undefined, random: new Random(2), idleAtEnd: false });
   const whole = log.segments.at(-1) ?? Buffer.alloc(0);
   const [firstFrame = 0, firstEnd = 0] = frameOffsets(whole);

@@ -118,7 +118,7 @@ test("batches concurrent saves into few fdatasync calls", async () => {
   await log.close();
 });
 
-test("logs a warning and keeps all earlier data when the log is truncated at any byte", async () => {
+test("keeps all earlier data when the log is truncated at any byte", async () => {
   const { log } = await open();
   await append(log, [entry(1), entry(2)]);
   const [name = ""] = await segments(directory);
@@ -178,7 +178,7 @@ test("detects corruption of the last entry after a clean shutdown", async () => 
   await expect(open()).rejects.toBeInstanceOf(DamagedError);
 });
 
-test("marks the last save as durable by writing one frame, without an fdatasync, when the log becomes idle", async () => {
+test("marks the last save as durable when the log becomes idle", async () => {
   const sync = vi.fn(realFiles.fdatasync);
   const write = vi.fn(realFiles.write);
   const { log } = await open({ files: { fdatasync: sync, write } });
@@ -232,7 +232,7 @@ test("removes whole segments on compaction and keeps the hard state", async () =
   await again.close();
 });
 
-test('delays an "after-sending" save until the next event loop iteration or until the log closes, and keeps saves in order', async () => {
+test('delays an "after-sending" save until the next event loop iteration', async () => {
   // Use fake timers, because on a busy host the idle timer could start the write.
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const write = vi.fn(realFiles.write);

@@ -64,7 +64,7 @@ test("keeps members that joined the forced cluster when restarted with the same 
   expect(again.status().members.map(({ id }) => id)).toEqual([newMember.id, newId]);
 });
 
-test("notifies old members of their removal when they return, and prevents them from becoming leader", async () => {
+test("notifies old members of their removal when they return", async () => {
   const [survivor, ...lost] = await loseQuorum();
   await survivor.stop();
   const node = await survivor.start({ id: newId, formerIds });
@@ -93,7 +93,7 @@ const saved = (changes: readonly ConfigChange[]) => ({
 });
 const self = { id: newId, address: "here", formerIds: [1] };
 
-test("writes nothing if the new ID is already a member or `formerIds` matches no member", () => {
+test("writes nothing when the member IDs are invalid", () => {
   expect(planForcedCluster(saved([change({ changes: [add(newId)] })]), self)).toBeUndefined();
   expect(planForcedCluster(saved([]), { ...self, formerIds: [7] })).toBeUndefined();
   expect(planForcedCluster(saved([]), { ...self, formerIds: [] })).toBeUndefined();

@@ -97,7 +97,7 @@ test("is idempotent and skips membership changes that are already applied", asyn
   ]);
 });
 
-test("removes all learners added for a membership change when one of them never catches up", async () => {
+test("removes all new learners when one of them never catches up", async () => {
   const [first, second] = [await cluster.bootstrap(), await cluster.join()];
   const changes = [add(await startNonMember()), add(await cluster.prepare()), remove(second)];
   const outcome = first.running.changeMembers(changes, { catchUpMs: 500 });

@@ -114,7 +114,7 @@ function listFiles(member: TestMember): Promise<readonly string[]> {
   return readdir(join(member.directory, "snapshots"));
 }
 
-test("resumes a snapshot transfer after a disconnect and after a receiver restart, while clients keep writing", async () => {
+test("resumes an interrupted snapshot transfer while clients keep writing", async () => {
   const { leader, newcomer: newMember } = await startTransfer();
   const proxy = proxies.get(newMember.id);
   proxy?.cutAfter([6 * mebibyte, 4 * mebibyte]);
@@ -130,7 +130,7 @@ test("resumes a snapshot transfer after a disconnect and after a receiver restar
   expect(proxy?.forwardedBytes).toBeLessThan(16 * mebibyte + 3 * 4 * mebibyte + mebibyte);
 });
 
-test("discards a partially received snapshot from the old leader when a new leader sends its snapshot", async () => {
+test("discards a partial snapshot when a new leader sends another snapshot", async () => {
   const { leader, newcomer: newMember } = await startTransfer();
   const successor = await cluster.prepare();
   successor.makeRecorder = () => new PaddedRecorder();
@@ -204,7 +204,7 @@ test("stops immediately while taking a snapshot, even if the state machine hangs
   expect(member.fatal).toEqual([]);
 });
 
-test("can stop while installing a snapshot, and installs the snapshot on the next start", async () => {
+test("finishes an interrupted snapshot installation on the next start", async () => {
   const { leader, newcomer: newMember } = await startTransfer();
   await newMember.stop();
   let begun = false;

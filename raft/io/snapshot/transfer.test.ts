@@ -350,7 +350,7 @@ test("sends two snapshots concurrently and queues the rest", async () => {
   expect(opened).toBe(3);
 });
 
-test("does not resend an accepted snapshot when only the receiver's final response is lost", async () => {
+test("does not resend an accepted snapshot when the final response is lost", async () => {
   const snapshot = await createSnapshot(randomBytes(2 * mebibyte));
   await attempt(snapshot);
   const before = proxy.forwardedBytes;

@@ -34,7 +34,7 @@ test("replaces a delayed empty append with a later empty append to the same memb
   expect(onReleased).toHaveBeenCalledTimes(1);
 });
 
-test("sends an append with entries immediately, and drops the delayed empty append for that member", () => {
+test("replaces a delayed empty append with an append that has entries", () => {
   notices.tryDelay(append(2, 7));
   notices.tryDelay(append(3, 7));
   expect(notices.tryDelay(append(2, 8, [{ kind: "normal", index: 9, term: 1, data: new Uint8Array(1) }]))).toBe(false);
@@ -58,7 +58,7 @@ test("does not delay other message kinds", () => {
   expect(notices.tryDelay(heartbeat)).toBe(false);
 });
 
-test("does not send a delayed empty append a second time after `release` has sent it", () => {
+test("does not resend an empty append that `release` has already sent", () => {
   notices.tryDelay(append(2, 7));
   notices.release();
   expect(sent).toEqual([append(2, 7)]);

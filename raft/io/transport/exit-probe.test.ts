@@ -76,13 +76,13 @@ test("when the leader's process exits, elects a new leader immediately", async (
   await waitForNewLeader(others);
 });
 
-test("when the leader stops but its gRPC server keeps running, elects a new leader immediately", async () => {
+test("elects a new leader immediately when the leader stops inside a running process", async () => {
   const { leader, others } = await threeMembers();
   await leader.stop();
   await waitForNewLeader(others);
 });
 
-test("does not start an early election when connections break or the leader stops responding", async () => {
+test("does not mistake a network failure for a process exit", async () => {
   const { leader, others } = await threeMembers();
   const { term } = leader.running.status();
   const losses = (): number => logged.filter(({ message }) => message === "lost the connection to a peer").length;

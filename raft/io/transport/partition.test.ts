@@ -20,7 +20,7 @@ afterEach(async () => {
   for (const proxy of proxies.values()) proxy.close();
 });
 
-test("replaces a leader that receives no messages, and lets the old leader rejoin as a follower", async () => {
+test("replaces a leader that receives no messages", async () => {
   for (const start of [() => cluster.bootstrap(), () => cluster.join(), () => cluster.join()]) await start();
   const isolated = await cluster.leader();
   await isolated.running.propose(bytes("before"));

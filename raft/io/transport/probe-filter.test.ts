@@ -14,7 +14,7 @@ test("drops retransmissions of a large append until the reply is overdue", () =>
   expect([15_999, 16_000].map((now) => filter.shouldSend(append(5, 100_000), now))).toEqual([false, true]);
 });
 
-test("does not drop an append that is small, has a different index or term, or is resent after a reported loss", () => {
+test("drops only redundant retransmissions of large appends", () => {
   const filter = new ProbeFilter();
   const messages = [append(5, 10), append(5, 10), append(5, 100_000), append(4, 100_000), append(4, 100_000, 2)];
   expect(messages.filter((message) => !filter.shouldSend(message, 0))).toEqual([]);

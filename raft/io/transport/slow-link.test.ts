@@ -9,7 +9,7 @@ test.each([
   { by: "appends", overrides: {} },
   { by: "a snapshot", overrides: { snapshotEntries: entries, keepEntries: 0, keepBytes: 0 } },
 ] satisfies { by: string; overrides: Overrides }[])(
-  "sends no data twice over a 1 Mbit/s link, and promotes a new member only after it has caught up (using $by)",
+  "sends no data twice over a 1 Mbit/s link (using $by)",
   { timeout: 60_000 },
   async ({ overrides }) => {
     const links: SlowLink[] = [];

@@ -133,7 +133,7 @@ test("does not queue heartbeats behind entries", async () => {
   expect(appends).toEqual(appends.toSorted((left, right) => left - right));
 });
 
-test("limits a stalled peer's send queue and reports the dropped messages, without delaying other peers", async () => {
+test("limits the send queue of a stalled peer", async () => {
   const [frozen, fast] = [await listener(2), await listener(3)];
   const [slowLink, fastLink] = [createLink(2, frozen.address), createLink(3, fast.address)];
   for (const { link } of [slowLink, fastLink]) {
@@ -175,7 +175,7 @@ test("keeps committing while one of three members is stalled with a backlog", as
   await eventually(() => frozen.recorder.values.length === 24, "the frozen member to catch up", 30_000);
 });
 
-test("logs one warning and keeps retrying when the wrong member responds at a peer's address", async () => {
+test("keeps retrying when the wrong member responds at a peer's address", async () => {
   const { address } = await listener(2);
   createLink(9, address);
   await eventually(() => findLogs("lost the connection to a peer").length >= 2, "further attempts");
@@ -184,7 +184,7 @@ test("logs one warning and keeps retrying when the wrong member responds at a pe
   ]);
 });
 
-test('sends "you were removed" responses only to members of the old cluster after a new cluster is forced', async () => {
+test("sends removal notices only to old members after a new cluster is forced", async () => {
   const { address } = await listener(2, [1, 9]);
   createLink(9, address);
   await eventually(() => findLogs("failed to communicate with a peer").length === 1, "the response to an old member");
@@ -270,7 +270,7 @@ function sendRaw(address: string, message: Buffer): Promise<grpc.ServiceError | 
   });
 }
 
-test("sends response headers immediately, so that the caller can release its retry buffer", async () => {
+test("sends response headers immediately", async () => {
   const { address } = await listener(2);
   const client = new grpc.Client(address, grpc.credentials.createInsecure());
   cleanups.push(() => client.close());

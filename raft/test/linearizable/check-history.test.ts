@@ -94,7 +94,7 @@ the shortest failing prefix has 3 operations and ends with:
   });
 });
 
-test('returns "undecided" when the search limit is reached, unless another key has a definite violation', () => {
+test('returns "undecided" when the search limit is reached', () => {
   const open = Array.from({ length: 30 }, (_, at) => `write ${at} 1-`);
   const many = history(...open, "write 1 1-2", "read x 3-4");
   expect(checkHistory(many, { maxStates: 1_000 })).toMatchObject({ kind: "undecided", key: "k" });

@@ -17,7 +17,7 @@ test("exits with 0 when the output matches", () => {
   expect(play(good)).toEqual({ status: 0, output: `ok    ${good} (3 commands)\n1 of 1 scenarios match\n` });
 });
 
-test("exits with 1 and prints the location and diff when the output differs", () => {
+test("exits with 1 and prints a diff when the output differs", () => {
   const { status, output } = play(differing);
   expect(status).toBe(1);
   expect(output.split("\n").slice(0, 5)).toEqual([

@@ -36,19 +36,19 @@ async function certifiedNames(changes: Partial<ApiRelayTarget>): Promise<string 
   return client.getPeerX509Certificate()?.subjectAltName;
 }
 
-test("includes a node's hostnames and addresses in an API relay's certificate only if the node is authenticated", async () => {
+test("puts only an authenticated node's names in an API relay's certificate", async () => {
   expect(await certifiedNames({})).toBe("DNS:public.example, IP Address:203.0.113.7");
   const anonymous = await certifiedNames({ credentials: { root: target.credentials.root } });
   expect(anonymous).toContain("127.0.0.1");
   expect(anonymous).not.toMatch(/public\.example|203\.0\.113\.7/);
 });
 
-test("does not open an API relay when the node or the `reason` value is unknown", async () => {
+test("rejects an API relay request with an unknown node or `reason`", async () => {
   expect(await open({ nodeId: asId("unknown") })).toBeUndefined();
   expect(await open({ reason: "constructor" as ApiRelayTarget["reason"] })).toBeUndefined();
 });
 
-test("limits the number of open API relays, and still lets nodes join when the limit is reached", async () => {
+test("still lets nodes join when the API relay limit is reached", async () => {
   await until("the limit to be reached", async () => {
     await open();
     return relays.length === maxApiRelays;

@@ -237,7 +237,7 @@ test("hides a conflicting IPv6 subnet from a caller limited to one stack", async
   expect(responseText).toContain("fd77::/32 and (of another stack)");
 });
 
-test("hides other stacks' image tags in an image's history from a caller limited to one stack", async () => {
+test("hides other stacks' image tags from a caller limited to one stack", async () => {
   caller = walnutDeployer;
   const { said: responseText } = await sendRequest("GET", "/images/walnut/api:1/history");
   expect(JSON.parse(responseText)).toEqual([{ Id: "sha256:walnut", Tags: ["walnut/api:1"] }]);

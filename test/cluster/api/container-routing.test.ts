@@ -53,7 +53,7 @@ afterEach(async () => {
   await remoteEngine.close();
 });
 
-test("routes a request to the node that runs the container, whichever name or ID identifies the container", async () => {
+test("routes a request to the node that runs the container", async () => {
   const { ContainerID } = task.Status.ContainerStatus;
   for (const key of ["web.1", `web.1.${task.ID}`, ContainerID, ContainerID.slice(0, 12)]) {
     const { status, body } = await follower.request("GET", `/v1.41/containers/${key}/top?ps_args=aux`);
@@ -65,7 +65,7 @@ test("routes a request to the node that runs the container, whichever name or ID
   }
 });
 
-test("finds the container of a local task when the request uses a name that Docker Engine does not recognize", async () => {
+test("finds a local task's container by a name that Docker Engine does not recognize", async () => {
   const TaskTemplate = {
     ContainerSpec: { Image: "busybox" },
     Placement: { Constraints: [`node.id==${follower.node.state().nodeId}`] },
@@ -88,7 +88,7 @@ test("returns the local engine's response when no node runs the container", asyn
   }
 });
 
-test("streams an exec session on another node in both directions, and forwards EOF on stdin", async () => {
+test("streams an exec session on another node in both directions", async () => {
   remoteEngine.replyTo = (path) => (path.endsWith("/exec") ? { status: 201, value: { Id: "e1" } } : undefined);
   expect(await follower.request("POST", "/v1.41/containers/web.1/exec", { Cmd: ["sh"] })).toEqual({
     status: 201,

@@ -89,7 +89,7 @@ const waitForLines = (followers: readonly Follower[], text: string): Promise<unk
   Promise.all(followers.map(({ sees }) => sees(text)));
 
 describe.runIf(existsSync(docker))("`service logs --follow`", () => {
-  test("warns while a node is unavailable, and then resumes without losing or repeating lines", async () => {
+  test("loses and repeats no lines when a node is temporarily unavailable", async () => {
     const { first, worker, taskId, print } = await startCluster(1);
     print("old", "a");
     print("b");
@@ -107,7 +107,7 @@ describe.runIf(existsSync(docker))("`service logs --follow`", () => {
     for (const { lines } of late) expect(lines()).toEqual(["c", "c", "d", "end"]);
   });
 
-  test("resumes after a leader change, and the `skein` CLI also resumes after its manager restarts", async () => {
+  test("resumes after a leader change or a manager restart", async () => {
     const { first, others, taskId, print } = await startCluster(3);
     const second = assertPresent(others[0], "m2");
     expect(first.node.isLeader).toBe(true);

@@ -95,7 +95,7 @@ const leaderOnly = [
   "/tasks/:id/logs",
 ];
 
-test("has an example request for every route, and forwards only the `leaderOnly` routes to the leader", () => {
+test("forwards only the `leaderOnly` routes to the leader", () => {
   expect(Object.keys(examples).sort()).toEqual(routes.map(({ path }) => path).sort());
   const others = routes.filter(({ read }) => read === undefined);
   expect(others.map(({ path }) => path).sort()).toEqual(leaderOnly);
@@ -128,7 +128,7 @@ test("shows an acknowledged write in the next read on every manager", async () =
   }
 });
 
-test("forwards reads to an older leader and stops requesting a read index once that leader has rejected the request as unsupported", async () => {
+test("forwards reads to an older leader that does not support read index requests", async () => {
   const testNodes = await threeManagers();
   const unknown = new SkeinError("NOT_IMPLEMENTED", { reason: "no such method" });
   const requests = vi.spyOn(Manager.prototype, "readPoint").mockRejectedValue(unknown);

@@ -255,7 +255,7 @@ test("documents the actual capacities of the allocators", () => {
   expect(hosts.size).toBe(tasks?.limit);
 });
 
-test("updates, rolls back and removes a service with the most ports that fit in a spec", async () => {
+test("manages a service that has the maximum number of ports", async () => {
   const spec = (Env: readonly string[]) => ({
     Name: "ports",
     TaskTemplate: { ContainerSpec: { Image: "busybox", Env }, Placement: { Constraints: ["node.id==none"] } },

@@ -84,7 +84,7 @@ describe("swarm lifecycle", () => {
   });
 });
 
-test("connects a node's first session directly to the leader when the node joins through a follower", async () => {
+test("connects a node directly to the leader after it joins through a follower", async () => {
   const testNodes = await threeManagers();
   const leader = await waitForLeader(testNodes);
   const follower = testNodes.find((testNode) => testNode !== leader);
@@ -127,7 +127,7 @@ describe("nodes and tasks", () => {
     });
   });
 
-  test("marks an unresponsive worker as down when its lease expires, and reschedules its tasks", async () => {
+  test("marks an unresponsive worker as down when its lease expires", async () => {
     const { manager, worker } = await pair();
     await manager.request("POST", "/services/create", { ...service("web"), Mode: { Replicated: { Replicas: 2 } } });
     await until("two tasks to run", async () =>

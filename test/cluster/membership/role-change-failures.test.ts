@@ -79,7 +79,7 @@ test("resumes a promotion when the manager port becomes free", async () => {
   await until("a second manager", async () => worker.node.state().controlAvailable);
 });
 
-test("resumes an interrupted demotion after a restart, even if the node's identity file lists no other manager", async () => {
+test("resumes an interrupted demotion after a restart", async () => {
   const first = await startFirstManager();
   const second = await joinNode(first, "m2", "Manager");
   const { identity } = statePaths(first.stateDir);

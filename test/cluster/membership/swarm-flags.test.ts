@@ -220,7 +220,7 @@ test.each(aloneCases.flat())("applies a flag when no other flag is given ($path:
   expectEffects("skein", path, [name]),
 );
 
-test("`--force-new-cluster` advertises a new `--listen-addr` and applies a new `--cert-expiry` to the node's certificate", async () => {
+test("`--force-new-cluster` applies a new `--listen-addr` and `--cert-expiry`", async () => {
   const setup = await prepare("recovery");
   expect(await runWith("skein", setup, ["listen-addr", "cert-expiry"])).toMatchObject({ exitCode: 0 });
   expect(inspectNode(setup)?.manager?.address).toBe(`127.0.0.2:${setup.port}`);
@@ -228,7 +228,7 @@ test("`--force-new-cluster` advertises a new `--listen-addr` and applies a new `
   expect(notAfter).toBeLessThanOrEqual(realClock.now() + 48 * 3_600_000);
 });
 
-test("`--force-new-cluster` applies the other flags of the command after a real loss of quorum", async () => {
+test("`--force-new-cluster` applies the other flags after a loss of quorum", async () => {
   const [manager, lost] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   await lost.stop();
   await until("the loss of quorum", async () => !manager.node.hasLeader);
@@ -238,7 +238,7 @@ test("`--force-new-cluster` applies the other flags of the command after a real 
   for (const name of names) expect(await getFlagCase(name).hasEffect(setup), name).toBe(true);
 });
 
-test("`--force-new-cluster` in the `skein` CLI applies a flag even when it is set to its default value", async () => {
+test("`--force-new-cluster` in the `skein` CLI applies a flag set to its default value", async () => {
   const setup = await prepare("init");
   await runWith("skein", setup, ["autolock", "default-addr-pool-mask-length"]);
   const recover = (flag: string) => run("skein", setup.testNode.socket, ["swarm", "init", "--force-new-cluster", flag]);
@@ -253,7 +253,7 @@ test("joins through the second remote address when the first is unreachable", as
   expect((await testNode.request("POST", "/swarm/join", body)).status).toBe(200);
 });
 
-test("`--max-snapshots` retains older snapshots, except snapshots encrypted with a key from before autolock was enabled", async () => {
+test("`--max-snapshots` retains older snapshots until autolock is enabled", async () => {
   const { manager } = await prepare("init");
   const init = ["swarm", "init", "--max-snapshots=2", "--snapshot-interval=5"];
   expect(await run("skein", manager.socket, init)).toMatchObject({ exitCode: 0 });

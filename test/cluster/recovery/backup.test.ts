@@ -49,7 +49,7 @@ async function backUp(manager: TestNode): Promise<void> {
   writeFileSync(path("key"), stdout);
 }
 
-test("restores a backup at a new address, and reconnects a worker and an old manager without restarting their containers", async () => {
+test("reconnects the existing nodes after a restore at a new address", async () => {
   const first = await firstManager();
   const [second, worker] = [await joined(first, "m2"), await joined(first, "w1")];
   const Placement = { Constraints: [`node.id==${worker.node.state().nodeId}`] };
@@ -114,7 +114,7 @@ test("reconnects workers automatically when a rebuilt host has the previous mana
   );
 }, 60_000);
 
-test("registers the restored manager as a new node, and copies the labels from the backed-up node with the same hostname", async () => {
+test("copies labels to the restored manager from the node with the same hostname", async () => {
   const first = await firstManager();
   const previousId = first.node.state().nodeId ?? "";
   await run(first, "node", "update", "--label-add", "zone=a", previousId);
@@ -127,7 +127,7 @@ test("registers the restored manager as a new node, and copies the labels from t
   expect((await rebuilt.request("GET", `/nodes/${nodeId}`)).body.Spec.Labels).toEqual({ zone: "a" });
 });
 
-test("keeps scheduled jobs suspended after a restore until `swarm resume` is run, even across a restart", async () => {
+test("keeps scheduled jobs suspended after a restore until `swarm resume` is run", async () => {
   const first = await firstManager();
   const job = { Name: "mail", Labels: { "skein.schedule": "* * * * *" }, Mode: { ReplicatedJob: {} } };
   const created = await first.request("POST", "/services/create", {
@@ -154,7 +154,7 @@ test("keeps scheduled jobs suspended after a restore until `swarm resume` is run
   expect((await run(restarted, "swarm", "resume")).stdout).toContain("Nothing to do");
 }, 60_000);
 
-test("locks the restored manager with the unlock key that was current when the backup was taken", async () => {
+test("locks the restored manager with the unlock key from the time of the backup", async () => {
   const first = await firstManager({ AutoLockManagers: true });
   const { UnlockKey } = (await first.request("GET", "/swarm/unlockkey")).body;
   await backUp(first);

@@ -91,7 +91,7 @@ test("keeps services and workers after loss of quorum, and accepts new managers"
   expect(starts()).toEqual(startsBefore);
 });
 
-test("records `--force-new-cluster` and each join, including its token type, in the audit log", async () => {
+test("records `--force-new-cluster` and each join in the audit log", async () => {
   const [first, second] = await swarm("m2", "w1");
   if (first === undefined || second === undefined) throw new Error();
   await second.stop();
@@ -123,7 +123,7 @@ test("converges on a single swarm when all failed managers return at the same ti
   expect(back.map(({ node }) => node.isLeader)).toEqual([false, false]);
 });
 
-test("lets a failed manager return as a manager when it has been promoted again", async () => {
+test("lets a failed manager return after it is promoted again", async () => {
   const [first, second] = await swarm("m2");
   if (first === undefined || second === undefined) throw new Error();
   const id = second.node.state().nodeId;
@@ -156,7 +156,7 @@ test("keeps the surviving manager as the only manager after it restarts", async 
   expect((await findNode(again, again))?.ManagerStatus?.Leader).toBe(true);
 });
 
-test("recovers the swarm on another host from a copy of a manager's state directory", async () => {
+test("recovers the swarm on another host from a copied state directory", async () => {
   const [first, second] = await swarm("m2");
   if (first === undefined || second === undefined) throw new Error();
   expect((await first.request("POST", "/services/create", service("kept"))).status).toBe(201);

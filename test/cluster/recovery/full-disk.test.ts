@@ -88,7 +88,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     for (const name of acknowledged) expect((await restarted.request("GET", `/configs/${name}`)).status).toBe(200);
   });
 
-  test("when two of three managers have full disks, writes fail immediately with an error that names both disks", async () => {
+  test("writes fail immediately when two of three managers have full disks", async () => {
     const [m1, m2, m3] = await threeManagers();
     for (const testNode of [m2, m3]) fill(testNode);
     await writeUntilRejected(m1);
@@ -103,7 +103,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     expect((await m1.request("GET", "/configs/refused")).status).toBe(404);
   });
 
-  test("when the leader and a follower have full disks, the third manager reports the problem", async () => {
+  test("the third manager reports the full disks of the other two managers", async () => {
     const [m1, m2, m3] = await threeManagers();
     const full = [await restartFull(m2), await restartFull(m1)];
     await until("both disks in the error", async () => {
@@ -124,7 +124,7 @@ describe("a full disk", { timeout: 120_000 }, () => {
     await untilHealthy(m1, m3);
   });
 
-  test("a worker with a full disk keeps its tasks running, while new tasks stay pending and show why", async () => {
+  test("a worker with a full disk keeps its existing tasks running", async () => {
     const m1 = await startFirstManager();
     const w1 = await joinNode(m1, "w1", "Worker");
     const Placement = { Constraints: [`node.id==${getNodeId(w1)}`] };

@@ -76,7 +76,7 @@ async function expire({ stateDir }: TestNode, unlockKey: string): Promise<void> 
   await writeIdentity(stateDir, { ...open, certificate });
 }
 
-test("lets a manager unlock with the new key and rejoin the quorum when the root CA and the unlock key were rotated while it was locked", async () => {
+test("lets a locked manager rejoin after the root CA and unlock key were rotated", async () => {
   const [first, second, third] = await lockedSwarm("m2", "m3");
   if (second === undefined || third === undefined) throw new Error("expected three managers");
   const previousRoot = await trustRoot(first);
@@ -105,13 +105,13 @@ const ownKey = ({ node }: TestNode): string => hashPublicKey(getPublicKey(node.c
 const knownKeys = (via: TestNode, { node }: TestNode): readonly string[] | undefined =>
   [...(via.node.appliedRows()?.nodes() ?? [])].find(({ id }) => id === node.state().nodeId)?.certificate?.keys;
 
-test("records the first manager's public key during `swarm init`, so that an old root CA key cannot be used to impersonate that manager", async () => {
+test("records the first manager's public key during `swarm init`", async () => {
   const first = await cluster.start("m1");
   expect((await first.request("POST", "/swarm/init", {})).status).toBe(200);
   expect(knownKeys(first, first)).toEqual([ownKey(first)]);
 });
 
-test("records a manager's public key during `--force-new-cluster`, so that the manager is still accepted after it misses a CA rotation", async () => {
+test("records a manager's public key during `--force-new-cluster`", async () => {
   const [lost, survivor] = await lockedSwarm("m2");
   if (survivor === undefined) throw new Error("expected two managers");
   await lost.stop();
@@ -120,7 +120,7 @@ test("records a manager's public key during `--force-new-cluster`, so that the m
   expect(knownKeys(survivor, survivor)).toContain(ownKey(survivor));
 });
 
-test("keeps a manager locked and its log readable when autolock is enabled during `--force-new-cluster`", async () => {
+test("supports enabling autolock during `--force-new-cluster`", async () => {
   const root = createRoot(realClock.now(), realRandom);
   const server = await serveCa(root);
   try {

@@ -222,7 +222,7 @@ test("always accepts the most recent unlock key that was shown to a user", async
   }
 });
 
-test("does not revert to an older unlock key when older cluster records are replayed after a restart", async () => {
+test("does not revert to an older unlock key during log replay", async () => {
   const rowAt = (version: number, unlockKeys: readonly string[]): Cluster => {
     const EncryptionConfig = { AutoLockManagers: unlockKeys.length > 0 };
     const meta = { version, createdAt: 0, updatedAt: 0 };
@@ -248,7 +248,7 @@ test("does not revert to an older unlock key when older cluster records are repl
   expect(changed).toEqual([{ unlockKeys: ["newest", "new", "old"], version: 10 }]);
 });
 
-test("accepts either the old or the new unlock key on a manager that was down during the key rotation", async () => {
+test("accepts either unlock key on a manager that missed the key rotation", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const [second, third] = await joinTwo(first);
@@ -273,7 +273,7 @@ test("accepts either the old or the new unlock key on a manager that was down du
   await waitUntilLocked(newest, [again]);
 });
 
-test("applies a new unlock key on all running managers before showing the key to the user", async () => {
+test("shows a new unlock key only after all running managers have applied it", async () => {
   const first = await testCluster.start("m1");
   await first.request("POST", "/swarm/init", { AutoLockManagers: true });
   const testNodes = [first, ...(await joinTwo(first))];

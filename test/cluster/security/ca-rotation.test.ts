@@ -47,7 +47,7 @@ test("rotates all nodes to a new root CA without dropping a worker session", asy
   await joinSwarm(late, second, after.JoinTokens.Manager);
 });
 
-test("continues a CA rotation under a new leader, and rotates the old leader's certificate when the old leader returns", async () => {
+test("continues a CA rotation under a new leader", async () => {
   const testNodes = await startNodes(3, 0);
   const leader = await until("a leader", async () => testNodes.find(({ node }) => node.isLeader));
   const [left] = testNodes.filter((testNode) => testNode !== leader);
@@ -65,7 +65,7 @@ test("continues a CA rotation under a new leader, and rotates the old leader's c
   await until("the node to be ready", async () => (await stateOf()) === "ready");
 });
 
-test("lets a user replace an unfinished CA rotation with a new rotation, or revert to the current root CA", async () => {
+test("lets a user replace or revert an unfinished CA rotation", async () => {
   const testNodes = await startNodes(1, 1);
   const [via] = testNodes;
   const [one, other] = [newRoot(), newRoot()];

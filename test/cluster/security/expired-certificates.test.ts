@@ -49,7 +49,7 @@ async function hasValidCertificate(testNode: TestNode): Promise<boolean> {
 const getNodeState = async (via: TestNode, id: string | undefined): Promise<string> =>
   (await via.request("GET", `/nodes/${id}`)).body.Status?.State;
 
-test("automatically issues a new certificate to a worker whose certificate expired while it was down", async () => {
+test("renews a worker certificate that expired while the worker was down", async () => {
   const [manager, worker] = (await swarm(["w1"])) as [TestNode, TestNode];
   const { nodeId } = worker.node.state();
   await stopAndExpire(worker, 200);

@@ -56,7 +56,7 @@ async function lockThirdManager(): Promise<LockedCluster> {
   return { leader, locked, nodeId, unlockKey };
 }
 
-test("keeps a locked manager's tasks in the load balancer, but assigns no new tasks to the manager until it is unlocked", async () => {
+test("keeps a locked manager's tasks in the load balancer", async () => {
   const { leader, locked, nodeId, unlockKey } = await lockThirdManager();
   expect((await getNodeStatus(leader, nodeId)).Message).toContain("docker swarm unlock");
   const [task] = listServiceTasks(leader, "db");
@@ -76,7 +76,7 @@ test("removes a task from the load balancer when it exits on a locked manager", 
   expect(listServiceTasks(leader, "db").filter(isBackend)).toEqual([]);
 });
 
-test("a locked manager keeps its tasks after a second restart, and does not delay a CA rotation", async () => {
+test("a locked manager keeps its tasks after a second restart", async () => {
   const { leader, locked, nodeId } = await lockThirdManager();
   await locked.stop();
   await until("the session to end", async () => (await getNodeStatus(leader, nodeId)).State !== "disconnected");
@@ -88,7 +88,7 @@ test("a locked manager keeps its tasks after a second restart, and does not dela
   expect(listServiceTasks(leader, "db").filter(isBackend)).toHaveLength(1);
 });
 
-test("does not issue a node certificate to a locked manager that presents only its session certificate", async () => {
+test("does not issue a node certificate to a locked manager", async () => {
   const { leader, locked } = await lockThirdManager();
   const session = locked.node.memory.read("session");
   if (session === undefined) throw new Error("the session certificate is missing");
@@ -103,7 +103,7 @@ test("does not issue a node certificate to a locked manager that presents only i
   await expect(callOnce(authority.issue, reissue, call)).rejects.toThrow("it is not a node certificate");
 });
 
-test("removes the containers and the in-memory keys when a locked manager leaves the swarm", async () => {
+test("removes containers and keys when a locked manager leaves the swarm", async () => {
   const { locked } = await lockThirdManager();
   expect(await locked.engine.list("skein.managed")).toHaveLength(1);
   expect((await locked.request("POST", "/swarm/leave?force=1")).status).toBe(200);

@@ -45,7 +45,7 @@ async function act(manager: TestNode, path: string): Promise<void> {
   });
 }
 
-test("keeps a stopped service's spec across a leader restart, and starts the service again", async () => {
+test("keeps a stopped service's spec across a leader restart", async () => {
   const manager = await startSwarm();
   await manager.request("POST", "/services/create", web(3));
   await waitForRunningTasks(manager, 3);

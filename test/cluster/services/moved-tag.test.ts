@@ -78,15 +78,12 @@ test.each([
   ["skein service update", () => run(`service update -d --image ${tag} s_app`)],
   ["skein stack deploy", () => run("stack deploy -d s")],
   ["docker 29", () => updateLikeDocker29(tag)],
-])(
-  "uses the service's stored registry credentials to resolve a tag that now points to a new image (`%s`)",
-  async (_, update) => {
-    await run("stack deploy -d --with-registry-auth s");
-    registry.release = 2;
-    expect(JSON.stringify(await update())).not.toMatch(/could not|failed/);
-    expect(await storedImage()).toBe(pinned(2));
-  },
-);
+])("resolves an updated tag with the stored registry credentials (`%s`)", async (_, update) => {
+  await run("stack deploy -d --with-registry-auth s");
+  registry.release = 2;
+  expect(JSON.stringify(await update())).not.toMatch(/could not|failed/);
+  expect(await storedImage()).toBe(pinned(2));
+});
 
 test("never sends stored credentials to another registry", async () => {
   await run("stack deploy -d --with-registry-auth s");
@@ -95,7 +92,7 @@ test("never sends stored credentials to another registry", async () => {
   expect(body.Warnings).toEqual([expect.stringMatching(/^failed to resolve image other.example.*no longer pinned/)]);
 });
 
-test("keeps the pinned image digest when an update specifies the same tag and the tag still points to the same image", async () => {
+test("keeps the pinned digest when the tag still points to the same image", async () => {
   await run("stack deploy -d --with-registry-auth s");
   await updateLikeDocker29(tag, { Env: ["A=1"] });
   expect(await storedImage()).toBe(pinned(1));
@@ -115,14 +112,14 @@ test.each([`service update --image ${tag} s_app`, "stack deploy s", "stack deplo
   },
 );
 
-test("warns that the image stays the same when the service has no image digest and the update replaces no tasks", async () => {
+test("warns when an update of a service without a digest leaves the image unchanged", async () => {
   await run("stack deploy -d s");
   expect((await run("stack deploy -d s")).stderr).toMatch(/--with-registry-auth\. The tasks of s_app keep the image/);
   expect((await updateLikeDocker29(tag)).body.Warnings.at(-1)).toContain("docker service update --force s_app");
   expect((await run("stack deploy -d --resolve-image never s")).stderr).toBe("");
 });
 
-test("shows a warning on a task that uses the cached image, even after a restart of skeind", async () => {
+test("shows a warning on a task that uses the cached image", async () => {
   await run("stack deploy --resolve-image never s");
   manager.engine.isRegistrySilent = true;
   const warning = `pull failed, using cached image ${tag}@sha256:${tag}: the registry did not respond`;

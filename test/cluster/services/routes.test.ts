@@ -43,7 +43,7 @@ function getStatus(host: string, ca: string): Promise<number | undefined> {
   });
 }
 
-test("serves a route across a restart and a crash of HAProxy without a leader, until the node leaves", async () => {
+test("keeps serving a route when HAProxy restarts or crashes", async () => {
   const addresses = { m1: nextLoopbackAddress(), w1: nextLoopbackAddress() };
   const cluster = createCluster({
     proxy: (name) => ({ addresses: [name === "m1" ? addresses.m1 : addresses.w1], httpPort: 18_080, httpsPort }),
@@ -94,7 +94,7 @@ test("rejects a certificate that does not match its key or the host", async () =
   expect((await createService(manager, covered)).status).toBe(201);
 });
 
-test("signals a routed task only after the proxy's requests have finished, even if the proxy cannot be updated", async () => {
+test("stops a task only after its proxied requests have finished", async () => {
   const idle = await noopProxy.load();
   const busy = new Set<string>();
   let queries = 0;

@@ -32,7 +32,7 @@ const db = {
   TaskTemplate: { ContainerSpec: { Image: "busybox", Mounts: [{ Type: "volume", Source: "data", Target: "/data" }] } },
 };
 
-test("waits for the user to choose a node when two nodes have data for a volume, and then runs the task on the chosen node", async () => {
+test("waits for the user's choice when two nodes have data for a volume", async () => {
   const { manager, worker, workerId } = await startCluster();
   for (const { engine } of [manager, worker]) engine.volumeStore.set("data", "data");
   expect(await untilCopies(manager, 2)).toMatchObject([{ Size: 1_024 }, { Size: 1_024 }]);
@@ -60,7 +60,7 @@ test("detects volumes that were created or removed while there was no leader", a
   expect(copies.map(({ Name }) => Name).sort()).toEqual(["second", "third"]);
 });
 
-test("omits empty volumes rather than volumes with data when a node has too many volumes to report", async () => {
+test("omits empty volumes first when a node has too many volumes to report", async () => {
   const { manager, worker } = await startCluster();
   for (let index = 0; index < 5_100; index += 1)
     worker.engine.volumeStore.set(`empty-${index}`.padEnd(200, "x"), "empty");
@@ -68,7 +68,7 @@ test("omits empty volumes rather than volumes with data when a node has too many
   expect((await untilCopies(manager, 5_000)).map(({ Name }) => Name)).toContain("precious");
 });
 
-test("rejects requests for an unknown volume, and rejects `volume forget` without a valid node", async () => {
+test("rejects volume requests that name an unknown volume or node", async () => {
   const { manager, worker } = await startCluster();
   worker.engine.volumeStore.set("data", "data");
   await untilCopies(manager, 1);

@@ -61,7 +61,7 @@ test("the engine client reads large documents and JSON lines", async () => {
   expect(await Array.fromAsync(parseJsonLines(await client.open(sent)))).toEqual([{ note }]);
 });
 
-test("the network driver reads a large request when the first packet ends inside the HTTP request line", async () => {
+test("the network driver reads a large request that is split across packets", async () => {
   const directory = temporaryDirectory();
   const methods = { "/NetworkDriver.Join": (body: unknown) => body };
   const plugin = await listenAsPlugin({ directory, name: "large", methods, log: () => undefined });
@@ -75,7 +75,7 @@ test("the network driver reads a large request when the first packet ends inside
   await once(plugin.close(), "close");
 });
 
-test("the external CA client reads a large response, and rejects a response above 1 MB", async () => {
+test("the external CA client accepts responses only up to 1 MB", async () => {
   const url = await startEchoServer({ host: "127.0.0.1", port: 0 });
   expect(await postJson(url, { note }, { timeoutMs: 20_000 })).toEqual({ note });
   await expect(postJson(url, [note, note, note], { timeoutMs: 20_000 })).rejects.toThrow("too large");
@@ -108,7 +108,7 @@ test.each([
   expect(error).toMatchObject({ code: "INVALID", message: expect.stringMatching(/^invalid label /) });
 });
 
-test("one reply can hold a full day of usage history for a node with the maximum number of tasks", async () => {
+test("one reply can hold a fully loaded node's usage history for a day", async () => {
   const history = new UsageHistory();
   const usage = buildUsage(() => 1);
   const name = (task: number): string => `${task}`.padStart(25, "0");

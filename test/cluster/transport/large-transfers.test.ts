@@ -109,7 +109,7 @@ async function peakJsonPerIteration(work: () => Promise<unknown>): Promise<numbe
   return peak;
 }
 
-test("the CLI, connected to a follower, creates, updates and inspects a service that is near the size limit", async () => {
+test("the CLI manages a service near the size limit through a follower", async () => {
   const value = mixedText(100_000);
   const labels = Array.from({ length: 9 }, (_, at) => ["--label", `l${at}=${value}`]).flat();
   const flags = ["--detach", "--no-resolve-image"];
@@ -152,7 +152,7 @@ test("a follower forwards a maximum-size request to the leader", async () => {
   expect((await leader.request("GET", "/secrets/padded")).body.Spec.Labels.text).toBe(mixedText(1_000));
 });
 
-test("large lists are serialized over many event loop iterations, on the leader and on a follower", async () => {
+test("large lists are serialized over many event loop iterations", async () => {
   const Data = randomBytes(400_000).toString("base64");
   const note = mixedText(400_000);
   for (let at = 0; at < 10; at += 1) {
@@ -282,14 +282,14 @@ async function serveLog(payloads: readonly Uint8Array[]): Promise<void> {
   vi.spyOn(worker.engine, "logs").mockImplementation((...given) => engine.logs(...given));
 }
 
-test("the CLI prints a log line that is larger than a worker's maximum gRPC message size", async () => {
+test("the CLI prints a log line that exceeds the gRPC message limit", async () => {
   const line = `${mixedText(9_000_000)}\n`;
   await serveLog([Buffer.from(line), Buffer.from("end\n")]);
   const { stdout, stderr } = await cli("service", "logs", "--raw", "web");
   expect({ stderr, stdout: digest(stdout) }).toEqual({ stderr: "", stdout: digest(`${line}end\n`) });
 });
 
-test("the CLI and the dashboard keep multi-byte characters intact when the engine splits a line every 16 KiB", async () => {
+test("multi-byte characters stay intact when the engine splits a long log line", async () => {
   const line = mixedText(160_000);
   const bytes = Buffer.from(`${line}\n`);
   await serveLog(Array.from({ length: 10 }, (_, at) => bytes.subarray(at * 16_384, (at + 1) * 16_384)));
@@ -304,7 +304,7 @@ test("the CLI and the dashboard keep multi-byte characters intact when the engin
   expect(digest(output)).toBe(digest(line));
 });
 
-test("a tunnel to another node carries a large upload and a large exec session unchanged", async () => {
+test("a tunnel to another node carries large streams unchanged", async () => {
   const archive = mixedText(2_000_000);
   const copied = await open(proxy.path, `/containers/${container}/archive`, {
     method: "PUT",
@@ -323,7 +323,7 @@ test("a tunnel to another node carries a large upload and a large exec session u
   expect(digest(session.text().split("body:;")[1] ?? "")).toBe(digest(`${input}after the end`));
 });
 
-test("event lines do not interleave when a swarm event arrives in the middle of an engine event", async () => {
+test("swarm events and engine events do not interleave within a line", async () => {
   const event = Buffer.from(`${JSON.stringify({ Type: "container", note: mixedText(1_000_000) })}\n`);
   const { promise, resolve } = Promise.withResolvers<NodeJS.WritableStream>();
   engines.follower.onEvents = resolve;
@@ -341,7 +341,7 @@ test("event lines do not interleave when a swarm event arrives in the middle of 
   expect(digest(events.at(-1).note)).toBe(digest(mixedText(1_000_000)));
 });
 
-test("accepts a joining node whose description is near the size limit, and reports that limit when a description is too large for gRPC", async () => {
+test("enforces the size limit on a joining node's description", async () => {
   const { JoinTokens } = (await leader.request("GET", "/swarm")).body;
   const joiner = await cluster.start("w2");
   const info = await joiner.engine.info();

@@ -23,7 +23,7 @@ useTestCluster((fresh) => {
 
 vi.setConfig({ testTimeout: 300_000 });
 
-test("a manager joins and forwards large requests over a 1 Mbit/s link, although the state transfer takes longer than the RPC timeout", async () => {
+test("a manager joins and forwards large requests over a 1 Mbit/s link", async () => {
   const { manager, link: toLeader } = await managerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 3, bytes: 600_000 });
   const { JoinTokens } = (await manager.request("GET", "/swarm")).body;
@@ -38,7 +38,7 @@ test("a manager joins and forwards large requests over a 1 Mbit/s link, although
   expect((await second.request("GET", "/configs")).body).toHaveLength(4);
 });
 
-test("a task starts over a 512 kbit/s link, although its configs take longer to arrive than the timeout for missing configs", async () => {
+test("a task does not time out while large configs are still arriving", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 2, bytes: 1_000_000 });
   const sessions = countSessions(cluster, worker);

@@ -26,7 +26,7 @@ useTestCluster((fresh) => {
 
 vi.setConfig({ testTimeout: 300_000 });
 
-test("a worker on a 1 Mbit/s link keeps its session and starts other tasks while it receives large configs", async () => {
+test("a worker on a slow link starts other tasks while large configs are arriving", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   // Transferring each config takes longer than three heartbeat periods. The small service's task is sent together with
   // the second config. With only two configs, both services would start together, so a third config is needed to delay
@@ -47,7 +47,7 @@ test("a worker on a 1 Mbit/s link keeps its session and starts other tasks while
   expect(link.outward.peakBytes).toBeLessThan(200_000);
 });
 
-test("transfers assignments larger than gRPC's message limit despite broken connections and manager and worker restarts", async () => {
+test("resumes the transfer of large assignments after disconnects and restarts", async () => {
   const { manager, worker, link } = await workerBehindLink(cluster);
   const configs = await createConfigs(manager, { count: 50, bytes: limits.configBytesMax - 1 });
   expect(encodedBytes(configs)).toBeGreaterThan(2 * limits.grpcMessageBytesMax);

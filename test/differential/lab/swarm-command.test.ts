@@ -18,7 +18,7 @@ test.each([
   ["docker start box", "docker start box"],
   ["docker stop a && docker rename a b && docker start b", "docker start b"],
   ["docker run --detach --name box busybox", "docker rm --force box; docker run --detach --name box busybox"],
-])("retries only the failed part of a command line after a network attachment timeout (%j)", async (line, repeated) => {
+])("retries only the failed command after a network attachment timeout (%j)", async (line, repeated) => {
   expect(await getCommands(line, [timeout])).toEqual([0, line, repeated]);
 });
 

@@ -84,7 +84,7 @@ test("reports which setting is invalid in client errors and in `systemctl status
   await machine.sh("rm /etc/default/skeind && systemctl restart skeind && skein node ls");
 });
 
-test("restarts no containers on upgrade, and preserves the administrator's unit settings", async () => {
+test("preserves running containers and unit settings on upgrade", async () => {
   const before = await machine.sh("docker ps --quiet --no-trunc");
   const pid = await machine.sh("systemctl show --property MainPID skeind");
   await install();
@@ -128,7 +128,7 @@ test("refuses to remove the package from a manager that is needed for quorum", a
   await machine.sh("rm -r /run/second /var/second");
 });
 
-test("restores the engine when the package is removed, and keeps the node identity on reinstall", async () => {
+test("restores the engine's original state when the package is removed", async () => {
   const node = await machine.sh("skein info --format '{{.Swarm.NodeID}}'");
   expect(await engineState()).not.toBe(fresh);
   await waitForRoute();
@@ -141,7 +141,7 @@ test("restores the engine when the package is removed, and keeps the node identi
   await eventually("the service to run", async () => (await machine.sh("docker ps --quiet")) !== "");
 });
 
-test("does not delay a later engine start when the package is removed while the engine is down", async () => {
+test("does not delay the engine's next start after the package is removed", async () => {
   const before = await driverSearches();
   await machine.sh("systemctl stop docker.socket docker.service && systemctl mask --runtime docker.service");
   await machine.sh("apt-get remove --yes skein && systemctl unmask --runtime docker.service");

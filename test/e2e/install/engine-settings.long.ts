@@ -129,7 +129,7 @@ describe("an engine with userns-remap and without the memory controller", () => 
     expect(line).toBe("hello 0:0 33:44 0:0");
   });
 
-  test("reports the disabled memory controller with a fix, but still runs the task and measures its memory usage", async () => {
+  test("reports the disabled memory controller and suggests a fix", async () => {
     await eventually("the warning", async () =>
       (await docker("m1", "info", "--format", "{{.Swarm.Warnings}}")).includes("node w1"),
     );

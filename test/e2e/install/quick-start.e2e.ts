@@ -30,7 +30,7 @@ afterAll(async () => {
 });
 
 describe("the quick start", () => {
-  test("`npm start` creates a cluster with the demo stack, and changes nothing when run again", async () => {
+  test("`npm start` creates a cluster with the demo stack", async () => {
     await waitUntilHealthy();
     const before = (await runningContainers()).map(({ id }) => id).sort();
     expect(before).toHaveLength(9);

@@ -73,7 +73,7 @@ test("shows nodes and services in the overview, and updates them live", async ()
   await page.getByText("No problems detected.").waitFor();
 });
 
-test("lists a failing service as a problem, even if it is a global service whose tasks are not restarted", async () => {
+test("lists a failing service as a problem", async () => {
   const flags = ["--name", "broken", "--mode", "global", "--restart-condition", "none"];
   await docker("m1", "service", "create", "-d", ...flags, "busybox", "false");
   await user.waitForText("broken is not running");
@@ -201,7 +201,7 @@ test("drains a node, shows the unschedulable tasks, and reactivates the node", a
   await page.getByRole("button", { name: "Drain" }).waitFor();
 });
 
-test("runs a job, grants and revokes access, and shows these actions in the activity log", async () => {
+test("shows a user's actions in the activity log", async () => {
   await user.open("Jobs");
   await user.confirmAction("Run now", "skein service restart pasted_report");
   await user.waitForText(/complete, .* ago/);
@@ -215,7 +215,7 @@ test("runs a job, grants and revokes access, and shows these actions in the acti
   await user.waitForText("grant remove guest");
 });
 
-test("shows which services use each network, secret and config, and has no serious accessibility (axe) violations", async () => {
+test("shows which services use each network, secret and config", async () => {
   for (const links of [
     ["Networks", "pasted_default"],
     ["Secrets", "pasted_key"],

@@ -63,7 +63,7 @@ beforeAll(async () => {
 });
 afterAll(() => lab.down());
 
-test("passes and leaves nothing behind on a healthy swarm with no containers, even when two runs overlap", async () => {
+test("passes on a healthy swarm and leaves nothing behind", async () => {
   for (const found of await Promise.all([report(), report("--egress", "client:80", "w1")])) {
     expect(found.Findings).toEqual([]);
     expect(untested(found)).toEqual(["encryption-port"]);
@@ -104,7 +104,7 @@ test("detects a path that drops large packets", async () => {
   await expectFindings(["mtu m1 → w1: tasks send packets of 1450 bytes, but only packets of up to 1350 bytes arrive"]);
 });
 
-test("detects a container that cannot reach DNS or virtual IPs, and a network whose MTU is too large", async () => {
+test("detects connectivity and MTU problems inside containers", async () => {
   await sh("m1", "docker network create -d overlay --opt com.docker.network.driver.mtu=1480 app");
   await sh(
     "m1",

@@ -47,7 +47,7 @@ function extractNumbers(text: string, node: string): number[] {
   return [...text.matchAll(new RegExp(`@${node} +\\| (\\d+)\\n`, "g"))].map(([, number]) => Number(number));
 }
 
-test("streams every log line exactly once while a worker and the leader are partitioned and reconnected", async () => {
+test("streams every log line exactly once across network partitions", async () => {
   const script = "i=0; while :; do echo $i; echo $i >&2; i=$((i+1)); sleep 0.2; done";
   const placement = ["--mode=global", "--constraint=node.role==worker", "--stop-grace-period=0s"];
   await docker("m1", "service", "create", "--detach", "--name=counting", ...placement, "busybox", "sh", "-c", script);

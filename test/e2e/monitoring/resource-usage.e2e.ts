@@ -75,7 +75,7 @@ test("reports the CPU and memory usage of a task that runs at its CPU limit", as
   });
 });
 
-test("shows a worker's task in a manager's `docker stats`, but not in its `docker ps`", async () => {
+test("shows a worker's task in a manager's `docker stats`", async () => {
   const [container] = await waitForContainers("used", 1);
   const shown = splitLines(await docker(managerHost, "stats", "--no-stream", "--format", "{{.Container}}"));
   expect(shown.map((id) => id.slice(0, 12))).toContain(container?.id.slice(0, 12));

@@ -4,7 +4,7 @@ import { docker, eventually, lab, waitUntilHealthy } from "../harness/cluster.ts
 
 beforeAll(waitUntilHealthy);
 
-test("marks a node as down and reports why while its routing mesh cannot be repaired, and restores the node afterwards", async () => {
+test("marks a node as down while its routing mesh is broken", async () => {
   const take = `ip link delete mesh0 && ip link add thief type vxlan id ${meshVni} dstport 4789`;
   // Freeze the host, because a running skeind could recreate mesh0 between the two commands.
   await lab.freeze("w2");

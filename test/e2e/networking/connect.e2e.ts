@@ -49,7 +49,7 @@ afterAll(async () => {
 
 const unknown = (name: string) => waitForOutput(web, `nslookup -type=a ${name} | grep -c 'Address: 10.6' || :`, "0");
 
-test("connects a running container on a worker to a network with working DNS and virtual IPs, and keeps its existing networks", async () => {
+test("connects a running container on a worker to an additional network", async () => {
   await on("w1", "network connect --alias nick --ip 10.61.0.77 front plain");
   expect(await shell(plain, "ip -4 address")).toMatch(/mtu 1300.*\n +inet 10.61.0.77\/24/);
   expect((await lab.exec("w1", ["ls", "/sys/class/net"])).stdout).toContain("sku77\n");
@@ -102,7 +102,7 @@ test("keeps network connections after skeind is killed and the container restart
   await waitUntilHealthy();
 });
 
-test("moves the default route to a remaining network and removes the old network's DNS names when a container is disconnected", async () => {
+test("updates the default route and DNS names when a container is disconnected", async () => {
   for (const network of ["own", "bridge", "front"]) {
     await on("w1", `network disconnect ${network} plain`);
     await shell(plain, outside);

@@ -42,7 +42,7 @@ function untilResolved(name: string): Promise<string> {
   return eventually(`a DNS record of ${name}`, async () => (await resolve(name))[0]);
 }
 
-test("resolves a task's name before its published port opens, both on its own node and on other nodes", async () => {
+test("resolves a task's name on every node before its published port opens", async () => {
   await create("early", ["--publish", "target=9001"], "nslookup -type=a tasks.early.; sleep 600");
   const address = await untilResolved("tasks.early");
   expect(await docker("m1", "service", "ps", "early", "--format", "{{.CurrentState}}")).toMatch(/^Starting/);
@@ -58,7 +58,7 @@ test("resolves a task's templated hostname, short ID and reverse record from ano
   expect(await resolve(address)).toEqual([`${name}.${network}`]);
 });
 
-test("resolves a standalone container's hostname and short ID from another node, until the container's node leaves and rejoins the swarm", async () => {
+test("resolves a standalone container's hostname and short ID from another node", async () => {
   const id = await docker(
     "w1",
     "run",

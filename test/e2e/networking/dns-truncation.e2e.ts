@@ -17,7 +17,7 @@ afterAll(async () => {
   await docker("m1", "network", "rm", "dns-size");
 });
 
-test("returns as many addresses as fit into a UDP response, and returns all addresses over several queries", async () => {
+test("limits a UDP response to the addresses that fit", async () => {
   await waitUntilHealthy();
   await docker("m1", "network", "create", "-d", "overlay", "dns-size");
   const options = `--network name=dns-size,alias=${alias} --endpoint-mode dnsrr --replicas 16 --stop-signal KILL`;

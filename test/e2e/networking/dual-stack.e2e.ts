@@ -111,7 +111,7 @@ test("serves TCP and UDP on every node's IPv6 address, and preserves the client 
   expect(await on("client", get(`http://${lab.host("m1").address}:8060/`))).toContain("10.99.0.250");
 });
 
-test("lets nodes and tasks reach published ports, including when the backend is on the same host", async () => {
+test("lets nodes and tasks reach published ports", async () => {
   const hosts = (text: string): string[] => distinct(text.replace(/ \[.*/g, ""));
   const own = `[${lab.host("w1").address6}]`;
   for (const node of ["w1", "m1"]) {
@@ -164,7 +164,7 @@ test("assigns a standalone container the address given with `--ip6`", async () =
   );
 });
 
-test("connects tasks in two subnets of an `--internal` network over IPv4 and IPv6, and blocks all other traffic", async () => {
+test("allows only internal traffic on an `--internal` network with two subnets", async () => {
   await create("--name many --network small --mode global");
   const containers = await waitForContainers("many", 5);
   const lookUp = "nslookup tasks.many. | awk '/^Address: / { print $2 }'";
@@ -178,7 +178,7 @@ test("connects tasks in two subnets of an `--internal` network over IPv4 and IPv
   await run("service rm many");
 });
 
-test("publishes a host-mode port on the IPv6 address in `skein.publish-on` even if the task's first network has no IPv6", async () => {
+test("publishes a host-mode port on the IPv6 address in `skein.publish-on`", async () => {
   const port = `-p mode=host,published=8064,target=80 --label skein.publish-on=${lab.host("m2").address6}`;
   await create(`--name mixed --network plain --network dual --constraint node.hostname==m2 ${port}`);
   await expect.poll(() => on("client", get(at("m2", 8064))), { timeout: 60_000 }).toBe(`m2 ${client}`);
@@ -216,7 +216,7 @@ test("works with an ip6tables DROP policy, and respects the rules in DOCKER-USER
   }
 });
 
-test("restores network configuration that another process removed, and keeps serving on a node with IPv6 disabled", async () => {
+test("restores network configuration that another process removed", async () => {
   await on("m1", "nft delete table ip6 skein-mesh; echo 0 >/proc/sys/net/ipv6/conf/all/forwarding");
   await on("w1", "echo 1 >/proc/sys/net/ipv6/conf/all/disable_ipv6");
   try {
@@ -237,7 +237,7 @@ test("keeps forwarding traffic while skeind is down and after it restarts", asyn
   await served("w2", ["w1", "w2"]);
 });
 
-test("moves clients and a UDP flow away from a partitioned or powered-off node, and uses the node again when it returns", async () => {
+test("routes clients around an unreachable node until it returns", async () => {
   // Start the UDP server again, because a task may have been replaced while its skeind was down. If the server is still
   // running, the second instance exits immediately.
   for (const container of await waitForContainers("web", 2)) await serveUdp(container, "udp6");

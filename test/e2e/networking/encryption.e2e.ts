@@ -110,7 +110,7 @@ test("shows plaintext in a packet capture only for the unencrypted network", asy
   expect(capture).not.toContain(secret);
 });
 
-test("uses a separate preshared key for each pair of nodes, and stores no WireGuard key on disk", async () => {
+test("uses a separate preshared key for each pair of nodes", async () => {
   const devices = await Promise.all(nodeNames.map(readWireguardConfig));
   const preshared = new Set(devices.flatMap(({ peers }) => peers.map(({ presharedKey }) => presharedKey)));
   expect(preshared.size).toBe(10);
@@ -150,7 +150,7 @@ test("rotates all keys without packet loss", async () => {
   await allReachEachOther();
 });
 
-test("keeps traffic flowing while skeind is down, and blocks plaintext even after the firewall rules and WireGuard are removed", async () => {
+test("never falls back to plaintext while skeind is down", async () => {
   const { privateKey } = await readWireguardConfig("w1");
   await lab.killAgent("w1");
   await reaches("w1", "w2");
@@ -189,7 +189,7 @@ async function acceptsPlaintext(network: Network): Promise<boolean> {
   return (await received()) !== before;
 }
 
-test("restores traffic after each fault: a deleted network device, a network partition and a power cut", async () => {
+test("restores traffic after device, network and power failures", async () => {
   await inTunnel("m3", "ip link delete skein-wg");
   await Promise.all([lab.cut("w1"), lab.kill("w2")]);
   await reaches("m3", "m1");
@@ -199,7 +199,7 @@ test("restores traffic after each fault: a deleted network device, a network par
   await allReachEachOther();
 });
 
-test("moves a task off a node that cannot encrypt traffic, and reports the reason until the node recovers", async () => {
+test("moves a task off a node that cannot encrypt traffic", async () => {
   const holder = `require("dgram").createSocket("udp4").bind(4795)`;
   const pid = await sh("w2", `${process.execPath} -e '${holder}' >/dev/null 2>&1 & echo $!`);
   try {

@@ -40,7 +40,7 @@ afterAll(async () => {
   await eventually("the engines to remove the networks", async () => splitLines((await left()).join("")).length === 0);
 });
 
-test("uses each node's own configuration for addresses on a node-local network, even when the task also has an overlay network and published ports", async () => {
+test("takes addresses on a node-local network from each node's own configuration", async () => {
   const config =
     "network create --config-only -o parent=eth0 --subnet 10.99.0.0/24 --gateway 10.99.0.1 lan-config --ip-range";
   await on("m2", `${config} 10.99.0.200/30`);
@@ -99,7 +99,7 @@ test("reports the missing parent interface in the task's error", async () => {
   await on("m1", "service rm astray");
 });
 
-test("keeps a task's address through an update and a node failure when its IP range has only one address", async () => {
+test("reuses a task's address when its IP range has only one address", async () => {
   const ipam = { config: [{ subnet: "10.99.0.0/24", gateway: "10.99.0.1", ip_range: "10.99.0.210/32" }] };
   const deploy = { placement: { constraints: ["node.role==worker"] } };
   const file = {

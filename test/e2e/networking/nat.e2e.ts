@@ -92,7 +92,7 @@ test("serves overlay networks and the routing mesh on a node behind NAT", async 
   await bothWaysWork();
 });
 
-test("keeps the learned WireGuard endpoint of a node behind NAT after a skeind restart and after a key rotation", async () => {
+test("keeps the learned WireGuard endpoint of a node behind NAT", async () => {
   const [key = "", endpoint] = await peer();
   expect(endpoint).toContain(`${lab.host("client").address}:`);
   await lab.killAgent("m1");
@@ -104,7 +104,7 @@ test("keeps the learned WireGuard endpoint of a node behind NAT after a skeind r
   await bothWaysWork();
 });
 
-test("removes WireGuard from a node that leaves, and removes the node's key from its peers", async () => {
+test("removes a node's WireGuard configuration when the node leaves", async () => {
   await sh("w1", "docker swarm leave");
   await eventually("the port to be free", async () => (await sh("w1", "ss -Hlun sport 4444")) === "");
   expect(await sh("w1", "ls /run/skein")).not.toContain("wireguard");

@@ -43,7 +43,7 @@ afterAll(async () => {
   await on("m1", "network rm apps");
 });
 
-test("updates DNS records on `create`, `start`, `rename`, `stop` and `rm`, even for commands sent directly to the engine's socket", async () => {
+test("updates DNS records throughout a container's lifecycle", async () => {
   await on(
     "w1",
     `run -d ${commonFlags} --name one --network apps --ip 10.63.0.101 --network-alias pool`,
@@ -67,7 +67,7 @@ test("updates DNS records on `create`, `start`, `rename`, `stop` and `rm`, even 
   await resolves("pool", "");
 });
 
-test("updates DNS records for a container that was connected to the network after it was created", async () => {
+test("updates DNS records for a container that joins the network later", async () => {
   await on("w1", `run -d ${commonFlags} --name late`, ...server("late"));
   await on("w1", "network connect --ip 10.63.0.103 apps late");
   await resolves("late", "10.63.0.103");
@@ -79,7 +79,7 @@ test("updates DNS records for a container that was connected to the network afte
   await resolves("late", "");
 });
 
-test("keeps a container's static address and port when it is recreated the way `docker compose` recreates containers", async () => {
+test("keeps a container's static address and port when it is recreated", async () => {
   const options = `${commonFlags} --network apps --ip 10.63.0.104 --network-alias shop -p 8070:80`;
   await on("w1", `run -d --name old ${options}`, ...server("old"));
   await on("w1", `create --name new ${options}`, ...server("new"));
@@ -136,7 +136,7 @@ test("makes host-mode ports of containers and tasks reachable over IPv6", async 
   expect(await on("w1", "ps --filter name=direct --format {{.Ports}}")).toContain("0.0.0.0:8074->80/tcp");
 });
 
-test("allows removing a stopped container's network, and can start the container again once the network is recreated", async () => {
+test("allows removing and recreating a stopped container's network", async () => {
   await on("m1", "network create -d overlay --attachable temporary");
   await on("w1", `run -d ${commonFlags} --name orphan --network temporary -p 8075:80`, ...server("orphan"));
   expect(await expectFailure("m1", "network rm temporary")).toContain("in use by container orphan");

@@ -104,7 +104,7 @@ describe.each([
   });
   afterAll(() => lab.down());
 
-  test("keeps or restores task connectivity when Docker Engine leaves its built-in swarm, even on a network created by an older Skein version", async () => {
+  test("keeps tasks connected when Docker Engine leaves its built-in swarm", async () => {
     expect(await engine("m1", "network", "inspect", "--format", "{{.Attachable}}", "older")).toBe("true");
     const ports = ["--listen-addr", "127.0.0.1:2399", "--advertise-addr", "127.0.0.1", "--data-path-port", "4799"];
     await engine("m1", "swarm", "init", ...ports);

@@ -38,7 +38,7 @@ afterAll(async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("restores a backup on another host without restarting containers, and keeps a database task pending until its volume's node is back", async () => {
+test("restores a backup on another host without restarting containers", async () => {
   // m2 becomes the spare host.
   await docker("m1", "node", "demote", "m2");
   await eventually("m2 to leave", async () => (await lab.exec("m2", ["docker", "swarm", "leave"])).code === 0);

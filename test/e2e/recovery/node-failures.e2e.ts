@@ -50,7 +50,7 @@ async function containerIds(): Promise<string[]> {
 }
 
 describe("faults", () => {
-  test("reschedules tasks and keeps serving when a worker loses power, and runs no duplicate tasks after the worker returns", async () => {
+  test("reschedules tasks when a worker loses power", async () => {
     const urls = nodeNames.filter((host) => host !== "w1").map(getPageUrl);
     await docker("m1", "service", "create", "--quiet", "--name", "witness", "--replicas", "5", ...sleeper);
     expect((await waitForContainers("witness", 5)).filter(({ host }) => host === "w1")).toHaveLength(1);
@@ -86,7 +86,7 @@ describe("faults", () => {
     expect(await orphanContainers()).toEqual([]);
   });
 
-  test("survives the leader's power loss: keeps all 100 acknowledged services, accepts new writes, and restarts no containers on other nodes", async () => {
+  test("keeps all acknowledged services when the leader loses power", async () => {
     const old = await leader();
     const others = managerNames.filter((host) => host !== old);
     const managerHost = others[0] ?? "";
@@ -138,7 +138,7 @@ describe("faults", () => {
     await docker("m1", "service", "rm", "after-the-loss", ...names);
   });
 
-  test("restarts no containers and fails no requests when skeind is killed on each node in turn", async () => {
+  test("keeps serving when skeind is killed on each node in turn", async () => {
     const before = await containerIds();
     const load = startLoad(nodeNames.map(getPageUrl));
     for (const host of nodeNames) {

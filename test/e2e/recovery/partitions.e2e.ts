@@ -48,7 +48,7 @@ async function waitUntilConverged(): Promise<void> {
 }
 
 describe("partitioned and frozen hosts", () => {
-  test("keeps the cluster and the leader's containers running when the leader is partitioned, and recovers when it returns", async () => {
+  test("keeps the cluster running when the leader is partitioned", async () => {
     await waitForContainers("witness", 5);
     const old = await leader();
     const managerHost = managerNames.find((host) => host !== old) ?? "";
@@ -83,7 +83,7 @@ describe("partitioned and frozen hosts", () => {
     await docker("m1", "service", "rm", "behind-the-cut");
   });
 
-  test("reschedules the tasks of a frozen worker, and runs no duplicate tasks after the worker resumes", async () => {
+  test("reschedules the tasks of a frozen worker", async () => {
     await docker("m1", "service", "update", "--quiet", "--force", "witness");
     await waitUntilConverged();
     expect(await witnesses("m1")).toContain("w1");

@@ -23,7 +23,7 @@ afterAll(async () => {
 const lost = ["m2", "m3"] as const;
 const page = ["busybox", "sh", "-c", "mkdir -p /www; hostname > /www/index.html; httpd -f -p 80 -h /www"] as const;
 
-test("recovers from the loss of two of three managers with one command, and promotes the failed managers again when they return", async () => {
+test("recovers from the loss of two of three managers with one command", async () => {
   const onWorkers = ["--constraint", "node.hostname!=m2", "--constraint", "node.hostname!=m3"];
   const args = ["--name", "shop", "--replicas", "3", "--publish", "8090:80", "--stop-grace-period", "1s", ...onWorkers];
   await docker("m1", "service", "create", "--quiet", ...args, ...page);

@@ -47,7 +47,7 @@ async function restartManager(host: string, whileDown: () => Promise<void> = () 
   expect(await getNodeState(host)).toBe("locked");
 }
 
-test("removes task data from a manager's disk when autolock is enabled, without affecting the tasks", async () => {
+test("removes task data from a manager's disk when autolock is enabled", async () => {
   const [host] = managerNames;
   const texts = ["the greeting of the day", "the launch codes"];
   const onDisk = async (): Promise<readonly string[]> => {
@@ -77,7 +77,7 @@ test("removes task data from a manager's disk when autolock is enabled, without 
   await docker(host, "secret", "rm", "codes");
 });
 
-test("fails no requests while managers are killed, restarted in the locked state, and then unlocked", async () => {
+test("keeps serving requests while managers restart and are unlocked", async () => {
   // Redis must run on a worker. On a killed manager it would be rescheduled, which takes longer than the request
   // timeout.
   const [first, second] = managerNames;
@@ -112,7 +112,7 @@ test("fails no requests while managers are killed, restarted in the locked state
   expect((await load.stop()).failures).toEqual([]);
 });
 
-test("keeps a locked manager's task reachable on its published port and from tasks that start later", async () => {
+test("keeps a locked manager's task reachable", async () => {
   const [first, , third] = managerNames;
   const create = ["service", "create", "--detach", "--no-resolve-image", "--stop-grace-period", "0s"];
   const on = (host: string): string[] => ["--network", "locked", "--constraint", `node.hostname==${host}`];

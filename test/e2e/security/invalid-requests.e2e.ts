@@ -90,7 +90,7 @@ describe("an invalid join is rejected with an explanation and leaves no state", 
   });
 });
 
-describe("an invalid spec changes nothing, and is rejected with Docker's status code and the name of the invalid field", () => {
+describe("an invalid spec is rejected with an error that names the field", () => {
   const good = { Name: "bad", TaskTemplate: { ContainerSpec: { Image: "busybox" } } };
   const template = (change: object): object => ({ ...good, TaskTemplate: { ...good.TaskTemplate, ...change } });
   const container = (change: object): object => template({ ContainerSpec: { Image: "busybox", ...change } });

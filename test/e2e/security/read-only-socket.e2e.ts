@@ -7,7 +7,7 @@ import { docker, engine, removeAllServices, waitForContainers, waitUntilHealthy 
 beforeAll(waitUntilHealthy);
 afterAll(removeAllServices);
 
-test("lets a container with `skein.docker-socket=view` list services on any node, but not modify them", async () => {
+test("gives a container with `skein.docker-socket=view` read-only access", async () => {
   const mount = "type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock,readonly";
   const options = ["--mode", "global", "--container-label", "skein.docker-socket=view", "--mount", mount];
   await docker("m1", "service", "create", "-d", "--name", "proxy", ...options, "busybox", "sleep", "9999");

@@ -39,7 +39,7 @@ function runRemotely(manager: string, args: readonly string[], input = ""): Prom
   return lab.exec("client", commandPrefix(manager, ...args), input);
 }
 
-test("serves remote clients on every manager, routes their requests to containers on other nodes, and streams stdin until EOF", async () => {
+test("serves remote clients on every manager", async () => {
   const service = [
     "service",
     "create",

@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(removeAllServices);
 
-test("scales a service automatically as its load changes, and keeps the replica count across an update", async () => {
+test("scales a service automatically as its load changes", async () => {
   const scaled = ["skein.autoscale=1..3", "skein.autoscale.cpu=20%", "skein.autoscale.settle=10s"];
   const labels = scaled.flatMap((label) => ["--label", label]);
   const work = "trap 'exit 0' TERM; until test -f /calm; do :; done; while :; do sleep 1; done";

@@ -109,7 +109,7 @@ describe("the stock docker CLI", () => {
     await eventually("no container of g", async () => (await runningContainers("g")).length === 0);
   });
 
-  test("replaces tasks one at a time in a rolling update, and restores the old spec on rollback", async () => {
+  test("performs a rolling update and a rollback", async () => {
     await docker(
       "m1",
       "service",

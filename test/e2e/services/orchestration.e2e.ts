@@ -165,7 +165,7 @@ test("keeps all old tasks running and reports the error when the new image does 
   await removed("absent");
 });
 
-test("stops the old task only after the new task is healthy when the update order is `start-first`", async () => {
+test("keeps the old task until the new task is healthy in a `start-first` update", async () => {
   const health = ["--health-cmd", "test -e /tmp/well", "--health-interval", "200ms", "--health-retries", "1000"];
   const script = "until [ -e /tmp/go ]; do sleep 0.1; done; touch /tmp/well; exec sleep 100000";
   const args = ["--update-order", "start-first", "--update-monitor", "500ms", "--stop-grace-period", "100ms"];
@@ -197,7 +197,7 @@ test("stops the old task only after the new task is healthy when the update orde
   await removed("first");
 });
 
-test("runs a job until twenty tasks have completed, with at most five running at a time", async () => {
+test("runs a job to completion within its concurrency limit", async () => {
   const mode = ["--mode", "replicated-job", "--replicas", "20", "--max-concurrent", "5"];
   await create("job", ...mode, "busybox", "sleep", "0.3");
   await eventually("twenty completions", async () => {
@@ -213,7 +213,7 @@ test("runs a job until twenty tasks have completed, with at most five running at
   await removed("job");
 });
 
-test("stops and restarts a global task on a drained node without restarting other tasks", async () => {
+test("stops a global task only while its node is drained", async () => {
   await create("global", "--mode", "global", ...sleeper);
   const before = await waitForContainers("global", 5);
   await docker("m1", "node", "update", "--availability", "drain", "w1");
@@ -226,7 +226,7 @@ test("stops and restarts a global task on a drained node without restarting othe
   await removed("global");
 });
 
-test("keeps the desired number of replicas running while a node is drained, when the service uses `start-first`", async () => {
+test("keeps all replicas of a `start-first` service running during a node drain", async () => {
   await create("moved", "--replicas", "4", "--update-order", "start-first", ...onWorkers, ...sleeper);
   await create("waves", "--replicas", "4", "--label", "skein.min-available=3", ...onWorkers, ...sleeper);
   const before = [...(await waitForContainers("moved", 4)), ...(await waitForContainers("waves", 4))];
@@ -268,7 +268,7 @@ test("keeps the desired number of replicas running while a node is drained, when
   await removed("moved", "waves");
 });
 
-test("mounts secrets and configs with the requested owner and mode, expands their templates, and never writes secrets to disk", async () => {
+test("mounts secrets and configs as the service specifies", async () => {
   const arg = `opensesame-${process.pid}-orchestration`;
   const plain = `plain-${process.pid}-orchestration {{.Task.ID}}`;
   const stored = async (kind: string, name: string, text: string, ...more: readonly string[]): Promise<void> => {
@@ -310,7 +310,7 @@ test("mounts secrets and configs with the requested owner and mode, expands thei
   await docker("m1", "config", "rm", "filled", "plain");
 });
 
-test("reports why tasks are blocked by the per-node replica limit or by host-mode ports, and rejects a conflicting port", async () => {
+test("reports tasks that are blocked by a replica limit or a port conflict", async () => {
   await create("most", "--replicas", "3", "--replicas-max-per-node", "1", ...onWorkers, ...sleeper);
   const port = ["--publish", "mode=host,target=80,published=18080"];
   await create("port", "--replicas", "3", ...port, ...onWorkers, ...sleeper);
@@ -336,7 +336,7 @@ test("updates a `start-first` service that uses a host port on every node", asyn
   await removed("proxy");
 });
 
-test("publishes a port, restricts it to 127.0.0.1, and lifts the restriction, all without restarting tasks", async () => {
+test("changes the address of a published port without restarting tasks", async () => {
   const server = ["busybox", "httpd", "-f", "-p", "80", "-h", "/etc"];
   await create("site", "--stop-grace-period", "1s", ...server);
   const before = await waitForContainers("site", 1);

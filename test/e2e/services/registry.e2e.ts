@@ -75,7 +75,7 @@ async function versions(service: string, count = 5): Promise<readonly string[]> 
 const idleCommand = ["--stop-grace-period", "1s"] as const;
 const five = (value: string): readonly string[] => Array.from({ length: 5 }, () => value);
 
-test("rolls out an update to every node if the tag points to a new image, and otherwise changes nothing", async () => {
+test("rolls out an update only if the tag points to a new image", async () => {
   const image = `${await registry(5000)}/team/app:1`;
   await push(image, 1);
   const args = ["--quiet", "--name", "app", "--mode", "global", ...idleCommand];
@@ -108,7 +108,7 @@ test("rolls out an update to every node if the tag points to a new image, and ot
   await docker("m1", "node", "update", "--label-rm", "skein.image-limit", "w1");
 });
 
-test("detects that a tag points to a new image even if the client sends no digest (as with Docker 29 and Dokploy)", async () => {
+test("detects a tag's new image when the client sends no digest", async () => {
   const image = `${await registry(5002)}/team/web:1`;
   const args = ["--quiet", "--mode", "global", "--update-parallelism", "5", "--update-monitor", "1s", ...idleCommand];
   const update = ["service", "update", "--quiet"] as const;
@@ -145,7 +145,7 @@ test("detects that a tag points to a new image even if the client sends no diges
   }
 });
 
-test("pulls with the service's registry credentials, and explains how to supply them when they are missing", async () => {
+test("pulls with the service's registry credentials", async () => {
   const address = await registry(5001, "joe:secret");
   const config = join(directory, "docker");
   mkdirSync(config);

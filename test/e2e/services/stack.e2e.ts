@@ -65,22 +65,19 @@ describe("the counter stack", () => {
     ).toHaveLength(9);
   });
 
-  test.each(nodeNames)(
-    "balances 100 requests to port 8080 across all replicas, and preserves the client address (on %s)",
-    async (host) => {
-      await eventually("the page", () => fetchFromClient(`http://${lab.host(host).address}:8080/`));
-      const script = `for i in $(busybox seq 100); do busybox timeout 5 busybox wget -qO- http://${lab.host(host).address}:8080/ || echo FAILED; done`;
-      const { stdout } = await lab.exec("client", ["sh", "-c", script]);
-      const values = (key: string): string[] =>
-        [...stdout.matchAll(new RegExp(`^${key}: (.+)$`, "gm"))].map((match) => match[1] ?? "");
-      expect(stdout).not.toContain("FAILED");
-      expect(values("client")).toHaveLength(100);
-      expect(new Set(values("client"))).toEqual(new Set([clientAddress()]));
-      expect(new Set(values("task")).size).toBe(3);
-      const counts = values("count").map(Number);
-      expect(counts.every((count, index) => index === 0 || count > (counts[index - 1] ?? 0))).toBe(true);
-    },
-  );
+  test.each(nodeNames)("balances requests to a published port across all replicas (on %s)", async (host) => {
+    await eventually("the page", () => fetchFromClient(`http://${lab.host(host).address}:8080/`));
+    const script = `for i in $(busybox seq 100); do busybox timeout 5 busybox wget -qO- http://${lab.host(host).address}:8080/ || echo FAILED; done`;
+    const { stdout } = await lab.exec("client", ["sh", "-c", script]);
+    const values = (key: string): string[] =>
+      [...stdout.matchAll(new RegExp(`^${key}: (.+)$`, "gm"))].map((match) => match[1] ?? "");
+    expect(stdout).not.toContain("FAILED");
+    expect(values("client")).toHaveLength(100);
+    expect(new Set(values("client"))).toEqual(new Set([clientAddress()]));
+    expect(new Set(values("task")).size).toBe(3);
+    const counts = values("count").map(Number);
+    expect(counts.every((count, index) => index === 0 || count > (counts[index - 1] ?? 0))).toBe(true);
+  });
 
   test("lets a container use the service name `redis` to reach a task on another node", async () => {
     const [redis] = await runningContainers("counter_redis");
@@ -252,7 +249,7 @@ describe("the counter stack", () => {
   });
 });
 
-test("attaches a standalone container on a worker to an overlay network, with service discovery in both directions", async () => {
+test("attaches a standalone container on a worker to an overlay network", async () => {
   await docker("m1", "network", "create", "-d", "overlay", "--attachable", "--subnet", "10.77.0.0/24", "lent");
   const page = "mkdir -p /www; hostname > /www/index.html; httpd -f -p 80 -h /www";
   const serve = ["busybox", "sh", "-c", page];
@@ -300,7 +297,7 @@ test("attaches a standalone container on a worker to an overlay network, with se
   await docker("m1", "network", "rm", "services-only");
 });
 
-test("starts a stack in `depends_on` order, and does not update a service when the migration job that it depends on fails", async () => {
+test("starts a stack in `depends_on` order", async () => {
   const directory = mkdtempSync(join(tmpdir(), "skein-order-"));
   const deploy = (code: number) => {
     const text = `services:

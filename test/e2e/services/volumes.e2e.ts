@@ -57,7 +57,7 @@ function waitsWith(service: string, text: string): Promise<true> {
   });
 }
 
-test("returns a task to its volume's node after `stack rm` and a new deploy, even if that node is the busiest", async () => {
+test("returns a task to its volume's node when the stack is recreated", async () => {
   const file = `${directory}/compose.yml`;
   const db = 'image: busybox, command: [sleep, "9999"], stop_grace_period: 1s, volumes: ["data:/data"]';
   writeFileSync(file, `services:\n  db: { ${db} }\nvolumes:\n  data:\n`);
@@ -75,7 +75,7 @@ test("returns a task to its volume's node after `stack rm` and a new deploy, eve
   expect(await skein("m2", "volume", "ls")).toMatch(new RegExp(`follow_data +${host} +in use +9B +follow_db`));
 });
 
-test("waits for the user to choose a node when several nodes have data for a volume, and ignores empty copies", async () => {
+test("waits for the user's choice when several nodes have data for a volume", async () => {
   await engine("m2", "volume", "create", "follow_two");
   await write("w1", "follow_two", "old");
   await write("w2", "follow_two", "new");
@@ -89,7 +89,7 @@ test("waits for the user to choose a node when several nodes have data for a vol
   expect(await read("two")).toBe("w2 new");
 });
 
-test("finds a volume's data after its node leaves and rejoins the swarm, whether or not `node rm` was run in between", async () => {
+test("finds a volume's data after its node rejoins the swarm", async () => {
   const token = await docker("m1", "swarm", "join-token", "-q", "worker");
   const manager = await docker("m1", "node", "inspect", "self", "-f", "{{.ManagerStatus.Addr}}");
   const nodeId = () => docker("w1", "info", "-f", "{{.Swarm.NodeID}}");

@@ -38,7 +38,7 @@ afterEach(async ({ task }) => {
   if (services.length > 0) await docker("service", "rm", ...services);
 });
 
-test("Portainer's agent starts in cluster mode when installed with the command from Portainer's setup wizard", async () => {
+test("Portainer's agent starts in cluster mode with the setup wizard's command", async () => {
   await docker("network", "create", "--driver", "overlay", "portainer_agent_network");
   const mounts = [
     "src=//var/run/docker.sock,dst=/var/run/docker.sock",
@@ -145,7 +145,7 @@ test.each(["whole", "view"])(
   },
 );
 
-test("Prometheus discovers nodes, services and tasks, and scrapes tasks on an overlay and behind published ports", async () => {
+test("Prometheus discovers and scrapes the swarm's tasks", async () => {
   const meta = "__meta_dockerswarm";
   const job = (job_name: string, role: string, relabel_configs: readonly object[]): object => ({
     job_name,

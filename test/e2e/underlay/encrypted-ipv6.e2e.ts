@@ -8,7 +8,7 @@ import { expectMtus, expectPublished, freshLab, onHost, polling, serve } from ".
 beforeAll(() => freshLab({ managers: 1, workers: 1, ipv6Only: true }));
 afterAll(() => lab.down());
 
-test("serves the ports of IPv6 tasks and relayed IPv4-only tasks through the routing mesh, even to clients that run on a node", async () => {
+test("serves IPv6 and IPv4-only tasks through the routing mesh", async () => {
   await skein("m1", "swarm", "update", "--encrypt");
   await on("m1", "network create -d overlay --ipv6 both");
   await Promise.all([
@@ -29,7 +29,7 @@ test("passes `skein doctor`, including its check of an outbound IPv6 target", as
   expect(code, stdout).toBe(0);
 });
 
-test("warns that a macvlan network is unencrypted, and removes the network from a node that leaves", async () => {
+test("warns that a macvlan network is unencrypted", async () => {
   const create = "network create -d macvlan --scope swarm --attachable -o parent=eth0 --subnet 10.98.0.0/24 lan";
   expect((await skeinTry("m1", ...create.split(" "))).stderr).toContain("network lan is unencrypted");
   await on("w1", "run -d --name box --network lan busybox httpd -f");

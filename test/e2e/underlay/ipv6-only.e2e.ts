@@ -43,7 +43,7 @@ test("connects tasks on encrypted and unencrypted networks, and lets managers re
   expect(await docker("m3", "exec", await getContainer("web", "w1"), "echo", "here")).toBe("here");
 });
 
-test("serves published ports on every node, and preserves the client address for an IPv6 task", async () => {
+test("serves published ports on every node", async () => {
   for (const { name } of lab.nodes) await Promise.all([expectPublished(name, 8_080), expectPublished(name, 8_081)]);
   expect(await onHost("client", "curl -gs http://[fd99::13]:8081/cgi-bin/client")).toBe("[fd99::250]");
 });
@@ -61,7 +61,7 @@ test("detects a path with a small MTU", async () => {
   await Promise.all([expectPublished("m2", 8_080), expectPublished("m2", 8_081)]);
 });
 
-test("removes a departing node's firewall rules, and lets the node rejoin with a manager's hostname but not with an IPv4 address", async () => {
+test("lets a node leave and rejoin by a manager's hostname", async () => {
   await docker("w2", "swarm", "leave");
   await docker("m1", "node", "rm", "-f", "w2");
   expect(await onHost("w2", "nft list tables")).not.toContain("skein");

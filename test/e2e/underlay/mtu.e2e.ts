@@ -53,7 +53,7 @@ test("enables jumbo frames in running containers when the nodes support them", a
   await expectEverywhere(8_950);
 });
 
-test("updates the MTU on all nodes when one node's interface MTU changes, even on a node whose skeind was down", async () => {
+test("updates the MTU on all nodes when one node's interface MTU changes", async () => {
   await lab.killAgent("w1");
   await onHost("w2", "ip link set eth0 mtu 1460");
   await expectMtus("near", "m1", 1_410);
@@ -82,7 +82,7 @@ test("keeps a network's explicit MTU, and clamps the TCP MSS on its published po
   expect(await onHost("client", `bash --norc -c '${connection}'`)).toContain(` mss:${1_330 - 52} `);
 });
 
-test("lowers the MTU when a node joins over a small-MTU path, and raises it when the node is removed", async () => {
+test("lowers the MTU only while a node with a small path MTU is in the swarm", async () => {
   await docker("w2", "swarm", "leave");
   await docker("m1", "node", "rm", "-f", "w2");
   await narrowPath("m1", "w2", 1_280);

@@ -95,7 +95,7 @@ test("runs new tasks alongside tasks that the older version started, and passes 
   expect(await skeinTry("m1", "doctor")).toMatchObject({ code: 0 });
 });
 
-test("downgrades one node at a time, and keeps serving the tasks started by either version", async () => {
+test("keeps serving while nodes are downgraded one at a time", async () => {
   await moveTo(previous);
   await serving(5);
   await scale(6);
