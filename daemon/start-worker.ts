@@ -143,12 +143,12 @@ type Tls = NonNullable<NodeDescription["tls"]>;
 
 /** Returns a caching parser for the root certificate, because the node description is rebuilt every few seconds. */
 export function createTlsReader(): (root: string) => Promise<Tls> {
-  let known: { readonly root: string; readonly tls: Tls } | undefined;
+  let cached: { readonly root: string; readonly tls: Tls } | undefined;
   return async (root) => {
-    if (known?.root === root) return known.tls;
+    if (cached?.root === root) return cached.tls;
     // Imported lazily, because it loads the DER parser.
     const { describeTls } = await import("../manager/ca/io/certificate.ts");
-    known = { root, tls: describeTls(root) };
-    return known.tls;
+    cached = { root, tls: describeTls(root) };
+    return cached.tls;
   };
 }

@@ -148,8 +148,8 @@ function stepPreparing(context: TaskContext, now: MonotonicTime): Step {
   if (container !== undefined && (context.containerReady || container.state !== "created")) {
     // The "ready" state is reported only if it is the task's desired state. Otherwise the task goes straight to
     // "starting".
-    const waits = context.item?.desiredState === "ready";
-    return reportStatus(context, waits ? { state: "ready", message: "prepared" } : starting);
+    const shouldStayReady = context.item?.desiredState === "ready";
+    return reportStatus(context, shouldStayReady ? { state: "ready", message: "prepared" } : starting);
   }
   if (context.imageReady && context.awaitsVolume === true && context.item?.desiredState === "ready")
     return reportStatus(context, {

@@ -172,9 +172,9 @@ describe("manager addresses for the client", () => {
 
   test("are read from the managers unless --host is given", async () => {
     remote.endpoint.manager.put("node", listeningManager("tcp://m1.example:2376,tcp://10.0.0.1:2376"));
-    const told = await runOnManager(...grant);
-    expect(told.stdout).toContain("DOCKER_HOST=tcp://m1.example:2376");
-    expect(told.stdout).toContain("Other addresses: tcp://10.0.0.1:2376");
+    const result = await runOnManager(...grant);
+    expect(result.stdout).toContain("DOCKER_HOST=tcp://m1.example:2376");
+    expect(result.stdout).toContain("Other addresses: tcp://10.0.0.1:2376");
     const input = await runOnManager(...grant, "-o", "other", "--host", "tcp://swarm.example");
     expect(input.stdout).toContain("DOCKER_HOST=tcp://swarm.example:2376");
   });

@@ -140,21 +140,17 @@ test("names global tasks after their nodes and sorts slots in natural order", ()
 test("does not wait for a scheduled job", () => {
   const job = service({ ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 } });
   const scheduled = { ...job, Spec: { ...job.Spec, Labels: { "skein.schedule": "@daily" } } };
-  const verdicts = [job, scheduled].map((item) => {
+  const statuses = [job, scheduled].map((item) => {
     return computeConvergence({ target: { id: "s" }, service: item, tasks: [], nodes }).status.kind;
   });
-  expect(verdicts).toEqual(["working", "settled"]);
+  expect(statuses).toEqual(["working", "settled"]);
 });
 
 test("shows a retried job task as a single slot", () => {
   const job = service({ ReplicatedJob: { TotalCompletions: 1 } }, "on-failure");
   const tasks = [task("0 shutdown failed boom"), { ...task("0 complete running"), NodeID: "n2" }];
-  const {
-    status: verdict,
-    targetState,
-    slots,
-  } = computeConvergence({ target: { id: "s" }, service: job, tasks, nodes });
-  expect([verdict.kind, targetState, slots.map(({ name }) => name)]).toEqual(["working", "complete", ["web.0"]]);
+  const { status, targetState, slots } = computeConvergence({ target: { id: "s" }, service: job, tasks, nodes });
+  expect([status.kind, targetState, slots.map(({ name }) => name)]).toEqual(["working", "complete", ["web.0"]]);
 });
 
 test("shows the image error of a task that is waiting to retry", () => {

@@ -23,8 +23,8 @@ afterEach(async () => {
  * the config.
  */
 function checkout(name: string, tag = name, content = tag): string {
-  const folder = join(directory, name);
-  mkdirSync(folder);
+  const checkoutDirectory = join(directory, name);
+  mkdirSync(checkoutDirectory);
   const file = `version: "3.8"
 services:
   web: { image: "web:${tag}", networks: [front, back], secrets: [key], configs: [app], ports: ["8080:80"] }
@@ -33,10 +33,10 @@ networks: { front: { labels: { by: "${tag}" } }, back: {} }
 secrets: { key: { file: ./key } }
 configs: { app: { file: ./app } }
 `;
-  writeFileSync(join(folder, "stack.yml"), file);
-  writeFileSync(join(folder, "key"), content);
-  writeFileSync(join(folder, "app"), content);
-  return folder;
+  writeFileSync(join(checkoutDirectory, "stack.yml"), file);
+  writeFileSync(join(checkoutDirectory, "key"), content);
+  writeFileSync(join(checkoutDirectory, "app"), content);
+  return checkoutDirectory;
 }
 
 const deploy = ["stack", "deploy", "--detach", "--resolve-image", "never", "-c", "stack.yml", "shop"];
@@ -68,9 +68,9 @@ const completeStack = ["shop_front", "shop_back", "shop_key", "shop_app", "shop_
 
 describe("concurrent deploys of the same files", () => {
   test("succeed for a new stack and for an existing stack", async () => {
-    const folders = [checkout("a", "1"), checkout("b", "1")];
+    const directories = [checkout("a", "1"), checkout("b", "1")];
     for (let round = 0; round < 2; round += 1) {
-      expect(await cluster.runConcurrently(folders.map((directory) => deployWithSkein(directory)))).toMatchObject([
+      expect(await cluster.runConcurrently(directories.map((directory) => deployWithSkein(directory)))).toMatchObject([
         success,
         success,
       ]);
@@ -79,14 +79,13 @@ describe("concurrent deploys of the same files", () => {
   });
 
   test.runIf(existsSync(docker))("succeed when one or both deploys use the docker CLI", async () => {
-    const folders = [checkout("a", "1"), checkout("b", "1")] as const;
-    expect(await cluster.runConcurrently([deployWithSkein(folders[0]), deployWithDocker(folders[1])])).toMatchObject([
-      success,
-      success,
-    ]);
+    const directories = [checkout("a", "1"), checkout("b", "1")] as const;
+    expect(
+      await cluster.runConcurrently([deployWithSkein(directories[0]), deployWithDocker(directories[1])]),
+    ).toMatchObject([success, success]);
     await deployWithSkein(directory, ["stack", "rm", "shop"])();
     for (let round = 0; round < 2; round += 1) {
-      expect(await cluster.runConcurrently(folders.map((directory) => deployWithDocker(directory)))).toMatchObject([
+      expect(await cluster.runConcurrently(directories.map((directory) => deployWithDocker(directory)))).toMatchObject([
         success,
         success,
       ]);
@@ -97,18 +96,18 @@ describe("concurrent deploys of the same files", () => {
 
 describe("concurrent deploys of different files", () => {
   test("succeed and leave each service matching one of the files", async () => {
-    const folders = [checkout("1"), checkout("2")];
+    const directories = [checkout("1"), checkout("2")];
     for (let round = 0; round < 2; round += 1) {
-      const outcomes = await cluster.runConcurrently(folders.map((directory) => deployWithSkein(directory)));
+      const outcomes = await cluster.runConcurrently(directories.map((directory) => deployWithSkein(directory)));
       expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
       for (const name of ["shop_web", "shop_api"]) expect(describeDeployed(name)).toMatch(/^(:1 1|:2 2)$/);
     }
   });
 
   test("warn when one deploy overwrites the other deploy's change", async () => {
-    const folders = [checkout("1", "1", "same"), checkout("2", "2", "same")];
+    const directories = [checkout("1", "1", "same"), checkout("2", "2", "same")];
     for (let round = 0; round < 2; round += 1) {
-      const outcomes = await cluster.runConcurrently(folders.map((directory) => deployWithSkein(directory)));
+      const outcomes = await cluster.runConcurrently(directories.map((directory) => deployWithSkein(directory)));
       expect(outcomes).toMatchObject([{ exitCode: 0 }, { exitCode: 0 }]);
       const output = outcomes.map(({ stderr }) => stderr).join("");
       expect(output).toContain("service shop_web was modified concurrently; this deploy overwrote that change");
@@ -126,8 +125,10 @@ describe("a deploy that waits for a dependency", () => {
   };
 
   test("succeeds alongside another deploy of the same file", async () => {
-    const folders = [ordered("a", "1"), ordered("b", "1")];
-    const outcomes = await cluster.runConcurrently(folders.map((directory) => deployWithSkein(directory, attached)));
+    const directories = [ordered("a", "1"), ordered("b", "1")];
+    const outcomes = await cluster.runConcurrently(
+      directories.map((directory) => deployWithSkein(directory, attached)),
+    );
     expect(outcomes).toMatchObject([success, success]);
   });
 

@@ -63,9 +63,9 @@ export async function deployServices(
   const groups = options.detach === true ? [Object.keys(services)] : getStartOrder(services);
   for (const [groupIndex, group] of groups.entries()) {
     const needed = new Set(groupIndex === 0 ? [] : group.flatMap((key) => getDependencies(key, services)));
-    const first = [...needed].flatMap((key) => waitTargets.get(key) ?? []);
-    progress.hasWaited ||= first.length > 0;
-    if ((await waitForServices(context, first, { ...options, skipsMonitor: true })) !== 0) {
+    const dependencyTargets = [...needed].flatMap((key) => waitTargets.get(key) ?? []);
+    progress.hasWaited ||= dependencyTargets.length > 0;
+    if ((await waitForServices(context, dependencyTargets, { ...options, skipsMonitor: true })) !== 0) {
       const left = groups
         .slice(groupIndex)
         .flat()

@@ -51,7 +51,7 @@ test.each(["disk", "memory"] as const)(
   "finishes an interrupted move to %s, whichever step was interrupted",
   async (storage) => {
     const other = storage === "disk" ? "memory" : "disk";
-    const [former, next] = [`${worker}.former`, `${worker}.former.next`];
+    const [previous, next] = [`${worker}.former`, `${worker}.former.next`];
     // Simulates an interruption at three points: during the copy, after the old directory was renamed, and when both the
     // new and the old directory exist.
     await place(other);
@@ -59,14 +59,14 @@ test.each(["disk", "memory"] as const)(
     await place(storage);
     expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
     await place(other);
-    renameSync(worker, former);
+    renameSync(worker, previous);
     symlinkSync(memory, next);
     await place(storage);
     expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
-    cpSync(worker, former, { recursive: true });
+    cpSync(worker, previous, { recursive: true });
     await place(storage);
     expect([isInMemory(), config()]).toEqual([storage === "memory", "hello"]);
-    expect(() => lstatSync(former)).toThrow("ENOENT");
+    expect(() => lstatSync(previous)).toThrow("ENOENT");
   },
 );
 

@@ -19,17 +19,21 @@ const hourMs = 3_600_000;
 function run(
   nodes: LivenessTracker,
   span: readonly [number, number],
-  responds: (slice: number, now: number) => boolean,
+  responds: (nodeIndex: number, now: number) => boolean,
 ) {
   const changes: string[] = [];
   const open: { readonly slice: number; readonly at: number; readonly result: "answered" | "missed" }[] = [];
   let before = [...nodes.silent].join();
   let questions = 0;
   for (let now = span[0]; now < span[1]; ) {
-    for (const slice of nodes.takeDueProbes(now)) {
+    for (const nodeIndex of nodes.takeDueProbes(now)) {
       questions += 1;
-      const isAnswered = responds(slice, now);
-      open.push({ slice, at: isAnswered ? now + 1 : now + probeTimeoutMs, result: isAnswered ? "answered" : "missed" });
+      const isAnswered = responds(nodeIndex, now);
+      open.push({
+        slice: nodeIndex,
+        at: isAnswered ? now + 1 : now + probeTimeoutMs,
+        result: isAnswered ? "answered" : "missed",
+      });
     }
     open.sort((left, right) => left.at - right.at);
     now = Math.max(now, Math.min(open[0]?.at ?? span[1], nodes.wakeAt ?? span[1]));
@@ -44,15 +48,15 @@ function run(
   return { changes, questions };
 }
 
-function startTracker(...slices: readonly number[]): LivenessTracker {
+function startTracker(...nodeIndexes: readonly number[]): LivenessTracker {
   const nodes = new LivenessTracker();
-  nodes.watch(new Set(slices), 0);
+  nodes.watch(new Set(nodeIndexes), 0);
   return nodes;
 }
 
 describe("failure detection", () => {
   test("marks a failed node unresponsive after four seconds", () => {
-    const { changes } = run(startTracker(2, 3), [0, 60_000], (slice, now) => slice === 2 || now >= 20_000);
+    const { changes } = run(startTracker(2, 3), [0, 60_000], (nodeIndex, now) => nodeIndex === 2 || now >= 20_000);
     expect(changes).toEqual(["4000: 3", "20501: "]);
   });
 
@@ -94,10 +98,19 @@ describe("backend filtering", () => {
   const network = asId<"network">("n-app");
   const backend = (task: string, address: string) => ({ taskId: asId<"task">(task), address, names: [task] });
   const common = { serviceId: asId<"service">("web"), mode: "ingress", protocol: "tcp" } as const;
-  const onMesh = (...slices: readonly number[]) =>
-    slices.map((slice) => ({ taskId: asId<"task">(`t${slice}`), address: `10.200.${slice}.7`, port: 80 }));
-  const peer = (slice: number) =>
-    ({ kind: "peer", nodeId: asId<"node">(`n${slice}`), slice, dataPathAddress: `192.0.2.${slice}` }) as const;
+  const onMesh = (...nodeIndexes: readonly number[]) =>
+    nodeIndexes.map((nodeIndex) => ({
+      taskId: asId<"task">(`t${nodeIndex}`),
+      address: `10.200.${nodeIndex}.7`,
+      port: 80,
+    }));
+  const peer = (nodeIndex: number) =>
+    ({
+      kind: "peer",
+      nodeId: asId<"node">(`n${nodeIndex}`),
+      slice: nodeIndex,
+      dataPathAddress: `192.0.2.${nodeIndex}`,
+    }) as const;
   const desired: DesiredDataPlane = {
     self: {
       ...{ kind: "self", nodeId: asId("n1"), hostname: "n1", slice: 1, dataPathAddress: "192.0.2.1" },

@@ -30,15 +30,15 @@ export class LivenessTracker {
   readonly #nodes = new Map<number, ProbeState>();
 
   /** Sets the nodes to watch. A new node is assumed to be responsive and is probed immediately. */
-  watch(slices: ReadonlySet<number>, now: MonotonicTime): void {
-    for (const slice of this.#nodes.keys()) if (!slices.has(slice)) this.#nodes.delete(slice);
-    for (const slice of slices) {
-      if (!this.#nodes.has(slice)) this.#nodes.set(slice, { dueAt: now, misses: 0, isInFlight: false });
+  watch(nodeIndexes: ReadonlySet<number>, now: MonotonicTime): void {
+    for (const nodeIndex of this.#nodes.keys()) if (!nodeIndexes.has(nodeIndex)) this.#nodes.delete(nodeIndex);
+    for (const nodeIndex of nodeIndexes) {
+      if (!this.#nodes.has(nodeIndex)) this.#nodes.set(nodeIndex, { dueAt: now, misses: 0, isInFlight: false });
     }
   }
 
   get silent(): ReadonlySet<number> {
-    return new Set([...this.#nodes].filter(([, { misses }]) => misses >= missesMax).map(([slice]) => slice));
+    return new Set([...this.#nodes].filter(([, { misses }]) => misses >= missesMax).map(([nodeIndex]) => nodeIndex));
   }
 
   /** When the next probe is due. Undefined if that depends on the results of in-flight probes. */
@@ -55,30 +55,30 @@ export class LivenessTracker {
     const due = [...this.#nodes].filter(([, node]) => !node.isInFlight && node.dueAt <= now + times.silentMs / 2);
     const next = due.sort(([, left], [, right]) => left.dueAt - right.dueAt).slice(0, inFlightProbesMax - open);
     for (const [, node] of next) node.isInFlight = true;
-    return next.map(([slice]) => slice);
+    return next.map(([nodeIndex]) => nodeIndex);
   }
 
-  answered(slice: number, now: MonotonicTime): void {
-    this.#recordResult(slice, { misses: 0, dueAt: now + this.#healthyMs });
+  answered(nodeIndex: number, now: MonotonicTime): void {
+    this.#recordResult(nodeIndex, { misses: 0, dueAt: now + this.#healthyMs });
   }
 
   /** Records a probe timeout. The node is probed again immediately, or after a delay if it is already unresponsive. */
-  missed(slice: number, now: MonotonicTime): void {
-    const misses = Math.min((this.#nodes.get(slice)?.misses ?? 0) + 1, missesMax);
-    this.#recordResult(slice, { misses, dueAt: misses < missesMax ? now : now + times.silentMs });
+  missed(nodeIndex: number, now: MonotonicTime): void {
+    const misses = Math.min((this.#nodes.get(nodeIndex)?.misses ?? 0) + 1, missesMax);
+    this.#recordResult(nodeIndex, { misses, dueAt: misses < missesMax ? now : now + times.silentMs });
   }
 
   /** Records that the probe could not be sent, which says nothing about the node's health. */
-  failed(slice: number, now: MonotonicTime): void {
-    this.#recordResult(slice, { dueAt: now + times.silentMs });
+  failed(nodeIndex: number, now: MonotonicTime): void {
+    this.#recordResult(nodeIndex, { dueAt: now + times.silentMs });
   }
 
   get #healthyMs(): number {
     return Math.max(times.healthyMs, this.#nodes.size * times.healthyMsPerNode);
   }
 
-  #recordResult(slice: number, change: Partial<ProbeState>): void {
-    const node = this.#nodes.get(slice);
+  #recordResult(nodeIndex: number, change: Partial<ProbeState>): void {
+    const node = this.#nodes.get(nodeIndex);
     if (node !== undefined) Object.assign(node, change, { isInFlight: false });
   }
 }
@@ -87,8 +87,8 @@ export class LivenessTracker {
  * Returns an address in a node's mesh subnet that is never given to a task. The node's nftables rules (the "dead"
  * chain) reject connections to it, even if skeind is not running.
  */
-export function getProbeAddress(meshPool: string, slice: number): string {
-  return formatAddress(parseAddress(getNodeGateway(meshPool, slice)) + 254);
+export function getProbeAddress(meshPool: string, nodeIndex: number): string {
+  return formatAddress(parseAddress(getNodeGateway(meshPool, nodeIndex)) + 254);
 }
 
 /** Returns the indexes of the other nodes that host backends for this node's rules, proxy and DNS records. */
@@ -100,7 +100,7 @@ export function getBackendNodeIndexes(desired: DesiredDataPlane): ReadonlySet<nu
     return network.services.flatMap(({ backends }) => backends.map(({ address }) => getNodeIndex(address)));
   });
   const routes = (desired.proxyBackends ?? []).map(nodes.onMesh);
-  return new Set([...ports, ...services, ...routes].filter((slice) => slice !== undefined));
+  return new Set([...ports, ...services, ...routes].filter((nodeIndex) => nodeIndex !== undefined));
 }
 
 /** Returns the mesh addresses of the proxy's backends on unresponsive nodes. */
@@ -148,17 +148,18 @@ function createNodeLookups({ self, peers }: DesiredDataPlane): {
   readonly onNetwork: (network: Pick<DesiredNetwork, "remotes">) => NodeIndexLookup;
 } {
   const { base } = parseSubnet(self.meshPool);
-  const slices = new Map(peers.map(({ dataPathAddress, slice }) => [dataPathAddress, slice]));
-  if (self.encryption !== undefined) for (const { slice } of peers) slices.set(getTunnelAddress(slice), slice);
-  const known = new Set(slices.values());
+  const nodeIndexes = new Map(peers.map(({ dataPathAddress, slice: nodeIndex }) => [dataPathAddress, nodeIndex]));
+  if (self.encryption !== undefined)
+    for (const { slice: nodeIndex } of peers) nodeIndexes.set(getTunnelAddress(nodeIndex), nodeIndex);
+  const known = new Set(nodeIndexes.values());
   return {
     onMesh: (address) => {
-      const slice = Math.floor((parseAddress(address) - base) / 256);
-      return known.has(slice) ? slice : undefined;
+      const nodeIndex = Math.floor((parseAddress(address) - base) / 256);
+      return known.has(nodeIndex) ? nodeIndex : undefined;
     },
     onNetwork: ({ remotes }) => {
       const tunnels = new Map(remotes.map(({ address, dataPathAddress }) => [address, dataPathAddress]));
-      return (address) => slices.get(tunnels.get(address) ?? "");
+      return (address) => nodeIndexes.get(tunnels.get(address) ?? "");
     },
   };
 }

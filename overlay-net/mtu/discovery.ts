@@ -31,11 +31,14 @@ export function getClusterMtu(ownMtu: number, peers: readonly Pick<PeerItem, "pa
  * sample that starts at the next node index after its own. Every node is therefore probed by at least one peer.
  */
 export function selectProbePeers<Peer extends Pick<PeerItem, "slice">>(
-  ownSlice: number,
+  ownNodeIndex: number,
   peers: readonly Peer[],
 ): readonly Peer[] {
   const sorted = peers.toSorted((left, right) => left.slice - right.slice);
-  const ring = [...sorted.filter(({ slice }) => slice > ownSlice), ...sorted.filter(({ slice }) => slice < ownSlice)];
+  const ring = [
+    ...sorted.filter(({ slice }) => slice > ownNodeIndex),
+    ...sorted.filter(({ slice }) => slice < ownNodeIndex),
+  ];
   const step = Math.ceil(ring.length / maxProbePeers);
   return ring.filter((_, at) => at % step === 0);
 }

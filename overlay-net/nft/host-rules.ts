@@ -254,9 +254,9 @@ export function buildNodeMacMap({ peers }: DesiredDataPlane): Script {
 }
 
 function buildMeshOnlyRules(desired: DesiredDataPlane): readonly Script[] {
-  const slices = desired.peers.map(({ slice }) => token.subnet(getNodeSubnet(desired.self.meshPool, slice)));
+  const peerSubnets = desired.peers.map(({ slice }) => token.subnet(getNodeSubnet(desired.self.meshPool, slice)));
   return [
-    script`set others { type ipv4_addr; flags interval; ${formatElements(slices)} }`,
+    script`set others { type ipv4_addr; flags interval; ${formatElements(peerSubnets)} }`,
     // The first rule matches all traffic to other nodes' subnets, including relay traffic, which is not NATed. The
     // second rule covers the whole mesh pool, but matches only DNATed traffic. Pool addresses that are not
     // assigned to a node may belong to unrelated hosts.

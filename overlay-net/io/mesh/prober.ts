@@ -29,7 +29,7 @@ const port = 9;
 export class Prober {
   readonly #options: ProberOptions;
   readonly #nodes = new LivenessTracker();
-  readonly #open = new Set<Socket>();
+  readonly #openSockets = new Set<Socket>();
   #desired: DesiredDataPlane | undefined;
   #unresponsive: ReadonlySet<number> = new Set();
   #timer: NodeJS.Timeout | undefined;
@@ -55,15 +55,15 @@ export class Prober {
   }
 
   /** Probes one peer once. */
-  responds({ meshPool, slice }: DesiredDataPlane["self"], peer: PeerItem): Promise<boolean> {
-    const addresses = { from: getNodeGateway(meshPool, slice), to: getProbeAddress(meshPool, peer.slice) };
+  responds({ meshPool, slice: nodeIndex }: DesiredDataPlane["self"], peer: PeerItem): Promise<boolean> {
+    const addresses = { from: getNodeGateway(meshPool, nodeIndex), to: getProbeAddress(meshPool, peer.slice) };
     return new Promise((resolve) => this.#connect(addresses, (result) => resolve(result === "answered")));
   }
 
   stop(): void {
     this.#desired = undefined;
     clearTimeout(this.#timer);
-    for (const socket of this.#open) socket.destroy();
+    for (const socket of this.#openSockets) socket.destroy();
   }
 
   #schedule(): void {
@@ -76,10 +76,10 @@ export class Prober {
   #sendProbes(): void {
     const self = this.#desired?.self;
     if (self === undefined) return;
-    for (const slice of this.#nodes.takeDueProbes(realClock.monotonic())) {
+    for (const nodeIndex of this.#nodes.takeDueProbes(realClock.monotonic())) {
       const from = getNodeGateway(self.meshPool, self.slice);
-      this.#connect({ from, to: getProbeAddress(self.meshPool, slice) }, (result) => {
-        this.#nodes[result](slice, realClock.monotonic());
+      this.#connect({ from, to: getProbeAddress(self.meshPool, nodeIndex) }, (result) => {
+        this.#nodes[result](nodeIndex, realClock.monotonic());
         this.#reportChanges();
         this.#schedule();
       });
@@ -95,7 +95,7 @@ export class Prober {
     // Bind to the node's mesh address, so that the probe fails instead of reaching an unrelated host if the mesh
     // interface is missing.
     const socket = connect({ host: to, port, localAddress: from });
-    this.#open.add(socket);
+    this.#openSockets.add(socket);
     let result: "answered" | "missed" | "failed" = "failed";
     // After an event loop stall, timers fire before pending I/O. `setImmediate` lets a response that has already
     // arrived be read before the probe times out.
@@ -114,25 +114,25 @@ export class Prober {
     });
     socket.on("close", () => {
       clearTimeout(timer);
-      this.#open.delete(socket);
+      this.#openSockets.delete(socket);
       done(result);
     });
   }
 
   #reportChanges(): void {
     const { silent } = this.#nodes;
-    const failed = [...silent].filter((slice) => !this.#unresponsive.has(slice));
-    const recovered = [...this.#unresponsive].filter((slice) => !silent.has(slice));
+    const failed = [...silent].filter((nodeIndex) => !this.#unresponsive.has(nodeIndex));
+    const recovered = [...this.#unresponsive].filter((nodeIndex) => !silent.has(nodeIndex));
     if (failed.length + recovered.length === 0) return;
     this.#unresponsive = silent;
-    for (const slice of failed)
-      this.#logNode(slice, "is not responding on the routing mesh; sending requests to tasks on other nodes");
-    for (const slice of recovered) this.#logNode(slice, "is responding on the routing mesh again");
+    for (const nodeIndex of failed)
+      this.#logNode(nodeIndex, "is not responding on the routing mesh; sending requests to tasks on other nodes");
+    for (const nodeIndex of recovered) this.#logNode(nodeIndex, "is responding on the routing mesh again");
     this.#options.onChange();
   }
 
-  #logNode(slice: number, event: string): void {
-    const peer = this.#desired?.peers.find((candidate) => candidate.slice === slice);
+  #logNode(nodeIndex: number, event: string): void {
+    const peer = this.#desired?.peers.find((candidate) => candidate.slice === nodeIndex);
     if (peer !== undefined) this.#options.log(`node ${peer.nodeId} (${peer.dataPathAddress}) ${event}`);
   }
 }

@@ -17,19 +17,19 @@ const on = (host: number, line: string): string =>
   execFileSync("ip", ["netns", "exec", getNamespaceName(host), "sh", "-ec", line], { encoding: "utf8" });
 
 describe.runIf(process.getuid?.() === 0).each([
-  { family: 4, at: (slice: number, last: number) => `10.99.${slice}.${last}`, prefix: 24 },
-  { family: 6, at: (slice: number, last: number) => `fd99:${slice}::${last}`, prefix: 64 },
+  { family: 4, at: (nodeIndex: number, last: number) => `10.99.${nodeIndex}.${last}`, prefix: 24 },
+  { family: 6, at: (nodeIndex: number, last: number) => `fd99:${nodeIndex}::${last}`, prefix: 64 },
 ])("over IPv$family", ({ at, prefix }) => {
-  const makePeer = (slice: number): PeerItem => ({
+  const makePeer = (nodeIndex: number): PeerItem => ({
     kind: "peer",
-    nodeId: asId(`n${slice}`),
-    slice,
-    dataPathAddress: at(slice, 2),
+    nodeId: asId(`n${nodeIndex}`),
+    slice: nodeIndex,
+    dataPathAddress: at(nodeIndex, 2),
   });
-  function buildDesired(slice: number): DesiredDataPlane {
+  function buildDesired(nodeIndex: number): DesiredDataPlane {
     // The mesh code reads no other fields, so a partial object is enough.
-    const self = { ...makePeer(slice), kind: "self", meshPool: "10.200.0.0/16", dataPathPort: 4_789 } as SelfItem;
-    return { self, peers: [makePeer(3 - slice)], networks: new Map(), ports: [], tasks: [] };
+    const self = { ...makePeer(nodeIndex), kind: "self", meshPool: "10.200.0.0/16", dataPathPort: 4_789 } as SelfItem;
+    return { self, peers: [makePeer(3 - nodeIndex)], networks: new Map(), ports: [], tasks: [] };
   }
   async function measure(dataPathAddress = at(1, 2)): Promise<number | undefined> {
     const { self, peers } = buildDesired(1);
@@ -50,17 +50,17 @@ describe.runIf(process.getuid?.() === 0).each([
         "ip link set lo up; cd /proc/sys/net; echo 0 >ipv6/conf/default/accept_dad; echo 1 | tee ipv4/ip_forward ipv6/conf/all/forwarding",
       );
     }
-    for (const slice of [1, 2]) {
+    for (const nodeIndex of [1, 2]) {
       on(
         router,
-        `ip link add to${slice} up mtu 9000 type veth peer name eth0 mtu 9000 netns ${getNamespaceName(slice)}`,
+        `ip link add to${nodeIndex} up mtu 9000 type veth peer name eth0 mtu 9000 netns ${getNamespaceName(nodeIndex)}`,
       );
-      on(router, `ip address add ${at(slice, 1)}/${prefix} dev to${slice}`);
+      on(router, `ip address add ${at(nodeIndex, 1)}/${prefix} dev to${nodeIndex}`);
       on(
-        slice,
-        `ip link set eth0 up; ip address add ${at(slice, 2)}/${prefix} dev eth0; ip route add default via ${at(slice, 1)}`,
+        nodeIndex,
+        `ip link set eth0 up; ip address add ${at(nodeIndex, 2)}/${prefix} dev eth0; ip route add default via ${at(nodeIndex, 1)}`,
       );
-      const [stack, desired] = [new NetworkStack(`/run/netns/${getNamespaceName(slice)}`), buildDesired(slice)];
+      const [stack, desired] = [new NetworkStack(`/run/netns/${getNamespaceName(nodeIndex)}`), buildDesired(nodeIndex)];
       await stack.change(planMeshSetup(desired, 1_300, observeMesh([], [], [])));
       await stack.change(diffPeerTable(buildPeerTable([], meshLinks), getMeshPeers(desired), meshLinks));
       await stack.nft(buildHostRules(desired));
