@@ -67,7 +67,7 @@ describe("context selection without --context", () => {
     expect(selectEndpoint("shop", {}, false, "default")).toBe(own);
   });
 
-  test("prefers the local skeind to the default Docker context", () => {
+  test("prefers the local skeind unless DOCKER_CONTEXT is set", () => {
     expect(selectEndpoint("shop", {}, true)).toBe(own);
     expect(selectEndpoint("shop", { DOCKER_CONTEXT: "bank" }, true)).toBe(hosts.bank);
     expect(() => selectEndpoint("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('docker context "gone" not found');
