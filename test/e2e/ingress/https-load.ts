@@ -5,7 +5,7 @@ import type { TLSSocket } from "node:tls";
 
 /*
  * A load generator that runs on the client host until its standard input closes. Every address gets one client with a
- * persistent connection and short requests, and one client with new connections and slow requests. Prints a JSON line
+ * persistent connection and short requests, and clients with new connections and slow requests. Prints a JSON line
  * per request. Usage: node https-load.ts OPTIONS_JSON
  */
 
@@ -16,6 +16,8 @@ export interface HttpsLoadOptions {
   readonly ca: string;
   /** The proxy may repeat a GET request on another task, so only POST requests reveal every interrupted request. */
   readonly method: "GET" | "POST";
+  /** The number of clients per address that send slow requests. The default is 1. */
+  readonly slowClients?: number;
 }
 
 export interface HttpsResult {
@@ -26,13 +28,18 @@ export interface HttpsResult {
   readonly body?: string;
 }
 
-const { addresses, host, ca, method } = JSON.parse(process.argv[2] ?? "") as HttpsLoadOptions; // Written by harness.ts.
+const { addresses, host, ca, method, slowClients = 1 } = JSON.parse(process.argv[2] ?? "") as HttpsLoadOptions; // Written by harness.ts.
 const requestIntervalMs = 100;
 let isStopping = false;
 process.stdin.resume().on("end", () => {
   isStopping = true;
 });
-await Promise.all(addresses.flatMap((address) => [runClient(address, 0, true), runClient(address, 2, false)]));
+await Promise.all(
+  addresses.flatMap((address) => [
+    runClient(address, 0, true),
+    ...Array.from({ length: slowClients }, () => runClient(address, 2, false)),
+  ]),
+);
 
 async function runClient(address: string, taskSeconds: number, keepAlive: boolean): Promise<void> {
   // A resumed TLS session would hide a new certificate.

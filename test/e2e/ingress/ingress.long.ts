@@ -98,22 +98,30 @@ test("fails no request while skeind restarts on every node, or is killed on the 
 test.each(["a worker", "the leader"])("fails no GET request on other nodes when %s loses power", async (role) => {
   const victim = role === "a worker" ? "w2" : await leader();
   const survivor = victim === "m1" ? "m2" : "m1";
-  await expectNoFailedRequest({ ...shop, method: "GET", nodes: except(victim) }, async (getResults) => {
-    const pids = findProxyProcesses(victim).map(({ pid }) => pid);
-    await lab.kill(victim);
-    expect([pids.length, pids.filter((pid) => existsSync(`/proc/${pid}`))]).toEqual([2, []]);
-    await leader([survivor]);
-    await eventually(`${victim} to be down`, async () => {
-      return (await docker(survivor, "node", "inspect", "--format", "{{.Status.State}}", victim)) === "down";
-    });
-    await lab.start(victim);
-    const before = getResults().length;
-    await eventually(`a response from a task on ${victim}`, async () =>
-      getResults()
-        .slice(before)
-        .some(({ body }) => body?.includes(victim)),
-    );
-  });
+  // With this many slow requests, some are in progress on the victim's task.
+  await expectNoFailedRequest(
+    { ...shop, method: "GET", nodes: except(victim), slowClients: 10 },
+    async (getResults) => {
+      const pids = findProxyProcesses(victim).map(({ pid }) => pid);
+      await lab.cut(victim); // Otherwise, the killed processes could still close their connections.
+      await lab.kill(victim);
+      expect([pids.length, pids.filter((pid) => existsSync(`/proc/${pid}`))]).toEqual([2, []]);
+      await leader([survivor]);
+      await eventually(`${victim} to be down`, async () => {
+        return (await docker(survivor, "node", "inspect", "--format", "{{.Status.State}}", victim)) === "down";
+      });
+      // The victim stays off for a while, because after a restart it would reset the connections that hang.
+      const done = getResults().length;
+      await eventually("500 more responses", async () => getResults().length > done + 500);
+      await lab.start(victim);
+      const before = getResults().length;
+      await eventually(`a response from a task on ${victim}`, async () =>
+        getResults()
+          .slice(before)
+          .some(({ body }) => body?.includes(victim)),
+      );
+    },
+  );
   await waitUntilRestored();
 });
 

@@ -14,6 +14,8 @@ import { debianPackage } from "../harness/debian-package.ts";
  */
 
 const machine = new DebianMachine(labName);
+/** The simulated host has no SysV runlevel links. */
+const enableHaproxy = "SYSTEMCTL_SKIP_SYSV=1 systemctl enable --quiet haproxy";
 let file: string;
 let fresh: string;
 
@@ -21,7 +23,7 @@ beforeAll(async () => {
   await installPackages(["systemd", "lintian"]);
   file = `/mnt/${await debianPackage()}`;
   const images = await buildDemoImages(() => undefined);
-  await machine.start(`systemctl enable --quiet haproxy; dpkg --install ${file}`);
+  await machine.start(`${enableHaproxy} && dpkg --install ${file}`);
   for (const { path } of images) await machine.sh(`docker load --quiet --input /mnt/${relative(root, path)}`);
   fresh = await engineState();
 });
@@ -167,7 +169,7 @@ test("leaves nothing behind when the package is purged, regardless of settings a
 test("does not touch an HAProxy that the administrator has configured", async () => {
   const frontend = "frontend own\\n bind :8081\\n http-request return status 200\\n";
   await machine.sh(`userdel skein-proxy && printf '${frontend}' >>/etc/haproxy/haproxy.cfg`);
-  await machine.sh("systemctl enable --now haproxy");
+  await machine.sh(`${enableHaproxy} --now`);
   const readState = () => machine.sh("systemctl show --property MainPID,UnitFileState,ActiveState haproxy");
   const before = await readState();
   await install();
