@@ -142,3 +142,14 @@ test("stores the proxy's routes separately and never writes its keys", async () 
   rmSync(memory, { recursive: true }); // As after a reboot.
   expect(await reload()).toEqual(createState([sampleTask("t1"), settings]));
 });
+
+test("saves the rest of the state when the proxy's keys cannot be saved", async () => {
+  writeFileSync(join(directory, "blocked"), "");
+  const store = new StateStore(directory, nodeId, join(directory, "blocked", "memory"));
+  await store.load();
+  store.setSource(() => createState([sampleTask("t1"), { kind: "proxyFile", id: "secret/site", content: "PRIVATE" }]));
+  await expect(store.save()).rejects.toMatchObject({ code: "ENOTDIR" });
+  expect(await load()).toEqual(createState([sampleTask("t1")]));
+  await expect(store.close()).rejects.toMatchObject({ code: "ENOTDIR" });
+  expect(JSON.parse(readFileSync(file, "utf8")).assignments).toEqual([sampleTask("t1")]);
+});

@@ -62,6 +62,7 @@ export class StateStore {
    */
   #reference: string | undefined;
   #isClosing = false;
+  #isCompacted = false;
 
   /** `proxyFileDirectory` must be in memory. Without it, the proxy's keys are not stored. */
   constructor(stateDir: string, nodeId: NodeId, proxyFileDirectory?: string) {
@@ -106,6 +107,7 @@ export class StateStore {
     try {
       await this.save();
     } catch (error) {
+      if (this.#isCompacted) throw error; // Only the proxy's keys were not saved.
       // Fall back to the journal, because a nearly full disk may still have enough space to append the last changes.
       this.#isClosing = false;
       if (this.#reference !== undefined) await this.save();
@@ -113,8 +115,17 @@ export class StateStore {
     }
   }
 
+  /** The two parts are on different file systems, so each is saved even if the other fails. */
   async #write(): Promise<void> {
-    const { assignments, reports, images, managers } = this.#collect();
+    const state = this.#collect();
+    try {
+      await this.#writeToDisk(state);
+    } finally {
+      await this.#proxyFiles?.save([...state.assignments.values()].filter((item) => item.kind === "proxyFile"));
+    }
+  }
+
+  async #writeToDisk({ assignments, reports, images, managers }: SavedState): Promise<void> {
     const stored = [...assignments.values()].flatMap(toStoredItem);
     const proxyItems = stored.filter(isProxyItem);
     const state = {
@@ -123,11 +134,11 @@ export class StateStore {
       images,
       ...(proxyItems.length > 0 && { proxyItems }),
     };
-    await this.#proxyFiles?.save([...assignments.values()].filter((item) => item.kind === "proxyFile"));
     const header = { version: 1, nodeId: this.#nodeId, managers } as const;
     if (this.#isClosing && configBytes(state.assignments) <= fileBytesMax) {
       await replaceFile(this.#path, JSON.stringify({ ...header, ...state } satisfies StateFile));
       await this.#journal.remove();
+      this.#isCompacted = true;
       return;
     }
     // Write the journal first. The state in worker.json remains valid until that file is changed to refer to the
@@ -152,7 +163,12 @@ function configBytes(items: readonly AssignmentItem[]): number {
   return items.reduce((sum, item) => sum + (item.kind === "config" ? item.data.length : 0), 0);
 }
 
-function toJournalEntries({ assignments, reports, images, proxyItems = [] }: JournalState): ReadonlyMap<string, unknown> {
+function toJournalEntries({
+  assignments,
+  reports,
+  images,
+  proxyItems = [],
+}: JournalState): ReadonlyMap<string, unknown> {
   const entries = new Map<string, unknown>();
   for (const item of assignments) entries.set(`item:${getItemKey(item)}`, item);
   for (const item of proxyItems) entries.set(`proxy:${getItemKey(item)}`, item);
