@@ -173,7 +173,8 @@ export class Assigner {
   /** Returns true if the assignments of the ingress nodes have changed, or the set of those nodes. */
   #refreshProxy(view: IndexedView, affected: AssignmentChanges): boolean {
     const { version } = this.#proxy.part;
-    this.#proxy.refresh(view, new Set([...affected.routes, ...affected.services.keys()]));
+    const routed = [...affected.services.keys()].filter((id) => this.#proxy.hasRoutes(id));
+    this.#proxy.refresh(view, new Set([...affected.routes, ...routed]));
     return this.#proxy.part.version !== version || (affected.hasNewIngressSelection && !this.#proxy.isEmpty);
   }
 

@@ -29,6 +29,10 @@ export class ProxyPart {
     return this.#filesOf.size === 0;
   }
 
+  hasRoutes(id: ServiceId): boolean {
+    return this.#filesOf.has(id);
+  }
+
   /** Rebuilds the items of these services, and the settings. */
   refresh(view: IndexedView, ids: Iterable<ServiceId>): void {
     for (const id of ids) {
