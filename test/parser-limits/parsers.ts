@@ -129,7 +129,9 @@ export const stressCases: readonly StressCase[] = [
   { name: "address", length: limits.stringLengthMax, parse: isIpAddress },
   { name: "name", length: limits.stringLengthMax, parse: validateName },
   { name: "base64", length: longLength, parse: isBase64 },
-  ...[...scheduleLabels, ...affinityLabels, ...autoscaleLabels, publishOnLabel, minAvailableLabel].map(createServiceLabelCase),
+  ...[...scheduleLabels, ...affinityLabels, ...autoscaleLabels, publishOnLabel, minAvailableLabel].map(
+    createServiceLabelCase,
+  ),
   ...routeKeys.map(createRouteLabelCase),
   {
     name: "route name",

@@ -38,7 +38,7 @@ describe("a write on a leader that has not confirmed its leadership", () => {
     expect(endpoint.manager.commands.map(({ kind }) => kind)).toEqual(["createSecret"]);
   });
 
-  test("confirms leadership before returning a "not found" error", async () => {
+  test("confirms leadership before returning a 404 error", async () => {
     const reply = await endpoint.send("DELETE", "/secrets/none", undefined, {});
     expect(reply.status).toBe(404);
     expect(quorumChecks).toEqual(["after"]);
