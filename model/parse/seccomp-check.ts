@@ -1,6 +1,6 @@
+import { isBase64 } from "../../base/base64.ts";
 import { invalid } from "../../base/error.ts";
 import type { Privileges } from "../service/spec.ts";
-import { isBase64 } from "./base64.ts";
 import { invalidField } from "./invalid-field.ts";
 
 /** Throws INVALID if the profile does not match the mode, or if no engine could parse it. */

@@ -1,7 +1,7 @@
+import { isBase64 } from "../../base/base64.ts";
 import { invalid, SkeinError } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
-import { isBase64 } from "./base64.ts";
 import { boundedString, keepZero, labels, objectSchema, readDocument, text } from "./schema.ts";
 
 /** Parses the body of a request that creates or updates a secret or config. */

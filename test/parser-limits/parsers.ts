@@ -1,3 +1,4 @@
+import { isBase64 } from "../../base/base64.ts";
 import { EngineError } from "../../base/docker/error.ts";
 import { parseDurationNanos } from "../../base/duration.ts";
 import { isIpAddress } from "../../base/ip/address.ts";
@@ -27,7 +28,6 @@ import { autoscaleLabels, validateAutoscale } from "../../model/labels/autoscale
 import { publishOnLabel } from "../../model/labels/load-balancing.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { scheduleLabels, validateSchedule } from "../../model/labels/schedule.ts";
-import { isBase64 } from "../../model/parse/base64.ts";
 import { isImageReference } from "../../model/parse/image-reference.ts";
 import { validateLogDriver } from "../../model/parse/log-driver-check.ts";
 import { validateName } from "../../model/parse/name.ts";
