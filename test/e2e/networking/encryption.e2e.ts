@@ -208,7 +208,7 @@ test("moves a task off a node that cannot encrypt traffic", async () => {
     await waitForContainers("safe_web", 4);
     const reason = "UDP port 4795 is in use by another process";
     expect((await skeinTry("m1", "service", "explain", "safe_web")).stdout).toContain(`cannot encrypt: ${reason}`);
-    expect((await skeinTry("m1", "swarm", "update", "--encrypt")).stderr).toContain(`node w2 cannot: ${reason}`);
+    expect((await skeinTry("m1", "swarm", "update", "--encrypt")).stderr).toContain(`node w2 lacks it: ${reason}`);
     await reaches("m1", "w1");
   } finally {
     await sh("w2", `kill ${pid}`);
