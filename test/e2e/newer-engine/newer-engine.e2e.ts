@@ -25,10 +25,7 @@ describe.each([
     if (oldestApi !== undefined) process.env["DOCKER_MIN_API_VERSION"] = oldestApi;
     const images = await silentSteps.step("demo images", buildDemoImages);
     await lab.up({ managers: 1, workers: 1, agents: true, engine: await directory(), images });
-    const [program = "", ...rest] = lab.wrapCommand("client", [
-      process.execPath,
-      `${root}/test/e2e/harness/registry.ts`,
-    ]);
+    const [program = "", ...rest] = lab.wrapCommand("client", [process.execPath, `${root}/test/e2e/registry.ts`]);
     registry = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
     await once(registry.stdout ?? registry, "data");
     image = `${lab.host("client").address}:5000/app:1`;

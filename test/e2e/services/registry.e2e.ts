@@ -37,7 +37,7 @@ afterAll(async () => {
 
 /** Starts a registry on the client host. Returns its address as seen by the engines. */
 async function registry(port: number, ...credentials: readonly string[]): Promise<string> {
-  const args = [process.execPath, `${root}/test/e2e/harness/registry.ts`, String(port), ...credentials];
+  const args = [process.execPath, `${root}/test/e2e/registry.ts`, String(port), ...credentials];
   const [program = "", ...rest] = lab.wrapCommand("client", args);
   const started = spawn(program, rest, { stdio: ["pipe", "pipe", "inherit"] });
   registries.push(started);
