@@ -167,7 +167,10 @@ function renderBackend(backend: Backend, configDirectory: string): string {
             `http-request return status 503 content-type "text/html; charset=utf-8" file ${page} hdr Cache-Control no-store`,
           ]),
       ...lines.slice(access.length),
-      ...slots.map(({ endpoint, isEnabled }, index) => `server s${index} ${endpoint}${isEnabled ? "" : " disabled"}`),
+      ...slots.map(
+        ({ endpoint, isEnabled }, index) =>
+          `server s${index} ${endpoint}${index === 0 ? " backup" : ""}${isEnabled ? "" : " disabled"}`,
+      ),
     ])
   );
 }

@@ -35,6 +35,9 @@ export interface LayoutChange {
 /**
  * Nothing listens here. While a route has no task, HAProxy retries this endpoint once a second, and so holds each
  * request until a task appears or the retries run out.
+ *
+ * It is always a backend's first slot, and a backup server. HAProxy skips the delay between retries when it has two
+ * active servers, so an active waiting room next to a crashed task would use up all retries at once.
  */
 const waitingRoom = "127.0.0.1:1";
 const freeSlot: Slot = { endpoint: waitingRoom, isEnabled: false };
@@ -44,11 +47,12 @@ const minSpareBackends = 16;
 
 export function createLayout(routes: readonly ProxyRoute[]): Layout {
   const used = routes.map((route, index): Backend => {
-    const endpoints = getEndpoints(route);
+    const endpoints = getTaskEndpoints(route);
     // A start-first update can double the number of tasks.
-    const size = Math.max(minSlots, 2 * Math.max(endpoints.length, Math.min(route.replicas, 1_000)));
+    const size = Math.max(minSlots, 1 + 2 * Math.max(endpoints.length, Math.min(route.replicas, 1_000)));
     const slots = Array.from({ length: size }, (_, slot) => {
-      const endpoint = endpoints[slot];
+      if (slot === 0) return { endpoint: waitingRoom, isEnabled: route.replicas > 0 };
+      const endpoint = endpoints[slot - 1];
       return endpoint === undefined ? freeSlot : { endpoint, isEnabled: true };
     });
     return { name: `b${index}`, routeId: route.id, rules: getBackendRules(route), slots };
@@ -119,7 +123,10 @@ function assignSlots(
   // A connection that is in use returns to its slot's pool later, and would then carry requests meant for the new task.
   const free = slots.filter(
     (slot, index) =>
-      !slot.isEnabled && backend.slots[index]?.isEnabled === false && !busySlots.has(getSlotName(backend, index)),
+      index > 0 &&
+      !slot.isEnabled &&
+      backend.slots[index]?.isEnabled === false &&
+      !busySlots.has(getSlotName(backend, index)),
   );
   for (const endpoint of missing) {
     const slot = free.shift();
@@ -130,8 +137,11 @@ function assignSlots(
   return slots;
 }
 
-function getEndpoints({ endpoints, replicas }: ProxyRoute): readonly string[] {
-  if (endpoints.length === 0 && replicas > 0) return [waitingRoom];
+function getEndpoints(route: ProxyRoute): readonly string[] {
+  return [...(route.replicas > 0 ? [waitingRoom] : []), ...getTaskEndpoints(route)];
+}
+
+function getTaskEndpoints({ endpoints }: ProxyRoute): readonly string[] {
   return [...new Set(endpoints.map(({ address, port }) => `${address}:${port}`))];
 }
 

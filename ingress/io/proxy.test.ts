@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket, WebSocketServer } from "ws";
 import { IngressProxy } from "./proxy.ts";
@@ -228,4 +229,25 @@ test("does not pass the requests of a rejected route to a route with a shorter p
     const responses = await Promise.all(["/", "/invalid", "/refused"].map((path) => get(`http://shop.test${path}`)));
     expect(responses.map(({ status }) => status)).toEqual([200, 503, 503]);
   }
+});
+
+test("keeps holding requests at the moment when a crashed replica is removed", async () => {
+  const { apply, get } = createProxy();
+  const healthy = await startTask("back");
+  const crashed = { address: healthy.address, port: 2 };
+  const responses = [];
+  for (let round = 0; round < 15; round += 1) {
+    await apply([createRoute("shop.test", [crashed])]);
+    let isRemoved = false;
+    const removal = apply([createRoute("shop.test", [], { replicas: 1 })]).then(() => {
+      isRemoved = true;
+    });
+    for (let sent = 0; !isRemoved && sent < 100; sent += 1) {
+      responses.push(get("http://shop.test/").then(({ status }) => status));
+      await setImmediate();
+    }
+    await removal;
+  }
+  await apply([createRoute("shop.test", [healthy])]);
+  expect(new Set(await Promise.all(responses))).toEqual(new Set([200]));
 });
