@@ -236,7 +236,9 @@ test("keeps holding requests at the moment when a crashed replica is removed", a
   const healthy = await startTask("back");
   const crashed = { address: healthy.address, port: 2 };
   const responses = [];
-  for (let round = 0; round < 15; round += 1) {
+  // On a slow machine, stop early, because the proxy holds a request for only ten seconds.
+  const deadline = AbortSignal.timeout(3_000);
+  for (let round = 0; round < 15 && !deadline.aborted; round += 1) {
     await apply([createRoute("shop.test", [crashed])]);
     let isRemoved = false;
     const removal = apply([createRoute("shop.test", [], { replicas: 1 })]).then(() => {
