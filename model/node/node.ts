@@ -147,6 +147,8 @@ export interface NodeDescription {
   readonly followsRoot?: boolean;
   /** Absent in versions without HTTP routes. Empty if the proxy has no problem, or is not needed. */
   readonly proxy?: ProxyHealth;
+  /** Set by versions that can store and pull the images of the cluster's image store. */
+  readonly hasImageStore?: boolean;
 }
 
 /** The `pathMtu` value that a node reports until it has measured a lower limit. */

@@ -183,6 +183,7 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
       { defaults: { trustRoot: "", issuerSubject: "", issuerPublicKey: "" } },
     ),
     followsRoot: flag,
+    hasImageStore: flag,
     proxy: keepZero(objectSchema<ProxyHealth>({ error: freeText, rejections: list(rejection) }, { defaults: {} })),
   },
   {

@@ -48,6 +48,8 @@ function getBucketGroup(item: AssignmentItem): string | undefined {
     case "proxyFile":
     case "proxySettings":
       return item.kind;
+    case "image":
+    case "blob":
     case "self":
     case "task":
     case "secret":

@@ -1,6 +1,7 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ProxyItem } from "../http/proxy-items.ts";
+import type { BlobItem, ImageItem } from "../image/items.ts";
 import type { ExtraSubnets } from "../network/addressing.ts";
 import type { ClusterEncryption, PeerEncryption } from "../network/encryption.ts";
 import type { GenericResource, PortConfig, TaskSpec } from "../service/spec.ts";
@@ -21,6 +22,8 @@ export type AssignmentItem =
   | ServiceItem
   | PortItem
   | SecretOrConfigItem
+  | ImageItem
+  | BlobItem
   | ProxyItem;
 
 /** The node's own settings. Key "self". */
@@ -72,6 +75,8 @@ export interface TaskItem {
   readonly volumeStoreId?: string;
   /** The service's registry credentials (X-Registry-Auth), for pulls. */
   readonly registryAuth?: string;
+  /** Set if the task may pull its image from the cluster's image store. The digest of an `ImageItem` of this node. */
+  readonly storedImage?: string;
   /**
    * Set if the task has to stop but load balancers on other nodes may still send traffic to it. Older versions ignore
    * this field.
@@ -208,6 +213,9 @@ export function getItemKey(item: AssignmentItem): string {
     case "config":
     case "proxyFile":
       return `${item.kind}/${item.id}`;
+    case "image":
+    case "blob":
+      return `${item.kind}/${item.digest}`;
     case "peer":
       return `peer/${item.nodeId}`;
     case "endpoint":

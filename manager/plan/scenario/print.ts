@@ -186,6 +186,8 @@ export class Printer {
       case "routes":
       case "proxyFile":
       case "proxySettings":
+      case "image":
+      case "blob":
         return getItemKey(item);
       default:
         return `${item.kind} ${item.name}`;

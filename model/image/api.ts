@@ -1,0 +1,73 @@
+/*
+ * The requests and responses of the routes under /skein/v1/images. Every route accepts the query parameter `stack`. A
+ * caller that is limited to one stack may omit it.
+ */
+
+/** The content type of `POST /skein/v1/images/layers`. The body is a tar archive: plain, gzip or zstd. */
+export const layerContentType = "application/vnd.skein.layer";
+
+/** `POST /skein/v1/images/missing`. */
+export interface MissingLayersRequest {
+  readonly DiffIDs: readonly string[];
+}
+
+export interface MissingLayersResponse {
+  /** The diff IDs of the layers that the client must upload. */
+  readonly Missing: readonly string[];
+}
+
+/** The response to `POST /skein/v1/images/layers?diffId=…`. */
+export interface LayerUploadResponse {
+  readonly DiffID: string;
+  readonly Digest: string;
+  readonly Size: number;
+}
+
+/** `POST /skein/v1/images`. The managers write the manifests, so the same configs always give the same digest. */
+export interface PushImageRequest {
+  /** Such as "app:v2". The default tag is "latest". */
+  readonly Name: string;
+  /** The image's config file for each platform, byte for byte, in standard base64. */
+  readonly Configs: readonly string[];
+}
+
+export interface PushImageResponse {
+  /** The reference to use in a service spec, such as "app:v2@sha256:…". */
+  readonly Reference: string;
+  readonly Digest: string;
+  readonly Platforms: readonly Platform[];
+  /** The hostnames of the nodes that have the image. */
+  readonly Nodes: readonly string[];
+  readonly Warnings: readonly string[];
+}
+
+export interface Platform {
+  readonly OS: string;
+  readonly Architecture: string;
+  readonly Variant?: string;
+}
+
+/** An entry in the response to `GET /skein/v1/images`. An image has one entry for each stack that has tagged it. */
+export interface ImageSummary {
+  readonly Digest: string;
+  /** Empty if no tag points to the image. */
+  readonly Tags: readonly string[];
+  /** Empty if the image belongs to no stack. */
+  readonly Stack: string;
+  /** The total size of the compressed blobs, in bytes. */
+  readonly Size: number;
+  readonly Platforms: readonly Platform[];
+  /** RFC 3339. */
+  readonly UpdatedAt: string;
+  /** The nodes that have a complete copy. */
+  readonly Nodes: readonly { readonly ID: string; readonly Hostname: string; readonly Available: boolean }[];
+  /** The names of the services whose spec, history or tasks refer to the image. */
+  readonly Services: readonly string[];
+}
+
+/** The response to `DELETE /skein/v1/images?name=…`. The name is a tag, a digest or a unique prefix of a digest. */
+export interface RemoveImageResponse {
+  readonly Untagged: readonly string[];
+  /** The image's digest. Absent if another tag or the history of a service still refers to the image. */
+  readonly Deleted?: string;
+}
