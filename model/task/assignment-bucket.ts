@@ -52,6 +52,7 @@ function getBucketGroup(item: AssignmentItem): string | undefined {
     case "blob":
     case "self":
     case "task":
+    case "backupJob":
     case "secret":
     case "config":
       return undefined;

@@ -1,4 +1,5 @@
 import type { NetworkId, NodeId, ServiceId, TaskId } from "../../base/id.ts";
+import type { BackupJobItem } from "../backup/job.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { ProxyItem } from "../http/proxy-items.ts";
 import type { BlobItem, ImageItem } from "../image/items.ts";
@@ -24,6 +25,7 @@ export type AssignmentItem =
   | SecretOrConfigItem
   | ImageItem
   | BlobItem
+  | BackupJobItem
   | ProxyItem;
 
 /** The node's own settings. Key "self". */
@@ -211,6 +213,7 @@ export function getItemKey(item: AssignmentItem): string {
     case "network":
     case "secret":
     case "config":
+    case "backupJob":
     case "proxyFile":
       return `${item.kind}/${item.id}`;
     case "image":

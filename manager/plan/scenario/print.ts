@@ -189,6 +189,8 @@ export class Printer {
       case "image":
       case "blob":
         return getItemKey(item);
+      case "backupJob":
+        return `backup job ${item.job.kind}`;
       default:
         return `${item.kind} ${item.name}`;
     }

@@ -1,0 +1,135 @@
+import type { TargetCredentials, TargetKind } from "./target.ts";
+
+/* The requests and responses of the routes under /skein/v1/backups. All times are RFC 3339. */
+
+export type BackupMode = "pause" | "stop" | "live" | "command";
+export type RunKind = "backup" | "restore" | "recover" | "verify" | "prune";
+export type RunState = "queued" | "running" | "complete" | "failed";
+
+/**
+ * The body of `POST /skein/v1/backups/targets`, and of `POST /skein/v1/backups/targets/{name}/update`, which changes only
+ * the fields that are present and accepts neither `Name` nor `Key`. Both respond with `{ Warnings }`.
+ */
+export interface TargetRequest {
+  readonly Name?: string;
+  readonly URL?: string;
+  /** An age secret key. The client generates it, so that no response ever contains it. */
+  readonly Key?: string;
+  readonly Credentials?: { readonly [Field in keyof TargetCredentials as Capitalize<Field>]?: string };
+  /** The schedule and retention policy of cluster state backups. An empty string removes the setting. */
+  readonly ClusterSchedule?: string;
+  readonly ClusterKeep?: string;
+  /** Stores the target without checking that a node can read it. */
+  readonly SkipCheck?: boolean;
+}
+
+/** An element of `GET /skein/v1/backups/targets`. `DELETE /skein/v1/backups/targets/{name}` removes a target. */
+export interface TargetSummary {
+  readonly Name: string;
+  readonly Kind: TargetKind;
+  readonly URL: string;
+  readonly ClusterSchedule?: string;
+  readonly ClusterKeep?: string;
+  readonly Services: readonly string[];
+  readonly CreatedAt: string;
+}
+
+/** An element of `GET /skein/v1/backups`: a service with backup labels, or the cluster state if `Service` is absent. */
+export interface BackupStatus {
+  readonly Service?: string;
+  readonly Stack?: string;
+  readonly Target: string;
+  readonly Mode?: BackupMode;
+  readonly Schedule?: string;
+  readonly Keep?: string;
+  readonly NextRunAt?: string;
+  /** The time of the last good backup. For a service with several replicas, this is the oldest of their times. */
+  readonly LastGoodAt?: string;
+  readonly LastVerifiedAt?: string;
+  /** True between `skein swarm restore` and `skein swarm resume`. */
+  readonly Suspended: boolean;
+  readonly Problems: readonly string[];
+}
+
+/**
+ * An element of `GET /skein/v1/backups/snapshots?service=NAME[&target=NAME]` or `…?cluster=true&target=NAME`, newest
+ * first. The list is read from the repository, and contains only complete backups.
+ */
+export interface BackupSummary {
+  /** The ID of the run that made the backup. */
+  readonly ID: string;
+  readonly Service?: string;
+  readonly Slot: number;
+  readonly Target: string;
+  /** The restic repository. */
+  readonly Repository: string;
+  readonly CreatedAt: string;
+  readonly Mode?: BackupMode;
+  readonly Image?: string;
+  /** `Volume` is absent for a dump and for the cluster state. */
+  readonly Snapshots: readonly { readonly ID: string; readonly Volume?: string }[];
+}
+
+/**
+ * The body of `POST /skein/v1/services/{id}/backup`, `…/verify`, `…/restore` and `…/recover`. A backup accepts only
+ * `Slot`. `POST /skein/v1/backups/targets/{name}/backup` backs up the cluster state, and has no body.
+ */
+export interface RunRequest {
+  /** The default is every replica for a backup or verification. A restore needs it if the service has several replicas. */
+  readonly Slot?: number;
+  /** A backup ID or a unique prefix. The default is the newest backup. */
+  readonly Backup?: string;
+  /** The default is the target in the service's labels. */
+  readonly Target?: string;
+  /** For `recover`: the node that receives the data. */
+  readonly Node?: string;
+  /** For `restore` and `recover`: returns the plan and changes nothing. */
+  readonly DryRun?: boolean;
+}
+
+export interface RunResponse {
+  /** One run for each replica. Empty for a dry run. */
+  readonly Runs: readonly string[];
+  /** Set for `restore` and `recover`. */
+  readonly Plan?: {
+    readonly Backup: BackupSummary;
+    /** The age of the backup by the leader's clock. */
+    readonly AgeSeconds: number;
+    readonly NodeID: string;
+    readonly Hostname: string;
+    readonly Volumes: readonly string[];
+    /** The hosts whose copies of the volumes are abandoned. */
+    readonly Abandons: readonly string[];
+  };
+  readonly Warnings: readonly string[];
+}
+
+/**
+ * `GET /skein/v1/backups/runs/{id}`, or an element of `GET /skein/v1/backups/runs[?service=NAME]`, newest first.
+ * `POST /skein/v1/backups/runs/{id}/cancel` cancels a run.
+ */
+export interface RunSummary {
+  readonly ID: string;
+  readonly Kind: RunKind;
+  readonly State: RunState;
+  /** What an unfinished run is doing or waiting for. */
+  readonly Message?: string;
+  readonly Error?: string;
+  /** Absent for the cluster state. */
+  readonly Service?: string;
+  readonly Slot: number;
+  readonly Target: string;
+  readonly Hostname?: string;
+  readonly Scheduled: boolean;
+  readonly CreatedAt: string;
+  readonly EndedAt?: string;
+  /** The backup that the run restores or verifies. */
+  readonly Backup?: string;
+  readonly Bytes?: number;
+  readonly TotalBytes?: number;
+  readonly AddedBytes?: number;
+  /** How long the task was paused or stopped. */
+  readonly DowntimeMs?: number;
+  /** The volumes that hold the data from before a restore. */
+  readonly PreviousVolumes?: readonly string[];
+}

@@ -1,0 +1,65 @@
+import type { Meta } from "../cluster/meta.ts";
+
+/** A place that stores backups. It holds one restic repository for each stack, and one for the cluster state. */
+export interface BackupTarget {
+  /** The target's name. */
+  readonly id: string;
+  readonly meta: Meta;
+  /**
+   * The parent of the repositories in restic's syntax, without a trailing slash: `s3:https://HOST/BUCKET/PREFIX`,
+   * `sftp://USER@HOST:PORT//PATH`, `sftp:USER@HOST:PATH`, or an absolute directory. Never contains credentials.
+   */
+  readonly url: string;
+  readonly credentials: TargetCredentials;
+  /**
+   * An age secret key. It decrypts the cluster state backups, and every repository password is derived from it:
+   * the password is HMAC-SHA256(key, repository path) in hexadecimal. One key therefore also opens the repositories of
+   * stacks that are deployed later, while a node receives only the password for the stack that it backs up.
+   */
+  readonly key: string;
+  /** Set if the cluster state is backed up to this target. */
+  readonly clusterState?: ClusterStatePolicy;
+}
+
+export interface ClusterStatePolicy {
+  /** A cron expression in UTC. */
+  readonly schedule: string;
+  /** A retention policy such as `7d/4w/6m`. If absent, all backups are kept. */
+  readonly keep?: string;
+}
+
+export interface TargetCredentials {
+  /** S3. */
+  readonly accessKeyId?: string;
+  readonly secretAccessKey?: string;
+  readonly region?: string;
+  /** The PEM certificate of a private CA that signed the S3 server's certificate. */
+  readonly caCertificate?: string;
+  /** SFTP: a private key without a passphrase, and the server's lines for a known_hosts file. */
+  readonly sshKey?: string;
+  readonly knownHosts?: string;
+}
+
+export type TargetKind = "s3" | "sftp" | "directory";
+
+export function getTargetKind(url: string): TargetKind {
+  if (url.startsWith("s3:")) return "s3";
+  return url.startsWith("sftp:") ? "sftp" : "directory";
+}
+
+/** Everything that restic needs to open one repository. A node keeps it in memory only. */
+export interface RepositoryAccess {
+  /** See `BackupTarget.url`. A directory must already exist, because a missing directory may be a missing mount. */
+  readonly targetUrl: string;
+  /** The repository is `${targetUrl}/${path}`. */
+  readonly path: string;
+  readonly password: string;
+  readonly credentials: TargetCredentials;
+}
+
+export const clusterRepositoryPath = "cluster";
+
+/** Returns the path of the repository that stores a service's backups. A service without a stack has its own. */
+export function getRepositoryPath(service: string, stack: string | undefined): string {
+  return stack === undefined ? `services/${service}` : `stacks/${stack}`;
+}
