@@ -67,6 +67,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       managers: context.managers,
       leader: context.leader,
       credentials: context.credentials,
+      connectChannel: context.connectChannel,
       describe: async () => {
         const identity = context.identity();
         const tls = await readTlsDescription(identity.root); // Await the TLS details before building the description, because the node's key may change while they are being parsed.

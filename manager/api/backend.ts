@@ -8,6 +8,7 @@ import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { PreparedCa } from "../../model/cluster/root-ca.ts";
 import type { Change, View } from "../../model/cluster/view.ts";
 import type { ContainerNetworking } from "../../model/network/container-networking.ts";
+import type { ChannelRequest } from "../../model/node/channel.ts";
 import type { NodeFit } from "../../model/node/fit.ts";
 import type { Availability } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
@@ -78,6 +79,8 @@ export interface NodeBackend {
    * failure. Throws NO_LEADER or NOT_MANAGER.
    */
   connectToEngine(node: NodeId): Duplex;
+  /** Like `ManagerBackend.openChannel`, but also works on a follower. Also throws NO_LEADER or NOT_MANAGER. */
+  openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex>;
   /** Returns the local manager if it considers itself the leader, without confirming that with a quorum. */
   presumedLeader(): PresumedLeader | undefined;
   /** The rows that this node's manager has applied so far. Undefined on workers, and outside of a swarm. */
@@ -251,6 +254,8 @@ export interface ManagerBackend extends ReadBackend {
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
   /** Returns a client for sending queries to the node, or undefined while the node has no session. */
   questionsOf(node: NodeId): NodeClient | undefined;
+  /** Opens a byte stream to a channel handler on the node. The signal also destroys the stream. Throws UNAVAILABLE. */
+  openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex>;
   /** Generates a join token for this cluster's root CA. */
   mintToken(): string;
   /**

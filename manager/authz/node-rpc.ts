@@ -127,8 +127,18 @@ const certificateResolutionMs = 1_000;
 
 function checkAccess(options: AccessOptions, path: string, call: AuthenticatedCall): SkeinError | undefined {
   const rule = allowedCallers[path];
-  const caller = lockedManagerRpcs.has(path) ? getCallerWorkerIdentity(call) : getCallerIdentity(call);
   if (rule === undefined) return new SkeinError("FORBIDDEN", { reason: "this RPC is not allowed" });
+  return checkCaller(options, rule, call, { allowsLocked: lockedManagerRpcs.has(path) });
+}
+
+/** Returns the error that denies the call, or undefined if the caller satisfies the rule. */
+export function checkCaller(
+  options: AccessOptions,
+  rule: CallerRule,
+  call: AuthenticatedCall,
+  { allowsLocked = false } = {},
+): SkeinError | undefined {
+  const caller = allowsLocked ? getCallerWorkerIdentity(call) : getCallerIdentity(call);
   const removed = caller !== undefined && wasRemoved(options, caller);
   if (removed) return new SkeinError("FORBIDDEN", { reason: `node ${caller.nodeId} was removed from this swarm` });
   if (rule === "anybody") return undefined;

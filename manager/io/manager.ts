@@ -5,6 +5,7 @@ import type { Clock, Random } from "../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
 import type { SeedCommand } from "../../model/cluster/command.ts";
+import type { ChannelRequest } from "../../model/node/channel.ts";
 import type { skein } from "../../proto/gen/skein.js";
 import { NotLeaderError } from "../../proto/grpc-error.ts";
 import { RaftError } from "../../raft/io/errors.ts";
@@ -20,6 +21,7 @@ import { describeFullManagers, lacksQuorumForSpace } from "./membership/full-dis
 import { buildRaftOptions } from "./raft-options.ts";
 import { ApiRelayHandler } from "./rpc/api-relay.ts";
 import { channelOptions } from "./rpc/calls.ts";
+import { serveChannelConnection } from "./rpc/channel-connection.ts";
 import { type CallerKind, ManagerListener, serverOptions } from "./rpc/listener.ts";
 import { addServices } from "./rpc/services.ts";
 import type { Trust } from "./rpc/trust.ts";
@@ -93,10 +95,11 @@ export class Manager {
     const current: { manager?: Manager } = {};
     const { clusterId, clock } = options;
     const hasCompleteState = (): boolean => current.manager?.presumedLeader() !== undefined;
+    const access = { clusterId, view: () => store.state, hasCompleteState, clock };
     const createServerForCaller = (kind: CallerKind): grpc.Server => {
       const server = new grpc.Server({
         ...channelOptions,
-        interceptors: [createAccessInterceptor({ clusterId, view: () => store.state, hasCompleteState, clock })],
+        interceptors: [createAccessInterceptor(access)],
         // Detects dead connections. The timeout is generous, because nodes respond slowly when thousands reconnect at
         // once.
         "grpc.keepalive_time_ms": 10_000,
@@ -117,8 +120,12 @@ export class Manager {
       random,
       credentials: () => trust.credentials,
     });
-    const listener = await ManagerListener.open(options.listenAddress, trust, createServerForCaller, (socket) =>
-      relays.handle(socket),
+    const listener = await ManagerListener.open(
+      options.listenAddress,
+      trust,
+      createServerForCaller,
+      (socket) => relays.handle(socket),
+      (socket) => void serveChannelConnection(socket, access, () => current.manager?.#leader),
     );
     try {
       options.onListening?.(listener.server);
@@ -294,6 +301,11 @@ export class Manager {
     const address = this.#leader === undefined ? this.#forwarder.remoteLeaderAddress() : this.#options.address;
     if (address === undefined) throw new SkeinError("NO_LEADER", {});
     return this.#forwarder.openTunnel(address, node);
+  }
+
+  /** Opens a channel through the leader to a handler on a node. The signal also destroys the stream. */
+  openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex> {
+    return this.#leader?.openChannel(node, request, signal) ?? this.#forwarder.openChannel(node, request, signal);
   }
 
   async stop(): Promise<void> {

@@ -5,6 +5,7 @@ import type { CommitListener, ForwardedRequest, ForwardedResponse } from "../../
 import type { Manager } from "../../manager/io/manager.ts";
 import { getManagerAddresses } from "../../manager/io/membership/addresses.ts";
 import { callLeader, type LeaderCallSettings } from "../../manager/io/rpc/calls.ts";
+import { connectChannelSocket } from "../../manager/io/rpc/channel-socket.ts";
 import type { Trust } from "../../manager/io/rpc/trust.ts";
 import { managers as managersRpc } from "../../proto/rpc.ts";
 import type { MemoryCredentials } from "../autolock/memory-credentials.ts";
@@ -344,6 +345,7 @@ export class Member {
       managers: () => this.managerAddresses(),
       leader: this.#manager?.raft.status().leaderAddress ?? this.#initialLeader,
       credentials: () => this.trust.channel(),
+      connectChannel: (address) => connectChannelSocket(address, this.trust.credentials),
       onDesiredRole: (role) => this.#roles.reconcile(role),
       onRoots: (trust) => this.certificates.renewal.setTrustedRoots(trust),
       onCertificateRejected: () => this.certificates.renewal.onCertificateRejected(),

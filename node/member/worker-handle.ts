@@ -1,3 +1,4 @@
+import type { Socket } from "node:net";
 import type * as grpc from "@grpc/grpc-js";
 import type { NodeId } from "../../base/id.ts";
 import type { Role } from "../../model/node/node.ts";
@@ -14,6 +15,8 @@ interface WorkerContext {
   readonly leader: string | undefined;
   /** Called for every connection, because certificates are renewed while the process runs. */
   readonly credentials: () => grpc.ChannelCredentials;
+  /** Opens a connection for a node channel to the manager at this address. A locked manager has no channels. */
+  readonly connectChannel?: (address: string) => Socket;
   /** Called with the node's desired role, as assigned by the leader. */
   readonly onDesiredRole: (role: Role) => void;
   /** Called with the root certificates that the leader wants this node to trust. */

@@ -20,6 +20,7 @@ import type { Credentials } from "../../manager/io/rpc/trust.ts";
 import type { RestoreResult } from "../../model/cluster/backup.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getHost } from "../../model/network/host-port.ts";
+import type { ChannelRequest } from "../../model/node/channel.ts";
 import type { PortConfig } from "../../model/service/spec.ts";
 import type { AttachedTask, StandaloneContainer } from "../../model/task/attached-task.ts";
 import type { RaftStatus } from "../../raft/io/types.ts";
@@ -336,6 +337,12 @@ export class SwarmNode implements NodeBackend {
     const manager = this.#membership.kind === "member" ? this.#membership.member.manager : undefined;
     if (manager === undefined) throw new SkeinError("NOT_MANAGER", {});
     return manager.engineOf(node);
+  }
+
+  async openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex> {
+    const manager = this.#membership.kind === "member" ? this.#membership.member.manager : undefined;
+    if (manager === undefined) throw new SkeinError("NOT_MANAGER", {});
+    return await manager.openChannel(node, request, signal);
   }
 
   presumedLeader(): PresumedLeader | undefined {

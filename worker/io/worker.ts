@@ -29,6 +29,7 @@ import { DataPlaneSync } from "./network/data-plane-sync.ts";
 import { EndpointMonitor, type ReadSandbox } from "./network/endpoint-monitor.ts";
 import { ProxyController, type ProxyLoader } from "./proxy/controller.ts";
 import { buildInventory } from "./session/bucket-digests.ts";
+import { Channels, type ChannelsOptions } from "./session/channels.ts";
 import { NodeHealth } from "./session/node-health.ts";
 import { doctorTopics } from "./session/reply.ts";
 import { Session } from "./session/session.ts";
@@ -69,6 +70,7 @@ export interface WorkerOptions {
   /** The address of the last known leader, if any. */
   readonly leader?: string | undefined;
   credentials(): grpc.ChannelCredentials;
+  readonly connectChannel?: ChannelsOptions["connect"];
   describe(): Promise<NodeDescription>;
   /** Called with the full assignments after each update from the leader. They include the node's desired role. */
   onAssignments?(assignments: Assignments): void;
@@ -127,6 +129,7 @@ class WorkerImpl implements Worker {
   readonly #options: WorkerOptions;
   readonly #store: StateStore;
   readonly #abort = new AbortController();
+  readonly #channels: Channels;
   readonly #dataPlaneSync: DataPlaneSync;
   readonly #proxy: ProxyController | undefined;
   readonly #actions: ContainerActions;
@@ -167,6 +170,7 @@ class WorkerImpl implements Worker {
     const { engine, dataplane, clock, random, log, nodeId } = options;
     const { signal } = this.#abort;
     const sharedOptions = { engine, dataplane, clock, random, log, nodeId, signal };
+    this.#channels = new Channels({ connect: options.connectChannel, session: () => this.#session.current });
     this.#dataPlaneSync = new DataPlaneSync({
       ...sharedOptions,
       onChange: (version) => {
@@ -262,6 +266,7 @@ class WorkerImpl implements Worker {
       onCertificateRejected: () => options.onCertificateRejected?.(),
       logs: this.#logs,
       topics: {
+        ...this.#channels.topics,
         ...this.#usage.topics,
         ...this.#dataPlaneSync.topics,
         ...this.#proxy?.topics,

@@ -59,6 +59,7 @@ export function withSubmit(manager: ManagerBackend, submit: ManagerBackend["subm
     explain: (service) => manager.explain(service),
     outage: (node, cause) => manager.outage(node, cause),
     questionsOf: (node) => manager.questionsOf(node),
+    openChannel: (node, request, signal) => manager.openChannel(node, request, signal),
     mintToken: () => manager.mintToken(),
     prepareCa: (config) => manager.prepareCa(config),
     mintUnlockKey: () => manager.mintUnlockKey(),

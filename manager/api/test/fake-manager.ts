@@ -1,4 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
+import { SkeinError } from "../../../base/error.ts";
 import { asId, type NodeId, type ServiceId } from "../../../base/id.ts";
 import type { CaConfig, Cluster } from "../../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
@@ -157,6 +158,10 @@ export class FakeManager implements ManagerBackend {
   questionsOf(node: NodeId): NodeClient | undefined {
     return this.questions.get(node);
   }
+
+  /** Tests replace this function to simulate the nodes' channel handlers. */
+  openChannel: ManagerBackend["openChannel"] = (node) =>
+    Promise.reject(new SkeinError("UNAVAILABLE", { reason: `node ${node} is not reachable` }));
 
   mintToken(): string {
     return "SWMTKN-1-new";

@@ -124,6 +124,10 @@ export class FakeNode implements NodeBackend {
     return this.otherEngine(node);
   }
 
+  /** Tests replace this function to simulate the nodes' channel handlers. */
+  openChannel: NodeBackend["openChannel"] = (node) =>
+    Promise.reject(new SkeinError("UNAVAILABLE", { reason: `node ${node} is not reachable` }));
+
   presumedLeader(): PresumedLeader | undefined {
     return this.presumed;
   }

@@ -2,7 +2,9 @@ import type { Duplex } from "node:stream";
 import * as grpc from "@grpc/grpc-js";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { ChannelStream, sendChannelHeader } from "../../../base/io/channel-stream.ts";
 import { Tunnel } from "../../../base/io/tunnel.ts";
+import type { ChannelHeader, ChannelRequest } from "../../../model/node/channel.ts";
 import type { skein } from "../../../proto/gen/skein.js";
 import { fromServiceError, getRedirect, isServiceError } from "../../../proto/grpc-error.ts";
 import { managers } from "../../../proto/rpc.ts";
@@ -10,6 +12,7 @@ import type { RaftNode } from "../../../raft/io/types.ts";
 import type { ForwardedRequest, ForwardedResponse } from "../../api/backend.ts";
 import { isRead } from "../../api/forwarding/idempotency.ts";
 import { callWithClient, createClient } from "../rpc/calls.ts";
+import { connectChannelSocket } from "../rpc/channel-socket.ts";
 import type { Trust } from "../rpc/trust.ts";
 import { type ForwardResult, forwardOnce } from "./forward.ts";
 import type { StatusChanges } from "./status-changes.ts";
@@ -97,6 +100,21 @@ export class RequestForwarder {
     const { path, requestSerialize, responseDeserialize } = managers.tunnel;
     const call = this.#getClient(address).makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     return new Tunnel(call, { first: { id: node }, convertError: leaderError });
+  }
+
+  /** Opens a channel to a node through the remote leader. The stream fails if that manager loses leadership. */
+  async openChannel(to: NodeId, { kind, body }: ChannelRequest, signal: AbortSignal): Promise<Duplex> {
+    const address = this.remoteLeaderAddress();
+    if (address === undefined) throw new SkeinError("NO_LEADER", {});
+    const socket = connectChannelSocket(address, this.#options.trust.credentials);
+    const deposed = new AbortController();
+    const unsubscribe = this.#options.statusChanges.subscribe(() => {
+      if (this.remoteLeaderAddress() !== address) deposed.abort(new SkeinError("NO_LEADER", {}));
+    });
+    socket.once("close", unsubscribe);
+    const closed = AbortSignal.any([signal, deposed.signal, this.#options.stopped]);
+    await sendChannelHeader(socket, { to, kind, body, asManager: true } satisfies ChannelHeader, closed);
+    return new ChannelStream(socket, closed);
   }
 
   close(): void {

@@ -10,6 +10,7 @@ import type { Observation } from "../../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { proxyStatusTopic } from "../../../model/http/node-status.ts";
+import type { ChannelRequest } from "../../../model/node/channel.ts";
 import type { NodeFit } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../../model/node/outage.ts";
@@ -37,6 +38,7 @@ import { isUpToDate } from "../../plan/reconcile/outdated.ts";
 import { previewMoves } from "../../plan/reconcile/rebalance.ts";
 import { captureSnapshot } from "../../store/snapshot.ts";
 import { nextCaRotationStep } from "../certificates/ca-rotation.ts";
+import { ChannelRelay } from "../dispatcher/channels.ts";
 import { Sessions } from "../dispatcher/sessions.ts";
 import { Tunnels } from "../dispatcher/tunnels.ts";
 import { LogRelay } from "../logs/relay.ts";
@@ -86,6 +88,7 @@ export class Leader implements ManagerBackend {
   readonly sessions: Sessions;
   readonly relay: LogRelay;
   readonly tunnels: Tunnels;
+  readonly channels: ChannelRelay;
   readonly usage: UsageCollector;
   /** Raft IDs of the managers that are currently joining. */
   readonly joining = new Set<number>();
@@ -155,9 +158,17 @@ export class Leader implements ManagerBackend {
       ...relayOptions,
       nameOf: (node) => store.state.node(node)?.description?.hostname ?? node,
     });
+    this.channels = new ChannelRelay({
+      self: options.self,
+      view: () => store.state,
+      questionsOf: (node) => this.questionsOf(node),
+      mint: relayOptions.mint,
+      signal: this.#shutdown.signal,
+    });
     this.sessions = new Sessions(port, assigner, (node) => {
       this.relay.onSessionClosed(node);
       this.tunnels.onSessionClosed(node);
+      this.channels.onSessionClosed(node);
     });
     this.usage = new UsageCollector({
       nodes: () => [...store.state.nodes()].map(({ id }) => id),
@@ -191,6 +202,7 @@ export class Leader implements ManagerBackend {
     this.sessions.close(error);
     this.relay.close(new SkeinError("NO_LEADER", {}));
     this.tunnels.close(error);
+    this.channels.close();
     for (const watcher of this.#watchers) watcher.close(new SkeinError("NO_LEADER", {}));
   }
 
@@ -263,6 +275,10 @@ export class Leader implements ManagerBackend {
 
   questionsOf(node: NodeId): NodeClient | undefined {
     return this.sessions.get(node)?.questions;
+  }
+
+  openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex> {
+    return this.channels.open(node, request, signal);
   }
 
   /** Returns the signer for this cluster's certificates. */

@@ -6,6 +6,7 @@ import { limits } from "../../../base/limit.ts";
 import type { Role } from "../../../model/node/node.ts";
 import { parseWorkerIdentity } from "../../ca/identity.ts";
 import { apiRelayProtocol, maxApiRelays } from "./api-relay.ts";
+import { channelProtocol } from "./channel-socket.ts";
 import { type Credentials, type Trust, tlsVersion } from "./trust.ts";
 
 /**
@@ -52,6 +53,7 @@ export class ManagerListener {
     trust: Trust,
     createServer: (kind: CallerKind) => grpc.Server,
     onApiRelay: (socket: TLSSocket) => void = (socket) => socket.destroy(),
+    onChannel: (socket: TLSSocket) => void = (socket) => socket.destroy(),
   ): Promise<ManagerListener> {
     enableWindowScaling();
     const servers = {
@@ -59,7 +61,7 @@ export class ManagerListener {
       worker: createServer("worker"),
       anonymous: createServer("anonymous"),
     };
-    const listener = new ManagerListener(trust, servers, onApiRelay);
+    const listener = new ManagerListener(trust, servers, onApiRelay, onChannel);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const at = address.lastIndexOf(":");
     const [host, port] = [address.slice(0, at).replace(/^\[|\]$/g, ""), Number(address.slice(at + 1))];
@@ -79,6 +81,7 @@ export class ManagerListener {
     trust: Trust,
     servers: Readonly<Record<CallerKind, grpc.Server>>,
     onApiRelay: (socket: TLSSocket) => void,
+    onChannel: (socket: TLSSocket) => void,
   ) {
     this.#servers = servers;
     const { manager, worker, anonymous } = servers;
@@ -89,7 +92,7 @@ export class ManagerListener {
     };
     this.#server = tls.createServer({
       ...toTlsContext(trust.credentials),
-      ALPNProtocols: ["h2", apiRelayProtocol],
+      ALPNProtocols: ["h2", apiRelayProtocol, channelProtocol],
       requestCert: true,
       // A joining node has no certificate yet.
       rejectUnauthorized: false,
@@ -103,8 +106,9 @@ export class ManagerListener {
         return;
       }
       const kind = getCallerKind(socket);
-      if (kind !== "anonymous" || admitSocket(socket, this.#anonymousSockets, limits.anonymousConnectionsMax))
-        injectors[kind].injectConnection(socket);
+      if (kind === "anonymous" && !admitSocket(socket, this.#anonymousSockets, limits.anonymousConnectionsMax)) return;
+      if (socket.alpnProtocol === channelProtocol) onChannel(socket);
+      else injectors[kind].injectConnection(socket);
     });
   }
 

@@ -1,7 +1,7 @@
 import type * as grpc from "@grpc/grpc-js";
 import { assertPresent } from "../../../base/assert.ts";
 import { never, type Random } from "../../../base/clock.ts";
-import { getErrorMessage } from "../../../base/error.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { TaskId } from "../../../base/id.ts";
 import { abortable } from "../../../base/io/abortable.ts";
 import { waitCoalesced } from "../../../base/io/coalesced-wait.ts";
@@ -116,6 +116,12 @@ export class Session {
   /** The address of the current session's leader. Undefined without a session. */
   get leader(): string | undefined {
     return this.#currentAttempt?.address;
+  }
+
+  /** The current session's leader, and a signal that aborts when the session ends. Undefined without a session. */
+  get current(): { readonly address: string; readonly signal: AbortSignal } | undefined {
+    const attempt = this.#currentAttempt;
+    return attempt && { address: attempt.address, signal: attempt.abortController.signal };
   }
 
   get managers(): readonly string[] {
@@ -249,7 +255,7 @@ export class Session {
     { kind, reason, leaderAddress, isCertificateRejected: isStranger }: StreamEnd,
   ): void {
     const { address, client } = attempt;
-    attempt.abortController.abort();
+    attempt.abortController.abort(new SkeinError("UNAVAILABLE", { reason: "the session with the leader has ended" }));
     if (isStranger === true) this.#options.onCertificateRejected?.();
     const isTracked = this.#attempts.get(address) === attempt;
     if (isTracked && kind === "refused") this.#idleClients.set(address, client);

@@ -1,0 +1,165 @@
+import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import { SkeinError } from "../error.ts";
+import { times } from "../limit.ts";
+import {
+  closeGracefully,
+  decodeError,
+  disconnectedError,
+  encodeControlFrame,
+  encodeErrorFrame,
+  encodeFrameHead,
+  frameHeadBytes,
+  frameTypes,
+  maxControlBytes,
+  protocolError,
+  readControlFrame,
+} from "./channel-frames.ts";
+import { withTimeout } from "./with-timeout.ts";
+
+type Callback = (error?: Error | null) => void;
+
+/**
+ * Sends the header on a new connection to the leader, and waits until the other end of the channel has connected.
+ * Destroys the socket on failure. Throws SkeinError or the signal's reason.
+ */
+export async function sendChannelHeader(socket: Socket, header: object, signal: AbortSignal): Promise<void> {
+  try {
+    socket.write(encodeControlFrame(frameTypes.header, header));
+    // The timeout is longer than the leader's, so that the leader's more specific error arrives first.
+    await withTimeout(times.requestMs * 1.5, signal, (timeout) => readControlFrame(socket, frameTypes.ready, timeout));
+  } catch (error) {
+    const cause: NodeJS.ErrnoException | null = socket.errored;
+    socket.destroy();
+    if (cause?.code === "ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL") {
+      const reason = "the leader runs an older version of Skein that cannot connect nodes: upgrade the managers";
+      throw new SkeinError("NOT_IMPLEMENTED", { reason });
+    }
+    throw error instanceof SkeinError || signal.aborted ? error : disconnectedError(error);
+  }
+}
+
+/**
+ * One end of a node channel, on a socket that has completed the handshake. The stream supports half-close. It emits
+ * "end" only if the peer ended its side, and "error" if the peer failed or the connection was interrupted.
+ */
+export class ChannelStream extends Duplex {
+  readonly #socket: Socket;
+  /** The bytes received so far of a frame's head, or of a whole frame other than `data`. */
+  #partial: Buffer = Buffer.alloc(0);
+  /** The number of bytes that remain in the current `data` frame. */
+  #remaining = 0;
+  #hasPeerEnded = false;
+  /** True while a handler runs. The socket then outlives the stream, so that the handler's error can be sent. */
+  #isServing = false;
+
+  /** The signal destroys the stream. */
+  constructor(socket: Socket, signal: AbortSignal) {
+    // With autoDestroy, reading the stream to its end with `for await` would also close the writable side.
+    super({ allowHalfOpen: true, autoDestroy: false, highWaterMark: 256 * 1024 });
+    this.#socket = socket;
+    // The stream can fail before its user has attached a listener. The user then finds the error in `errored`.
+    this.on("error", () => undefined);
+    const closeIfDone = (): void => {
+      if (this.readableEnded && this.writableFinished) this.destroy();
+    };
+    this.on("end", closeIfDone).on("finish", closeIfDone);
+    const abort = (): void => {
+      socket.destroy();
+      this.destroy(signal.reason);
+    };
+    const onClose = (): void => {
+      signal.removeEventListener("abort", abort);
+      if (!this.#hasPeerEnded) this.destroy(disconnectedError(socket.errored ?? undefined));
+    };
+    signal.addEventListener("abort", abort);
+    socket.on("data", (chunk: Buffer) => this.#receive(chunk)).once("close", onClose);
+    socket.resume();
+    if (signal.aborted) abort();
+    if (socket.destroyed) onClose();
+  }
+
+  /** Runs the handler, and then closes the channel. If the handler throws, the peer receives the error. Never rejects. */
+  async serve(handle: () => Promise<void>): Promise<void> {
+    this.#isServing = true;
+    let failure: unknown;
+    try {
+      await handle();
+      // Discard unread data, because the peer may not read until it has finished writing.
+      this.resume();
+      if (!this.writableFinished) await new Promise((resolve) => this.end(resolve));
+      if (!this.writableFinished) failure = this.errored ?? disconnectedError();
+    } catch (error) {
+      failure = error ?? disconnectedError();
+    }
+    this.destroy();
+    closeGracefully(this.#socket, failure === undefined ? undefined : encodeErrorFrame(failure));
+  }
+
+  override _read(): void {
+    this.#socket.resume();
+  }
+
+  override _write(chunk: Buffer, _encoding: BufferEncoding, done: Callback): void {
+    const socket = this.#socket;
+    socket.cork();
+    socket.write(encodeFrameHead(frameTypes.data, chunk.length));
+    socket.write(chunk, (error) => {
+      if (error != null) this.destroy(disconnectedError());
+      done(error == null ? null : this.errored);
+    });
+    socket.uncork();
+  }
+
+  override _final(done: Callback): void {
+    // A write error is ignored. Either the peer has finished and needs no more data, or the "close" listener reports it.
+    this.#socket.write(encodeControlFrame(frameTypes.end), () => done());
+  }
+
+  override _destroy(error: Error | null, done: Callback): void {
+    if (this.#isServing) this.#socket.resume();
+    else if (error === null && this.writableFinished) closeGracefully(this.#socket);
+    else this.#socket.destroy();
+    done(error);
+  }
+
+  #receive(chunk: Buffer): void {
+    let rest = this.#partial.length === 0 ? chunk : Buffer.concat([this.#partial, chunk]);
+    while (rest.length > 0 && !this.destroyed) {
+      const consumed = this.#remaining > 0 ? this.#receiveData(rest) : this.#receiveFrame(rest);
+      if (consumed === 0) break;
+      rest = rest.subarray(consumed);
+    }
+    this.#partial = this.destroyed ? Buffer.alloc(0) : rest;
+  }
+
+  #receiveData(bytes: Buffer): number {
+    const data = bytes.subarray(0, this.#remaining);
+    this.#remaining -= data.length;
+    if (!this.push(data)) this.#socket.pause();
+    return data.length;
+  }
+
+  /** Returns the number of bytes consumed, or 0 if more bytes are needed. */
+  #receiveFrame(bytes: Buffer): number {
+    if (bytes.length < frameHeadBytes) return 0;
+    const [type, length] = [bytes[0], bytes.readUInt32BE(1)];
+    if (type === frameTypes.data && !this.#hasPeerEnded) {
+      this.#remaining = length;
+      return frameHeadBytes;
+    }
+    const isValid = type === frameTypes.error || (type === frameTypes.end && !this.#hasPeerEnded);
+    if (!isValid || length > maxControlBytes) {
+      this.destroy(protocolError("a frame has an unexpected type or length"));
+      return 0;
+    }
+    const size = frameHeadBytes + length;
+    if (bytes.length < size) return 0;
+    if (type === frameTypes.error) this.destroy(decodeError(bytes.subarray(frameHeadBytes, size)));
+    else {
+      this.#hasPeerEnded = true;
+      this.push(null);
+    }
+    return size;
+  }
+}

@@ -1,0 +1,155 @@
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { SkeinError } from "../../../base/error.ts";
+import { asId, type NodeId } from "../../../base/id.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import {
+  closeGracefully,
+  disconnectedError,
+  encodeControlFrame,
+  frameTypes,
+  protocolError,
+} from "../../../base/io/channel-frames.ts";
+import { ChannelStream } from "../../../base/io/channel-stream.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { times } from "../../../base/limit.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import {
+  type ChannelHeader,
+  type ChannelQuery,
+  type ChannelRequest,
+  channelTopic,
+  type IncomingChannel,
+} from "../../../model/node/channel.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { NodeClient } from "../../api/backend.ts";
+import { authorizeChannel } from "../../authz/channels.ts";
+
+export interface ChannelRelayPort {
+  readonly self: NodeId;
+  readonly view: () => View;
+  readonly questionsOf: (node: NodeId) => NodeClient | undefined;
+  readonly mint: () => string;
+  /** Aborts when this manager loses leadership. */
+  readonly signal: AbortSignal;
+}
+
+/** The number of channels that one node may have open. Each channel costs the leader two sockets and their buffers. */
+const maxChannelsPerNode = 64;
+
+/** Connects the two ends of node channels. The target node connects after it receives a query over its session. */
+export class ChannelRelay {
+  readonly #port: ChannelRelayPort;
+  readonly #pending = new Map<string, { readonly node: NodeId; readonly resolve: (socket: Socket) => void }>();
+  /** The open sockets and their nodes. `opened` marks the sockets that count towards the node's limit. */
+  readonly #sockets = new Map<Socket, { readonly node: NodeId; readonly role: "opened" | "accepted" }>();
+
+  constructor(port: ChannelRelayPort) {
+    this.#port = port;
+  }
+
+  /** Opens a channel from the leader itself. The signal also destroys the returned stream. */
+  async open(to: NodeId, { kind, body }: ChannelRequest, signal: AbortSignal): Promise<Duplex> {
+    const socket = await this.#connectTarget(to, kind, { from: this.#port.self, isFromManager: true, body }, signal);
+    socket.write(encodeControlFrame(frameTypes.ready));
+    return new ChannelStream(socket, signal);
+  }
+
+  /** Handles a connection from an authenticated node. If this method throws, the caller sends the error to the node. */
+  async handle(from: NodeId, header: ChannelHeader, socket: Socket): Promise<void> {
+    if ("accept" in header) return this.#accept(from, header.accept, socket);
+    const { to, kind, body, asManager = false } = header;
+    if (!asManager) {
+      authorizeChannel(this.#port.view(), from, to, header);
+      const open = [...this.#sockets.values()].filter(({ node, role }) => node === from && role === "opened");
+      if (open.length >= maxChannelsPerNode) {
+        const reason = `node ${this.#nameOf(from)} already has ${maxChannelsPerNode} open channels: retry in a moment`;
+        throw new SkeinError("UNAVAILABLE", { reason });
+      }
+    }
+    this.#track(socket, from, "opened");
+    const closed = new AbortController();
+    socket.once("close", () => closed.abort(disconnectedError()));
+    const target = await this.#connectTarget(to, kind, { from, isFromManager: asManager, body }, closed.signal);
+    relay(socket, target);
+    relay(target, socket);
+  }
+
+  /** Closes the node's channels. Otherwise, their other ends would wait for a failed host until TCP times out. */
+  onSessionClosed(closed: NodeId): void {
+    for (const [socket, { node }] of this.#sockets) if (node === closed) socket.destroy();
+  }
+
+  close(): void {
+    for (const socket of this.#sockets.keys()) socket.destroy();
+  }
+
+  #accept(node: NodeId, id: string, socket: Socket): void {
+    const pending = this.#pending.get(id);
+    if (pending?.node !== node) throw new SkeinError("UNAVAILABLE", { reason: "the channel is no longer awaited" });
+    this.#pending.delete(id);
+    this.#track(socket, node, "accepted");
+    pending.resolve(socket);
+  }
+
+  async #connectTarget(to: NodeId, kind: string, request: IncomingChannel, signal: AbortSignal): Promise<Socket> {
+    const client = this.#port.questionsOf(to);
+    const name = this.#nameOf(to);
+    if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: `node ${name} is not reachable` });
+    if (!client.knows(channelTopic(kind))) {
+      const reason = `node ${name} does not support ${kind} channels: upgrade skeind on that node`;
+      throw new SkeinError("UNAVAILABLE", { reason });
+    }
+    const id = this.#port.mint();
+    const { promise, resolve, reject } = Promise.withResolvers<Socket>();
+    this.#pending.set(id, { node: to, resolve });
+    try {
+      return await withTimeout(times.requestMs, AbortSignal.any([signal, this.#port.signal]), (timeout) => {
+        // The node replies only after the handshake, so a reply matters only if it is an error.
+        client.ask(channelTopic(kind), { ...request, id } satisfies ChannelQuery, timeout).catch(reject);
+        return abortable(promise, timeout);
+      });
+    } catch (error) {
+      promise.then(
+        (socket) => socket.destroy(),
+        () => undefined,
+      );
+      if (error instanceof SkeinError || signal.aborted) throw error;
+      throw new SkeinError("UNAVAILABLE", { reason: `node ${name} timed out connecting to the leader` }, error);
+    } finally {
+      this.#pending.delete(id);
+    }
+  }
+
+  #track(socket: Socket, node: NodeId, role: "opened" | "accepted"): void {
+    if (socket.destroyed) throw disconnectedError();
+    this.#sockets.set(socket, { node, role });
+    socket.once("close", () => this.#sockets.delete(socket));
+  }
+
+  #nameOf(id: NodeId): string {
+    const node = this.#port.view().node(id);
+    return (node && getHostname(node)) || id;
+  }
+}
+
+/** Validates the first message of a connection. Throws BAD_REQUEST. */
+export function parseChannelHeader(value: object | undefined): ChannelHeader {
+  const { accept, to, kind, body, asManager }: Record<string, unknown> = { ...value };
+  if (typeof accept === "string") return { accept };
+  const isName = (text: unknown): text is string => typeof text === "string" && /^[\w./-]{1,64}$/.test(text);
+  if (!isName(to) || !isName(kind)) throw protocolError("the header needs a target node and a kind");
+  return { to: asId(to), kind, body, asManager: asManager === true };
+}
+
+/** Completes the handshake with `to`, and forwards bytes to it until `from` closes. */
+function relay(from: Socket, to: Socket): void {
+  const close = (): void => {
+    to.unpipe(from);
+    closeGracefully(to);
+  };
+  to.write(encodeControlFrame(frameTypes.ready));
+  from.pipe(to, { end: false });
+  if (from.destroyed) close();
+  else from.once("end", close).once("close", close);
+}

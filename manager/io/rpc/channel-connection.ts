@@ -1,0 +1,34 @@
+import type { TLSSocket } from "node:tls";
+import { SkeinError } from "../../../base/error.ts";
+import { closeGracefully, encodeErrorFrame, frameTypes, readControlFrame } from "../../../base/io/channel-frames.ts";
+import { times } from "../../../base/limit.ts";
+import { type AccessOptions, type AuthenticatedCall, checkCaller, requireIdentity } from "../../authz/node-rpc.ts";
+import { parseChannelHeader } from "../dispatcher/channels.ts";
+import type { Leader } from "../leader/leader.ts";
+
+/**
+ * Authenticates a connection of the channel protocol with the same rules as an RPC, and passes it to the leader's
+ * relay. Never rejects, because errors are sent to the caller.
+ */
+export async function serveChannelConnection(
+  socket: TLSSocket,
+  access: AccessOptions,
+  getLeader: () => Leader | undefined,
+): Promise<void> {
+  socket.setNoDelay(true);
+  const authContext = socket.authorized ? { sslPeerCertificate: socket.getPeerCertificate() } : {};
+  const call: AuthenticatedCall = { getAuthContext: () => authContext };
+  try {
+    const header = parseChannelHeader(
+      await readControlFrame(socket, frameTypes.header, AbortSignal.timeout(times.requestMs)),
+    );
+    const denial = checkCaller(access, "asManager" in header && header.asManager ? "manager" : "node", call);
+    if (denial !== undefined) throw denial;
+    const leader = getLeader();
+    // A new leader cannot authorize a channel until it has applied all earlier entries.
+    if (leader?.loop.isCaughtUp !== true) throw new SkeinError("NO_LEADER", {});
+    await leader.channels.handle(requireIdentity(call).nodeId, header, socket);
+  } catch (error) {
+    closeGracefully(socket, encodeErrorFrame(error));
+  }
+}

@@ -1,0 +1,24 @@
+import tls, { type TLSSocket } from "node:tls";
+import { splitHostPort } from "../../../model/network/host-port.ts";
+import { commonServerName } from "../../ca/identity.ts";
+import { type Credentials, requireManager, tlsVersion } from "./trust.ts";
+
+/**
+ * The ALPN protocol of node channels, on the managers' gRPC port. Each end of a channel has its own TLS connection, so
+ * that bulk data never delays heartbeats or Raft messages, and TCP provides backpressure.
+ */
+export const channelProtocol = "skein-channel/1";
+
+/** Connects to the manager at this address. Connection errors are stored in the socket's `errored` property. */
+export function connectChannelSocket(address: string, { root, certificate, key }: Credentials): TLSSocket {
+  const socket = tls.connect({
+    ...splitHostPort(address),
+    ca: root,
+    cert: certificate,
+    key,
+    minVersion: tlsVersion,
+    ALPNProtocols: [channelProtocol],
+    checkServerIdentity: (_host, peer) => requireManager(commonServerName, peer),
+  });
+  return socket.setNoDelay(true).on("error", () => socket.destroy());
+}

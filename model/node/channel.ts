@@ -1,0 +1,42 @@
+import type { NodeId } from "../../base/id.ts";
+import type { View } from "../cluster/view.ts";
+
+/*
+ * A channel is an authenticated byte stream from a node or a manager to a named handler on a node. Workers have no
+ * listening port, so both ends connect to the leader, which relays the bytes.
+ */
+
+/** Selects the handler on the target node. The request is sent as JSON, and is limited to 64 KiB. */
+export interface ChannelRequest {
+  readonly kind: string;
+  readonly body: unknown;
+}
+
+/** The request as the handler receives it. The handler must validate `body`. */
+export interface IncomingChannel {
+  readonly from: NodeId;
+  /** True if a manager opened the channel with its own authority, so that no `ChannelAuthorizer` was applied. */
+  readonly isFromManager: boolean;
+  readonly body: unknown;
+}
+
+/** Decides on the leader whether one node may open a channel to another node. `body` is untrusted. */
+export type ChannelAuthorizer = (
+  view: View,
+  request: { readonly from: NodeId; readonly to: NodeId; readonly body: unknown },
+) => boolean;
+
+/** The leader's query that makes the target node connect. `id` identifies the channel in the node's connection. */
+export interface ChannelQuery extends IncomingChannel {
+  readonly id: string;
+}
+
+/** The first message on a connection to the leader, which either opens a channel or accepts a channel. */
+export type ChannelHeader =
+  | (ChannelRequest & { readonly to: NodeId; readonly asManager?: boolean })
+  | { readonly accept: string };
+
+/** Returns the query topic that a node announces if it has a handler for this kind of channel. */
+export function channelTopic(kind: string): string {
+  return `channel/${kind}`;
+}
