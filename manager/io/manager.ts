@@ -125,7 +125,10 @@ export class Manager {
       trust,
       createServerForCaller,
       (socket) => relays.handle(socket),
-      (socket) => void serveChannelConnection(socket, access, () => current.manager?.#leader),
+      (socket) =>
+        void serveChannelConnection(socket, access, () =>
+          current.manager === undefined ? undefined : current.manager.#leader,
+        ),
     );
     try {
       options.onListening?.(listener.server);
