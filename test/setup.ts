@@ -19,11 +19,13 @@ const forAll = [
   wireguard,
   tcpdump,
   requirements.age,
+  requirements.restic,
   requirements.curl,
   requirements.pebble,
   requirements.knot,
 ];
 const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild } = requirements;
-const forLong = process.argv.includes("long") ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild] : [];
+const forBackups = [requirements.postgresql, requirements.sqlite, requirements.ssh];
+const forLong = process.argv.includes("long") ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, ...forBackups] : [];
 await setUp(createStepPrinter(process.stdout), [...forAll, ...forLong]);
 console.log("all requirements are installed");

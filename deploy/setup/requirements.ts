@@ -88,6 +88,23 @@ export const requirements = {
     "libfaketime",
     "libfaketime",
   ]),
+  restic: defineRequirement("restic", "volume backups", ["restic", "restic", "restic", "restic"]),
+  ssh: defineRequirement("ssh", "SFTP backup targets", [
+    "openssh-client",
+    "openssh-clients",
+    "openssh",
+    "openssh-client",
+  ]),
+  postgresql: {
+    ...defineRequirement("PostgreSQL", "database tests", [
+      "postgresql",
+      "postgresql-server",
+      "postgresql",
+      "postgresql",
+    ]),
+    probe: ["sh", "-c", "ls /usr/lib/postgresql/*/bin/postgres"],
+  },
+  sqlite: defineRequirement("sqlite3", "database tests", ["sqlite3", "sqlite", "sqlite", "sqlite"]),
   age: defineRequirement("age", "backup tests", ["age", "age", "age", "age"]),
   qemu: defineRequirement("qemu-system-x86_64", "the power failure test", [
     "qemu-system-x86",
