@@ -136,6 +136,7 @@ export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescri
     canLock: true,
     proxy: {},
     hasLocalNetworks: true,
+    hasSecretEnv: true,
     hasIpv6: kernelHasIpv6(),
   };
 }

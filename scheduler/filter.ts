@@ -5,6 +5,7 @@ import { getExhaustedDirectories } from "../model/node/full-disk.ts";
 import type { Node } from "../model/node/node.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { FilterName } from "../model/task/task.ts";
+import { listSecretEnvNames } from "../model/template/secret-env.ts";
 import type { AffinityRules } from "./affinity.ts";
 import { type Constraint, satisfiesConstraints } from "./constraint.ts";
 import { getFreeResources, isPortTaken, type ReleasedResources } from "./free-resources.ts";
@@ -221,6 +222,19 @@ function hasViewSocket({ description }: Node): boolean {
   return description?.followsRoot === true;
 }
 
+/** Older versions would reject such a task, so it is placed on an upgraded node instead. */
+const secretEnv = createNodeFilter({
+  name: "secretEnv",
+  cacheKey: ({ spec }) => listSecretEnvNames(spec.ContainerSpec).length > 0,
+  appliesTo: (isRequired) => isRequired,
+  admits: (_, { description }) => description?.hasSecretEnv === true,
+  explain: (nodes) => `secrets in environment variables not supported on ${formatNodeCount(nodes)}`,
+  reasons: (_, { description }) =>
+    description?.hasSecretEnv === true
+      ? []
+      : ["this version of Skein does not support secrets in environment variables: upgrade the node"],
+});
+
 const disk = createNodeFilter({
   name: "disk",
   // Standalone containers are exempt, because the user has already chosen the node.
@@ -246,6 +260,7 @@ export const filters: readonly Filter[] = [
   affinityFilter,
   antiAffinityFilter,
   viewSocket,
+  secretEnv,
   disk,
 ];
 

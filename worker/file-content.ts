@@ -3,6 +3,7 @@ import type { Assignments, SecretOrConfigItem, TaskItem } from "../model/task/as
 import { createTemplateContext, type TemplateNode } from "../model/template/context.ts";
 import { expandTemplates, expandText } from "../model/template/expand.ts";
 import { requireString } from "../model/template/functions.ts";
+import { listSecretEnvNames } from "../model/template/secret-env.ts";
 import type { Struct, Value } from "../model/template/value.ts";
 
 /** The content of a secret or config, as seen by one task. */
@@ -32,13 +33,18 @@ export function renderContent(
   let isSecret = item.kind === "secret";
   const { Env = [] } = expandTemplates(task, node).ContainerSpec;
   const variables = parseEnvironment(Env);
+  const secretNames = listSecretEnvNames(task.spec.ContainerSpec).map(toByteString);
   const functions = {
     secret: (target: Value) => {
       isSecret = true;
       return readByTarget("secret", requireString("secret", target), task, assignments);
     },
     config: (target: Value) => readByTarget("config", requireString("config", target), task, assignments),
-    env: (name: Value) => variables.get(requireString("env", name)) ?? "",
+    env: (operand: Value) => {
+      const name = requireString("env", operand);
+      if (!secretNames.includes(name)) return variables.get(name) ?? "";
+      throw invalid(`template: environment variable ${name} includes a secret; read it with the function "secret"`);
+    },
   };
   const context = toByteStringStruct(createTemplateContext(task, node));
   const text = expandText(`${item.kind} ${item.name}`, data, context, functions);

@@ -3,6 +3,7 @@ import type { Labels } from "../model/cluster/meta.ts";
 import { attachmentLabel, managedLabel } from "../model/labels/attachment.ts";
 import { formatTaskName } from "../model/service/service.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
+import { listSecretEnvNames, secretEnvLabel } from "../model/template/secret-env.ts";
 
 /**
  * The labels on a task's container. Docker Swarm's labels are included because other tools read them. `managed`
@@ -43,8 +44,10 @@ export function containerName(task: TaskItem, nodeId: NodeId): string {
  * find the container.
  */
 export function containerLabels(task: TaskItem, nodeId: NodeId): Labels {
+  const secretEnvNames = listSecretEnvNames(task.spec.ContainerSpec);
   return {
     ...task.spec.ContainerSpec.Labels,
+    ...(secretEnvNames.length > 0 && { [secretEnvLabel]: JSON.stringify(secretEnvNames) }),
     [label.managed]: taskMarker,
     [label.task]: "",
     [label.taskId]: task.id,

@@ -139,6 +139,8 @@ export interface NodeDescription {
    * Docker Engine network to overlay networks and the routing mesh.
    */
   readonly hasLocalNetworks?: boolean;
+  /** Set by versions that can pass secrets in environment variables. */
+  readonly hasSecretEnv?: boolean;
   /** Absent in versions without encrypted networks. */
   readonly encryption?: NodeEncryption;
   /** Taken from the node's certificate, and used for the TLS status in `node ls`. */

@@ -175,6 +175,7 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
     canLock: flag,
     hasIpv6: keepZero(flag),
     hasLocalNetworks: flag,
+    hasSecretEnv: flag,
     encryption: keepZero(
       objectSchema<NodeEncryption>({ problem: freeText, publicKey, generation: count }, { defaults: { problem: "" } }),
     ),

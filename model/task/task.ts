@@ -156,6 +156,7 @@ export type FilterName =
   | "together"
   | "apart"
   | "viewSocket"
+  | "secretEnv"
   | "disk";
 
 /** Observed task states in lifecycle order. States only move forward. The numbers match Docker's swarmkit. */

@@ -1,30 +1,37 @@
 import { invalid } from "../../base/error.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import type { Labels } from "../cluster/meta.ts";
-import type { ContainerSpec, Mount, TaskSpec } from "../service/spec.ts";
+import type { ContainerSpec, Mount, SecretReference, TaskSpec } from "../service/spec.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "./context.ts";
 import { type Budget, createBudget, evaluateTemplate } from "./evaluate.ts";
-import type { Functions } from "./functions.ts";
+import { type Functions, requireString } from "./functions.ts";
+import { callsSecret } from "./secret-env.ts";
 import type { Value } from "./value.ts";
 
 /** The task fields needed for template expansion. */
 export type ExpandableTask = TemplateTask & Pick<TaskItem, "spec" | "genericResources">;
 /** Expands one string. The first argument names the field in errors. */
 type Expander = (field: string, text: string) => string;
+/** Returns the value of a secret for the environment variable that `field` names. */
+export type SecretReader = (secret: SecretReference, field: string) => string;
 
 /**
  * Expands the templates in the fields where Docker Swarm allows them: Env, Hostname and mounts. Throws INVALID for an
- * invalid template.
+ * invalid template. Without `readSecret`, secrets in environment variables expand to "".
  */
-export function expandTemplates(task: ExpandableTask, node: TemplateNode): TaskSpec {
+export function expandTemplates(task: ExpandableTask, node: TemplateNode, readSecret?: SecretReader): TaskSpec {
   const container = task.spec.ContainerSpec;
   const context = createTemplateContext(task, node);
   const budget = createBudget();
   const expand: Expander = (field, text) => expandText(field, text, context, {}, budget);
+  const expandEnvValue: Expander = (field, text) =>
+    callsSecret(text)
+      ? expandWithSecrets(field, text, { container, context, budget, readSecret })
+      : expand(field, text);
   const expanded = {
     ...(container.Hostname === undefined ? {} : { Hostname: expand("Hostname", container.Hostname) }),
-    ...expandEnv(task, expand),
+    ...expandEnv(task, expandEnvValue),
     ...(container.Mounts === undefined ? {} : { Mounts: container.Mounts.map((mount) => expandMount(mount, expand)) }),
   };
   return { ...task.spec, ContainerSpec: { ...container, ...expanded } };
@@ -45,6 +52,40 @@ export function expandText(
     if (error instanceof TemplateError) throw invalid(`expanding ${field} failed: template: ${error.message}`);
     if (error instanceof RangeError) throw invalid(`expanding ${field} failed: the template is nested too deeply`);
     throw error;
+  }
+}
+
+interface SecretExpansion {
+  readonly container: ContainerSpec;
+  readonly context: Value;
+  readonly budget: Budget;
+  readonly readSecret: SecretReader | undefined;
+}
+
+function expandWithSecrets(field: string, text: string, expansion: SecretExpansion): string {
+  const { container, context, budget, readSecret } = expansion;
+  const { Secrets = [] } = container;
+  let hasSecretData = false;
+  const secret = (operand: Value): string => {
+    const target = requireString("secret", operand);
+    const reference = Secrets.find(({ File }) => File.Name === target);
+    if (reference === undefined) {
+      const targets = Secrets.map(({ File }) => `"${File.Name}"`).join(", ");
+      const fix = `add the secret with --secret (compose: secrets)${targets === "" ? "" : `, or use one of ${targets}`}`;
+      throw new TemplateError(`the service has no secret with the target "${target}"; ${fix}`);
+    }
+    if (readSecret === undefined) return "";
+    const value = readSecret(reference, field);
+    hasSecretData = true;
+    return value;
+  };
+  try {
+    return evaluateTemplate(text, { root: context, functions: { secret }, budget });
+  } catch (error) {
+    if (!(error instanceof TemplateError || error instanceof RangeError)) throw error;
+    // Every role can read a task's error, and a template error can quote an operand.
+    const reason = hasSecretData ? "the error is hidden, because it could contain a secret" : error.message;
+    throw invalid(`expanding ${field} failed: template: ${reason}`);
   }
 }
 

@@ -5,6 +5,7 @@ import { PermissionDeniedError } from "../../authz/rbac/routes.ts";
 import { asObject, asString, getField } from "../json.ts";
 import type { Engine } from "./engine.ts";
 import { restrictEngine } from "./restricted-engine.ts";
+import { withoutLogDetails } from "./secret-env.ts";
 import { type EngineTarget, targetUrlPattern } from "./target.ts";
 import type { VisibleObjects } from "./visible-objects.ts";
 
@@ -34,7 +35,8 @@ export async function restrictTarget(
   if (/^\/(?:exec|archive|export)(?:\?|$)/.test(rest)) requireExecPermission(container, objects);
   else if (objects.caller.role === "view") requireSafePsArgs(rest, objects);
   // Address the container by its ID, because another container could take over the name after the permission check.
-  return { ...restrictedTarget, url: `${version}/containers/${asString(getField(container, "Id"))}${rest}` };
+  const url = `${version}/containers/${asString(getField(container, "Id"))}${rest}`;
+  return { ...restrictedTarget, url: withoutLogDetails(url, container) };
 }
 
 /** Throws FORBIDDEN unless the caller has all the privileges that the container has. */

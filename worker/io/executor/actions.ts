@@ -7,7 +7,6 @@ import type { ContainerNetworking, EngineAttachment } from "../../../model/netwo
 import type { NodeDescription } from "../../../model/node/node.ts";
 import { findIgnoredFields } from "../../../model/service/unsupported-limits.ts";
 import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
-import { expandTemplates } from "../../../model/template/expand.ts";
 import type { ContainerStatus } from "../../container.ts";
 import type { DataPlane } from "../../data-plane.ts";
 import { withDockerSocket } from "../../docker-socket.ts";
@@ -15,6 +14,7 @@ import { formatHostsFile, needsHostsFile } from "../../engine/container/hosts-fi
 import type { Engine, FileOwner } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import { containerLabels, containerName, label } from "../../naming.ts";
+import { expandTaskSpec } from "../../secret-env.ts";
 import { findPublishedTasksWithoutOverlay } from "../../task-endpoints.ts";
 import { ImageManager, type PullStatus } from "../images/manager.ts";
 import type { Log } from "../log.ts";
@@ -177,7 +177,7 @@ export class ContainerActions {
     return {
       name: containerName(task, nodeId),
       labels: containerLabels(task, nodeId),
-      spec: withDockerSocket(expandTemplates(task, node), socket),
+      spec: withDockerSocket(expandTaskSpec(task, node, now), socket),
       networking: await this.#getNetworking(task, now),
       files: await this.taskFiles.write(task, node, now, remappedRoot),
     };

@@ -1,5 +1,6 @@
 import { type ApiResponse, type BufferedResponse, bufferResponse, type Call } from "../../call.ts";
 import { parseJsonLossless } from "../../engine/exact-json.ts";
+import { withoutSecretEnv } from "../../engine/secret-env.ts";
 import { parseBooleanFilter, parseFilters } from "../../filters.ts";
 import { asArray, asObject, asString, getField } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
@@ -49,7 +50,7 @@ async function getContainer({ engines, node }: LocalContext, call: Call): Promis
   const { engine, url } = await engines.resolveTarget(call.url, call.caller, call.signal);
   const response = await bufferResponse(engine.relay(call, url));
   const toRequestedView = (container: unknown): unknown =>
-    withRequestedEndpoints(withInspectedPorts(asObject(container), node.hostPorts()));
+    withRequestedEndpoints(withInspectedPorts(asObject(withoutSecretEnv(container)), node.hostPorts()));
   const isManaged = response.body.includes('"skein.');
   return withSwarmIds(
     isManaged ? transformBody(response, toRequestedView) : response,

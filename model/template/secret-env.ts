@@ -1,0 +1,35 @@
+import { lex } from "../../base/template/lex.ts";
+import { TemplateError } from "../../base/template/problem.ts";
+import type { ContainerSpec } from "../service/spec.ts";
+import { createBudget } from "./evaluate.ts";
+
+/*
+ * An environment variable can include a secret: `PASSWORD={{secret "db_password"}}`. The spec stores only the template,
+ * and the worker expands it when it creates the container. An older worker does not define the function, so it rejects
+ * the task instead of starting it without the value.
+ */
+
+/** The worker sets this label on a container to the names of its secret environment variables, as a JSON array. */
+export const secretEnvLabel = "skein.secret-env";
+
+/** Returns the names of the environment variables that include a secret. */
+export function listSecretEnvNames({ Env = [] }: Pick<ContainerSpec, "Env">): readonly string[] {
+  return Env.flatMap((entry) => {
+    const equals = entry.indexOf("=");
+    return equals >= 0 && callsSecret(entry.slice(equals + 1)) ? [entry.slice(0, equals)] : [];
+  });
+}
+
+/** Whether the template calls the function `secret`. False for a template that cannot be parsed. */
+export function callsSecret(template: string): boolean {
+  if (!template.includes("{{") || !template.includes("secret")) return false;
+  try {
+    return lex(template, createBudget()).some(
+      (segment) =>
+        segment.kind === "action" && segment.words.some(({ kind, text }) => kind === "name" && text === "secret"),
+    );
+  } catch (error) {
+    if (error instanceof TemplateError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,48 @@
+import { invalid, SkeinError } from "../base/error.ts";
+import { byteLength } from "../model/parse/path.ts";
+import type { TaskSpec } from "../model/service/spec.ts";
+import type { Assignments, TaskItem } from "../model/task/assignment.ts";
+import type { TemplateNode } from "../model/template/context.ts";
+import { expandTemplates } from "../model/template/expand.ts";
+import { listSecretEnvNames } from "../model/template/secret-env.ts";
+import { renderContent } from "./file-content.ts";
+
+/** Linux limits each `NAME=value` string to 128 KiB, including its terminating NUL byte. */
+const envBytesMax = 128 * 1024 - 1;
+
+/**
+ * Expands the templates in a task's spec, including the secrets in its environment variables. The result must only be
+ * sent to the engine. Throws NOT_FOUND while a secret has not been assigned, and INVALID for a secret that an
+ * environment variable cannot hold. The container runtime would quote such a value in its error.
+ */
+export function expandTaskSpec(task: TaskItem, node: TemplateNode, assignments: Assignments): TaskSpec {
+  const spec = expandTemplates(task, node, ({ SecretID, SecretName }, field) => {
+    const item = assignments.get(`secret/${SecretID}`);
+    if (item?.kind !== "secret") throw new SkeinError("NOT_FOUND", { kind: "secret", name: SecretName });
+    const text = decodeText(renderContent(item, task, node, assignments).bytes);
+    if (text === undefined)
+      throw invalid(`expanding ${field} failed: secret ${SecretName} is not UTF-8 text; read it from its file instead`);
+    // `echo` and editors add a final newline, which is not part of a password.
+    return text.replace(/\r?\n$/, "");
+  });
+  for (const name of listSecretEnvNames(task.spec.ContainerSpec)) {
+    const entries = spec.ContainerSpec.Env?.filter((entry) => entry.startsWith(`${name}=`)) ?? [];
+    const problem = entries.map(findProblem).find((found) => found !== undefined);
+    if (problem !== undefined)
+      throw invalid(`expanding Env ${name} failed: the value ${problem}; read the secret from its file instead`);
+  }
+  return spec;
+}
+
+function findProblem(entry: string): string | undefined {
+  if (entry.includes("\0")) return "contains a NUL byte";
+  return byteLength(entry) > envBytesMax ? "is larger than 128 KiB" : undefined;
+}
+
+function decodeText(bytes: Uint8Array): string | undefined {
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    return undefined;
+  }
+}
