@@ -1,3 +1,4 @@
+import type { Readable } from "node:stream";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { ReportedVolume, VolumeUsage } from "../../model/cluster/volume.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/network/container-networking.ts";
@@ -41,6 +42,15 @@ export interface Engine {
   start(containerId: string, waitSignal?: AbortSignal): Promise<void>;
   /** Sends a signal. Does nothing if the container is not running or does not exist. */
   signal(containerId: string, signal: string): Promise<void>;
+  /**
+   * Pauses the container. It is unpaused after `maxMs` or when this process exits, even if the process is killed. Throws
+   * "conflict" if the engine rejects the request, for example because the container is already paused.
+   */
+  pause(containerId: string, maxMs: number): Promise<Pause>;
+  /** Returns false if the container was not paused or does not exist. */
+  unpause(containerId: string): Promise<boolean>;
+  /** Runs `sh -c` in a running container. Aborting kills the command. Also throws the errors of `onOutput`. */
+  exec(containerId: string, request: ExecRequest): Promise<ExecResult>;
   /** Force-removes the container and its anonymous volumes. Does nothing if it does not exist. */
   remove(containerId: string): Promise<void>;
   /** Like `events`, for one container that has none of Skein's labels. */
@@ -69,6 +79,28 @@ export interface Engine {
   removeNetwork(name: string): Promise<void>;
   /** Closes the connections to the engine. */
   close(): void;
+}
+
+export interface Pause {
+  /** Aborts when the pause is over. */
+  readonly ended: AbortSignal;
+  /** Returns false if the container was unpaused earlier. */
+  unpause(): Promise<boolean>;
+}
+
+/** A command has either `input` or `onOutput`, or neither. */
+export interface ExecRequest {
+  readonly command: string;
+  readonly input?: Readable;
+  /** Receives standard output with backpressure. If the exit code is 0, the function has received all output. */
+  readonly onOutput?: (chunk: Uint8Array) => Promise<void>;
+  readonly signal: AbortSignal;
+}
+
+export interface ExecResult {
+  readonly exitCode: number;
+  /** The last lines of standard error, and of standard output if the request has no `onOutput`. */
+  readonly messages: string;
 }
 
 export interface PullRequest {
@@ -132,6 +164,8 @@ export interface EngineVolume {
 
 export interface VolumeUser extends ContainerListing {
   readonly name: string;
+  /** Set if all of the container's mounts of the volume are read-only. */
+  readonly isReadOnly?: true;
 }
 
 export interface ContainerEvent {

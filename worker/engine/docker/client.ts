@@ -11,12 +11,17 @@ import type {
   Engine,
   EngineInfo,
   EngineVolume,
+  ExecRequest,
+  ExecResult,
+  Pause,
   LogLine,
   LogRequest,
   NetworkListing,
   PullRequest,
 } from "../engine.ts";
 import type { ContainerPlan } from "../plan.ts";
+import { execInContainer } from "./exec.ts";
+import { pauseContainer, unpauseContainer } from "./pause.ts";
 import { getImageDirectory, type ImageStoreInfo } from "./image-directory.ts";
 import { findRegistryDigest, type ImageInspection, pullImage } from "./images.ts";
 import { parseJsonLines } from "./json-lines.ts";
@@ -29,6 +34,7 @@ import {
   type InfoResponse,
   type InspectResponse,
   type ListResponse,
+  mountsReadOnly,
   type NetworkResponse,
   toContainerEvent,
   toContainerListing,
@@ -43,11 +49,13 @@ import { computeStoreId, DockerVolumeStore } from "./volume-store.ts";
 export class DockerEngine implements Engine {
   readonly volumeStore: DockerVolumeStore;
   readonly #http: DockerHttp;
+  readonly #socketPath: string;
   readonly #closed = new AbortController();
   #info: Promise<EngineInfo> | undefined;
 
   constructor(socketPath: string, silenceMax?: Partial<IdleTimeouts>) {
     this.#http = new DockerHttp(socketPath, silenceMax);
+    this.#socketPath = socketPath;
     this.volumeStore = new DockerVolumeStore(this.#http, async () => (await this.info()).volumeStoreId ?? "");
   }
 
@@ -138,6 +146,18 @@ export class DockerEngine implements Engine {
     await ignoreError("absent", ignoreError("conflict", call));
   }
 
+  pause(containerId: string, maxMs: number): Promise<Pause> {
+    return pauseContainer({ http: this.#http, socketPath: this.#socketPath }, containerId, maxMs);
+  }
+
+  unpause(containerId: string): Promise<boolean> {
+    return unpauseContainer(this.#http, containerId);
+  }
+
+  exec(containerId: string, request: ExecRequest): Promise<ExecResult> {
+    return execInContainer({ http: this.#http, socketPath: this.#socketPath }, containerId, request);
+  }
+
   async remove(containerId: string): Promise<void> {
     const query = { v: "1", force: "1" };
     await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/containers/${containerId}`, query }));
@@ -223,6 +243,7 @@ export class DockerEngine implements Engine {
       users: users.map((user) => ({
         ...toContainerListing(user),
         name: (user.Names?.[0] ?? user.Id).replace("/", ""),
+        ...(mountsReadOnly(user, name) && { isReadOnly: true as const }),
       })),
     };
   }

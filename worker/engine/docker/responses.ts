@@ -16,6 +16,7 @@ export interface InspectResponse {
     readonly Hostname?: string;
     readonly StopSignal?: string;
     readonly Tty?: boolean;
+    readonly Healthcheck?: { readonly Retries?: number } | null;
     /** Keyed by port and protocol, such as "80/tcp". */
     readonly ExposedPorts?: Readonly<Record<string, unknown>> | null;
   };
@@ -26,7 +27,7 @@ export interface InspectResponse {
     readonly ExitCode: number;
     readonly Error: string;
     readonly OOMKilled: boolean;
-    readonly Health?: { readonly Status: string } | null;
+    readonly Health?: { readonly Status: string; readonly FailingStreak?: number } | null;
   };
   /** The SELinux label for the container's files; "" without SELinux. */
   readonly MountLabel?: string;
@@ -55,6 +56,7 @@ export interface ListResponse {
   /** Such as "Up 2 minutes (healthy)". This is the only field of a listing that shows the health. */
   readonly Status: string;
   readonly Labels: Readonly<Record<string, string>> | null;
+  readonly Mounts?: readonly { readonly Name?: string; readonly RW: boolean }[] | null;
 }
 
 export interface VolumeResponse {
@@ -114,12 +116,28 @@ export function toContainerStatus(response: InspectResponse): ContainerStatus {
     exitCode: State.ExitCode,
     error: State.Error,
     outOfMemory: State.OOMKilled,
-    health: parseHealth(State.Health?.Status),
+    health: isUnhealthyFromPause(response) ? "starting" : parseHealth(State.Health?.Status),
     stopSignal: Config.StopSignal || "SIGTERM",
     tty: Config.Tty ?? false,
     exposedPorts: Object.keys(Config.ExposedPorts ?? {}).flatMap(parseTcpPort),
     ...(network !== undefined && { network }),
   };
+}
+
+/**
+ * The engine marks a container as unhealthy when it is paused, and keeps that status until the first successful check
+ * after the pause. A container is really unhealthy only if enough consecutive checks have failed.
+ */
+function isUnhealthyFromPause({ Config, State: { Running, Health } }: InspectResponse): boolean {
+  const retries = Config.Healthcheck?.Retries || defaultHealthRetries;
+  return Running && Health?.Status === "unhealthy" && (Health.FailingStreak ?? retries) < retries;
+}
+
+const defaultHealthRetries = 3;
+
+export function mountsReadOnly({ Mounts }: ListResponse, volume: string): boolean {
+  const mounts = (Mounts ?? []).filter(({ Name }) => Name === volume);
+  return mounts.length > 0 && mounts.every(({ RW }) => !RW);
 }
 
 function toContainerNetwork({ HostConfig, NetworkSettings }: InspectResponse): ContainerNetwork | undefined {

@@ -10,6 +10,9 @@ import type {
   Engine,
   EngineInfo,
   EngineVolume,
+  ExecRequest,
+  ExecResult,
+  Pause,
   LogLine,
   LogRequest,
   NetworkListing,
@@ -64,6 +67,10 @@ export class MemoryEngine implements Engine {
   volumeDirectory = "/absent";
   /** Every local volume that this engine creates is reported as containing data. */
   readonly volumeStore = new MemoryVolumeStore();
+  /** The IDs of the paused containers. Aborting a controller makes that pause expire. */
+  readonly paused = new Map<string, AbortController>();
+  /** Runs the commands of `exec`. */
+  onExec: (request: ExecRequest, plan: ContainerPlan) => Promise<ExecResult> = async () => ({ exitCode: 0, messages: "" });
   /** A log of all mutating calls, such as "create web.1.t1". */
   readonly calls: string[] = [];
   readonly #containers = new Map<string, FakeContainer>();
@@ -249,6 +256,32 @@ export class MemoryEngine implements Engine {
     else if (!stubborn) this.#terminate(fake, 143);
   }
 
+  async pause(containerId: string): Promise<Pause> {
+    this.#checkAvailable();
+    const { status } = this.#require(containerId);
+    if (status.state !== "running" || this.paused.has(status.id))
+      throw new EngineError("conflict", `Container ${status.id} is not running or is already paused`);
+    const expiry = new AbortController();
+    expiry.signal.addEventListener("abort", () => this.paused.delete(status.id));
+    this.paused.set(status.id, expiry);
+    this.calls.push(`pause ${status.name}`);
+    return { ended: expiry.signal, unpause: () => this.unpause(status.id) };
+  }
+
+  async unpause(containerId: string): Promise<boolean> {
+    this.#checkAvailable();
+    const wasPaused = this.paused.delete(containerId);
+    if (wasPaused) this.calls.push(`unpause ${this.#find(containerId)?.status.name}`);
+    return wasPaused;
+  }
+
+  async exec(containerId: string, request: ExecRequest): Promise<ExecResult> {
+    this.#checkAvailable();
+    const { status, plan } = this.#require(containerId);
+    if (status.state !== "running") throw new EngineError("conflict", `Container ${status.id} is not running`);
+    return await this.onExec(request, plan);
+  }
+
   async remove(containerId: string): Promise<void> {
     this.#checkAvailable("remove");
     const fake = this.#find(containerId);
@@ -371,6 +404,7 @@ export class MemoryEngine implements Engine {
 
   #terminate(fake: FakeContainer, exitCode: number): void {
     fake.status = { ...fake.status, state: "exited", pid: 0, exitCode };
+    this.paused.delete(fake.status.id);
     fake.logFeed.end();
     this.#emit(fake, "die");
   }

@@ -1,0 +1,120 @@
+import { randomUUID } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { request } from "node:http";
+import type { Socket } from "node:net";
+import { EngineError } from "../../../base/docker/error.ts";
+import { LogFrameDecoder } from "../../../base/docker/log-frames.ts";
+import { type DockerHttp, toUnavailableError } from "../../../base/io/docker-client.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { ExecRequest, ExecResult } from "../engine.ts";
+
+/**
+ * Two seconds after an exec process has exited, the engine discards the output that the client has not read yet, and
+ * still reports the exit code. This wrapper prints a marker after the command's output, and exits only after the client
+ * has received the marker and closed standard input.
+ */
+const outputWrapper = 'sh -c "$1" </dev/null; code=$?; printf %s "$2"; read -r _; exit $code';
+const messageBytesMax = 2_000;
+const exitPollMs = 20;
+
+interface ExecInspection {
+  readonly Running: boolean;
+  readonly ExitCode: number | null;
+  readonly Pid: number;
+}
+
+/** See `Engine.exec`. */
+export async function execInContainer(
+  { http, socketPath }: { readonly http: DockerHttp; readonly socketPath: string },
+  containerId: string,
+  { command, input, onOutput, signal }: ExecRequest,
+): Promise<ExecResult> {
+  const marker = Buffer.from(onOutput === undefined ? "" : randomUUID());
+  const body = {
+    Cmd: onOutput === undefined ? ["sh", "-c", command] : ["sh", "-c", outputWrapper, "sh", command, `${marker}`],
+    AttachStdin: input !== undefined || onOutput !== undefined,
+    AttachStdout: true,
+    AttachStderr: true,
+  };
+  const { Id } = (await http.call({ method: "POST", path: `/containers/${containerId}/exec`, body, signal })) as {
+    readonly Id: string;
+  };
+  const inspect = async (): Promise<ExecInspection> => (await http.call({ path: `/exec/${Id}/json` })) as ExecInspection;
+  const socket = await startExec(socketPath, `/v1.${await http.minorVersion()}/exec/${Id}/start`, signal);
+  const abort = (): void => void socket.destroy(signal.reason);
+  signal.addEventListener("abort", abort, { once: true });
+  try {
+    signal.throwIfAborted();
+    input?.pipe(socket);
+    const { messages, isComplete } = await readOutput(socket, marker, onOutput);
+    let status = await inspect();
+    for (; status.Running || status.ExitCode === null; status = await inspect()) await wait(exitPollMs, signal);
+    if (status.ExitCode === 0 && !isComplete) throw new EngineError("away", "the engine truncated the command's output");
+    return { exitCode: status.ExitCode, messages };
+  } catch (error) {
+    // The process may have exited in the meantime, and the original error matters more.
+    await inspect().then((status) => killExec(status, containerId)).catch(() => undefined);
+    throw error;
+  } finally {
+    signal.removeEventListener("abort", abort);
+    input?.unpipe(socket);
+    socket.destroy();
+  }
+}
+
+async function readOutput(
+  socket: Socket,
+  marker: Buffer,
+  onOutput: ExecRequest["onOutput"],
+): Promise<{ readonly messages: string; readonly isComplete: boolean }> {
+  const frames = new LogFrameDecoder({
+    createError: () => new EngineError("refused", "the engine sent an invalid exec stream"),
+  });
+  let messages = Buffer.alloc(0);
+  /** The last bytes of the output, which may be the marker. */
+  let tail = Buffer.alloc(0);
+  try {
+    for await (const chunk of socket) {
+      for (const { stream, payload } of frames.push(chunk as Buffer)) {
+        if (stream !== "stdout" || onOutput === undefined) {
+          messages = Buffer.concat([messages, payload]).subarray(-messageBytesMax);
+          continue;
+        }
+        const bytes = Buffer.concat([tail, payload]);
+        tail = bytes.subarray(-marker.length);
+        if (bytes.length > tail.length) await onOutput(bytes.subarray(0, -marker.length));
+        if (tail.equals(marker)) socket.end();
+      }
+    }
+  } catch (error) {
+    // The engine resets the connection if the command exits before it has read all input. The exit code decides then.
+    const { code } = error as NodeJS.ErrnoException;
+    if (onOutput !== undefined || (code !== "EPIPE" && code !== "ECONNRESET")) throw error;
+  }
+  return { messages: messages.toString().trim(), isComplete: tail.equals(marker) };
+}
+
+function startExec(socketPath: string, path: string, signal: AbortSignal): Promise<Socket> {
+  const headers = { Host: "docker", "Content-Type": "application/json", Connection: "Upgrade", Upgrade: "tcp" };
+  return new Promise((resolve, reject) => {
+    request({ socketPath, method: "POST", path, headers, agent: false, signal })
+      .on("upgrade", (_, socket, head) => {
+        socket.on("error", () => undefined); // The reader receives the error.
+        if (head.length > 0) socket.unshift(head);
+        resolve(socket);
+      })
+      .on("response", (response) => {
+        response.destroy();
+        reject(new EngineError("refused", `the engine did not start the command (status ${response.statusCode})`));
+      })
+      .on("error", (error) => reject(toUnavailableError(error)))
+      .end("{}");
+  });
+}
+
+/** The Engine API cannot stop an exec process. The runtime makes that process the leader of a process group. */
+async function killExec({ Running, Pid }: ExecInspection, containerId: string): Promise<void> {
+  if (!Running || Pid <= 1) return;
+  // The PID means another process if skeind and the engine are in different PID namespaces.
+  if ((await readFile(`/proc/${Pid}/cgroup`, "utf8")).includes(containerId)) process.kill(-Pid, "SIGKILL");
+}

@@ -1,0 +1,100 @@
+import { spawn } from "node:child_process";
+import { EngineError, isEngineError } from "../../../base/docker/error.ts";
+import type { DockerHttp } from "../../../base/io/docker-client.ts";
+import type { Pause } from "../engine.ts";
+
+/**
+ * The watchdog is a separate process, so it unpauses the container even if skeind is killed or hangs. It also sends the
+ * pause request. Otherwise, a pause request from a dying skeind could arrive after the watchdog's unpause request.
+ */
+const watchdogScript = `
+const [socketPath, id, maxMs] = process.argv.slice(1);
+const post = (action) => new Promise((resolve) => {
+  const fail = (error) => resolve({ status: 0, body: error.message });
+  const options = { socketPath, method: "POST", path: "/containers/" + id + "/" + action, agent: false };
+  require("node:http").request(options, (response) => {
+    let body = "";
+    response.on("data", (chunk) => { body += chunk; }).on("error", fail);
+    response.on("end", () => resolve({ status: response.statusCode, body }));
+  }).on("error", fail).end();
+});
+const released = new Promise((resolve) => {
+  process.stdin.on("end", resolve).on("error", resolve).resume();
+  process.stdout.on("error", resolve);
+  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, resolve);
+});
+const delay = (ms) => new Promise((resolve) => setTimeout(resolve, Math.min(ms, 2 ** 31 - 1)));
+post("pause").then(async (paused) => {
+  console.log(JSON.stringify(paused));
+  if (paused.status >= 400 && paused.status < 500) process.exit(1);
+  if (paused.status === 204) await Promise.race([released, delay(Number(maxMs))]);
+  for (let attempt = 0; attempt < 86400; attempt += 1) {
+    const { status, body } = await post("unpause");
+    if (status === 204 || status === 404 || /is not (paused|running)/.test(body)) break;
+    await delay(1000);
+  }
+  process.exit(0);
+});
+`;
+
+/** See `Engine.pause`. */
+export async function pauseContainer(
+  { http, socketPath }: { readonly http: DockerHttp; readonly socketPath: string },
+  containerId: string,
+  maxMs: number,
+): Promise<Pause> {
+  const watchdog = spawn(process.execPath, ["--disable-sigusr1", "-e", watchdogScript, socketPath, containerId, `${maxMs}`], {
+    detached: true,
+    env: {},
+    stdio: ["pipe", "pipe", "ignore"],
+  });
+  const exited = new AbortController();
+  const { promise: reply, resolve } = Promise.withResolvers<{ readonly status: number; readonly body: string }>();
+  const onExit = (cause: unknown): void => {
+    resolve({ status: 0, body: `the pause watchdog exited: ${cause}` });
+    exited.abort();
+  };
+  watchdog.on("error", onExit).on("close", (code, signal) => onExit(signal ?? code));
+  watchdog.stdin.on("error", () => undefined); // The exit of the watchdog is handled above.
+  watchdog.stdout.once("data", (line: Buffer) => resolve(JSON.parse(line.toString())));
+  /** Leaves the container to the watchdog, which keeps trying to unpause it. */
+  const detach = (): void => {
+    watchdog.stdin.destroy();
+    watchdog.stdout.destroy();
+    watchdog.unref();
+  };
+  const timeout = setTimeout(() => resolve({ status: 0, body: "the engine did not respond" }), pauseTimeoutMs);
+  const { status, body } = await reply.finally(() => clearTimeout(timeout));
+  if (status !== 204) {
+    detach();
+    const reason = /^\{"message":"(.*)"\}\s*$/.exec(body)?.[1] ?? body;
+    throw new EngineError(status >= 400 && status < 500 ? "conflict" : "away", reason);
+  }
+  return {
+    ended: exited.signal,
+    async unpause() {
+      try {
+        const wasPaused = await unpauseContainer(http, containerId);
+        watchdog.kill("SIGKILL");
+        return wasPaused;
+      } finally {
+        detach();
+      }
+    },
+  };
+}
+
+const pauseTimeoutMs = 60_000;
+
+/** See `Engine.unpause`. */
+export async function unpauseContainer(http: DockerHttp, containerId: string): Promise<boolean> {
+  try {
+    await http.call({ method: "POST", path: `/containers/${containerId}/unpause` });
+    return true;
+  } catch (error) {
+    // Older engines respond with status 500 if the container is not paused.
+    const isNotPaused = error instanceof EngineError && /is not (paused|running)/.test(error.message);
+    if (isNotPaused || isEngineError(error, "absent")) return false;
+    throw error;
+  }
+}

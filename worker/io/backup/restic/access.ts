@@ -1,0 +1,80 @@
+import { join } from "node:path";
+import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/target.ts";
+
+/** restic's settings for one repository. Credentials are only in `files`, because `ps` can show arguments and variables. */
+export interface AccessSettings {
+  /** File contents by path. */
+  readonly files: Readonly<Record<string, string>>;
+  readonly env: Readonly<Record<string, string>>;
+  readonly flags: readonly string[];
+}
+
+/** `directory` is the private directory in which the caller writes the files. */
+export function buildAccessSettings(access: RepositoryAccess, directory: string): AccessSettings {
+  const kind = getTargetKind(access.targetUrl);
+  const { files, env, flags } =
+    kind === "directory" ? { files: {}, env: {}, flags: [] } : (kind === "s3" ? forS3 : forSftp)(access, directory);
+  const passwordFile = join(directory, "password");
+  return {
+    files: { ...files, [passwordFile]: access.password },
+    env: { ...env, RESTIC_REPOSITORY: `${access.targetUrl}/${access.path}`, RESTIC_PASSWORD_FILE: passwordFile },
+    flags,
+  };
+}
+
+function forS3({ credentials }: RepositoryAccess, directory: string): AccessSettings {
+  const { accessKeyId = "", secretAccessKey = "", region, caCertificate } = credentials;
+  // Without keys, restic would request the credentials of the host from a cloud metadata service.
+  if (![accessKeyId, secretAccessKey].every((key) => /^[ -~]+$/.test(key) && !key.includes('"""')))
+    throw new Error("the S3 target needs an access key ID and a secret access key of printable ASCII characters");
+  const keyFile = join(directory, "aws-credentials");
+  const caFile = join(directory, "ca.pem");
+  return {
+    files: {
+      // Without the quotes, # and ; would start a comment.
+      [keyFile]: `[default]\naws_access_key_id = """${accessKeyId}"""\naws_secret_access_key = """${secretAccessKey}"""\n`,
+      ...(caCertificate !== undefined && { [caFile]: caCertificate }),
+    },
+    env: { AWS_SHARED_CREDENTIALS_FILE: keyFile, ...(region !== undefined && { AWS_DEFAULT_REGION: region }) },
+    flags: caCertificate === undefined ? [] : [`--cacert=${caFile}`],
+  };
+}
+
+const sftpUrl = /^sftp:\/\/(?:([\w.-]+)@)?(\w[\w.-]*|\[[\da-f:.]+\])(?::(\d+))?\//i;
+const shortSftpUrl = /^sftp:(?:([\w.-]+)@)?(\w[\w.-]*):/;
+
+/** ssh reads none of the host's own settings, keys or known hosts. */
+function forSftp({ targetUrl, credentials: { sshKey, knownHosts } }: RepositoryAccess, directory: string): AccessSettings {
+  const [, user, host, port = "22"] = sftpUrl.exec(`${targetUrl}/`) ?? shortSftpUrl.exec(targetUrl) ?? [];
+  if (host === undefined) throw new Error(`invalid SFTP address ${targetUrl}: use sftp://USER@HOST:PORT//PATH`);
+  if (!sshKey || !knownHosts) throw new Error("the SFTP target needs a private key and the server's host key");
+  const configFile = join(directory, "ssh-config");
+  const keyFile = join(directory, "ssh-key");
+  const knownHostsFile = join(directory, "known-hosts");
+  const config = [
+    `HostName ${host.replace(/^\[|\]$/g, "")}`,
+    `Port ${port}`,
+    ...(user === undefined ? [] : [`User ${user}`]),
+    `IdentityFile "${keyFile}"`,
+    "IdentitiesOnly yes",
+    "IdentityAgent none",
+    `UserKnownHostsFile "${knownHostsFile}"`,
+    "GlobalKnownHostsFile /dev/null",
+    "StrictHostKeyChecking yes",
+    "CheckHostIP no",
+    "UpdateHostKeys no",
+    "BatchMode yes",
+    "ConnectTimeout 20",
+    "ServerAliveInterval 30",
+  ];
+  return {
+    // ssh rejects a key file that has Windows line endings or lacks the final newline.
+    files: {
+      [configFile]: `${config.join("\n")}\n`,
+      [keyFile]: `${sshKey.replaceAll("\r", "").trim()}\n`,
+      [knownHostsFile]: `${knownHosts.trim()}\n`,
+    },
+    env: {},
+    flags: [`--option=sftp.command=ssh -F '${configFile}' target -s sftp`],
+  };
+}

@@ -1,0 +1,57 @@
+/* Parses the output of restic 0.14 and later. Newer versions also print fatal errors as JSON. */
+
+/** A line of `--json` output, with the fields that Skein reads. */
+export interface ResticMessage {
+  readonly message_type?: string;
+  readonly total_bytes?: number;
+  readonly bytes_done?: number;
+  readonly bytes_restored?: number;
+  readonly total_bytes_processed?: number;
+  readonly data_added?: number;
+  readonly snapshot_id?: string;
+  /** The file that could not be read. */
+  readonly item?: string;
+  /** Version 0.14 prints Go's error value, which has either an error number or no fields. */
+  readonly error?: { readonly message?: string; readonly Err?: unknown };
+  readonly message?: string;
+}
+
+export function parseMessage(line: string): ResticMessage | undefined {
+  if (!line.startsWith("{")) return undefined;
+  try {
+    return JSON.parse(line) as ResticMessage;
+  } catch {
+    return undefined; // restic was killed in the middle of the line.
+  }
+}
+
+/** Returns a line of standard error as text for users, or "" if the line adds nothing. */
+export function formatErrorLine(line: string): string {
+  const { message, error, item } = parseMessage(line) ?? {};
+  if (item !== undefined) return error?.message ?? `failed to read ${item}`;
+  // Lines that start with a tab, or that are a bare function name, belong to a Go stack trace.
+  if (/^(\t|(github\.com|main|runtime|golang\.org)[\w./*()-]+$)/.test(line)) return "";
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: restic prints terminal escape sequences.
+  return (message ?? line).replace(/\u001b\[\d*[A-Z]/g, "").replace(/^Fatal: /, "").replace(/\s+/g, " ").trim();
+}
+
+/** restic exited with an error. */
+export class ResticError extends Error {
+  override readonly name = "ResticError";
+  readonly exitCode: number;
+
+  constructor(command: string, exitCode: number, details: string) {
+    super(`restic ${command} failed with exit code ${exitCode}${details === "" ? "" : `: ${details}`}`);
+    this.exitCode = exitCode;
+  }
+}
+
+/** Version 0.14 has one exit code for all errors, and asks "Is there a repository" after connection errors too. */
+export function isMissingRepository(error: unknown): boolean {
+  const missing = /unable to open config file: .*(no such file or directory|(file|key|bucket) does not exist)/i;
+  return error instanceof ResticError && (error.exitCode === 10 || missing.test(error.message));
+}
+
+export function isLocked(error: unknown): boolean {
+  return error instanceof ResticError && error.message.includes("repository is already locked");
+}

@@ -1,0 +1,203 @@
+import { lstat } from "node:fs/promises";
+import { basename, dirname, resolve } from "node:path";
+import type { Writable } from "node:stream";
+import type { Clock, Instant } from "../../../../base/clock.ts";
+import { wait } from "../../../../base/io/wait.ts";
+import { completeTag, type Snapshot } from "../../../../model/backup/job.ts";
+import { removeStaleLocks } from "./locks.ts";
+import { isLocked, isMissingRepository, ResticError, type ResticMessage } from "./output.ts";
+import type { Write } from "./process.ts";
+import type { Restic, ResticCommand } from "./restic.ts";
+
+export interface StoredSnapshot extends Snapshot {
+  readonly time: Instant;
+  readonly paths: readonly string[];
+  /** The ID that the snapshot had before its tags were changed. */
+  readonly original?: string;
+}
+
+export interface BackupResult {
+  readonly snapshotId: string;
+  readonly bytes: number;
+  readonly addedBytes: number;
+}
+
+export type OnProgress = (bytes: number, totalBytes: number | undefined) => void;
+
+export interface VolumeBackup {
+  /** The volume's mount point. */
+  readonly directory: string;
+  readonly tags: readonly string[];
+  /** restic does not read files whose metadata is the same in this snapshot. Without a parent, restic reads all files. */
+  readonly parent: string | undefined;
+  /** The unreadable files that do not fail the backup. */
+  readonly tolerates: "none" | "deleted" | "all";
+  readonly onProgress: OnProgress;
+  readonly signal: AbortSignal;
+}
+
+export interface RepositoryOptions {
+  readonly restic: Restic;
+  readonly clock: Pick<Clock, "now">;
+  readonly signal: AbortSignal;
+  /** Called with the reason when a command starts to wait for a lock, and with undefined when the wait is over. */
+  onWait(reason: string | undefined): void;
+}
+
+/** The exit code with which restic reports that it stored a snapshot without some of the files. */
+const incompleteExitCode = 3;
+const lockRetryMs = 10_000;
+/** Retention in stock restic groups snapshots by host, so the name must not change when a volume moves. */
+const hostFlag = "--host=skein";
+
+/** The operations on one restic repository. Operations that only read take no lock, so they need no write access. */
+export class Repository {
+  readonly #options: RepositoryOptions;
+
+  constructor(options: RepositoryOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the snapshots that have all of the tags, oldest first, or undefined if the repository does not exist. */
+  async list(tags: readonly string[]): Promise<readonly StoredSnapshot[] | undefined> {
+    const filter = tags.length === 0 ? [] : [`--tag=${tags.join(",")}`];
+    try {
+      const text = await this.#run(["snapshots", "--json", "--no-lock", ...filter]);
+      const json = text.split("\n").find((line) => /^(\[|null)/.test(line)) ?? "";
+      const listed = JSON.parse(json) as readonly (Omit<StoredSnapshot, "time"> & { readonly time: string })[] | null;
+      return (listed ?? [])
+        .map((snapshot) => ({ ...snapshot, tags: snapshot.tags ?? [], time: Date.parse(snapshot.time) }))
+        .sort((left, right) => left.time - right.time);
+    } catch (error) {
+      if (isMissingRepository(error)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Like `list`, but creates a missing repository. */
+  async listOrCreate(tags: readonly string[]): Promise<readonly StoredSnapshot[]> {
+    const snapshots = await this.list(tags);
+    if (snapshots === undefined) await this.#run(["init"]);
+    return snapshots ?? [];
+  }
+
+  /**
+   * The snapshot contains the mount point itself, so restic stores the owner, mode and extended attributes of the
+   * volume's root. This method does not wait for a lock, because the task may be paused.
+   */
+  async backUpVolume({ directory, tags, parent, tolerates, onProgress, signal }: VolumeBackup): Promise<BackupResult> {
+    const startedAt = this.#options.clock.now();
+    const args = ["--one-file-system", parent === undefined ? "--force" : `--parent=${parent}`, "--", basename(directory)];
+    return await this.#backUp({ args, volume: directory, signal }, tags, onProgress, async (errors) => {
+      if (tolerates !== "deleted") return tolerates === "all";
+      for (const error of errors) if (!(await wasDeleted(error, dirname(directory), startedAt))) return false;
+      return errors.length > 0;
+    });
+  }
+
+  /** Stores the data as one file. No snapshot is stored unless `produce` resolves. `produce` may be called again. */
+  backUpStream(
+    { fileName, tags, onProgress }: { readonly fileName: string; readonly tags: readonly string[]; readonly onProgress: OnProgress },
+    produce: (write: Write, signal: AbortSignal) => Promise<void>,
+  ): Promise<BackupResult> {
+    const command = { args: ["--stdin", `--stdin-filename=${fileName}`], input: produce, signal: this.#options.signal };
+    return this.whenUnlocked(() => this.#backUp(command, tags, (bytes) => onProgress(bytes, undefined), async () => false));
+  }
+
+  async commit(ids: readonly string[]): Promise<void> {
+    // Without IDs, restic would tag every snapshot.
+    if (ids.length === 0) throw new Error("the backup has no snapshots");
+    await this.whenUnlocked(() => this.#run(["tag", `--add=${completeTag}`, ...ids.map(checkId)]));
+    // restic ignores IDs that do not exist.
+    const complete = (await this.list([completeTag])) ?? [];
+    const missing = ids.find((id) => !complete.some((one) => one.id.startsWith(id) || one.original?.startsWith(id)));
+    if (missing !== undefined) throw new Error(`snapshot ${missing} is missing from the repository`);
+  }
+
+  async forget(ids: readonly string[]): Promise<void> {
+    await this.whenUnlocked(() => this.#run(ids.length === 0 ? ["prune"] : ["forget", "--prune", ...ids.map(checkId)]));
+  }
+
+  /** Restores the snapshot's files into a volume's mount point. */
+  async restore(id: string, directory: string, onProgress: OnProgress): Promise<void> {
+    const { restic, signal } = this.#options;
+    const sparse = restic.minorVersion >= 15 ? ["--sparse"] : [];
+    await restic.run({
+      args: ["restore", "--json", "--no-lock", ...sparse, `--target=${directory}`, checkId(id)],
+      volume: directory,
+      onMessage: ({ bytes_restored: bytes, total_bytes: total }) => bytes === undefined || onProgress(bytes, total),
+      signal,
+    });
+  }
+
+  /** Writes one file of a snapshot to `output`, and ends `output` only if the file was read completely. */
+  async dump(id: string, fileName: string, output: Writable, signal: AbortSignal): Promise<void> {
+    await this.#options.restic.run({ args: ["dump", "--no-lock", checkId(id), `/${fileName}`], output, signal });
+  }
+
+  /** Repeats `work` until it does not fail because of a lock. */
+  async whenUnlocked<Result>(work: () => Promise<Result>): Promise<Result> {
+    const { restic, clock, signal, onWait } = this.#options;
+    for (let attempt = 0; ; attempt += 1) {
+      try {
+        return await work();
+      } catch (error) {
+        if (!isLocked(error)) throw error;
+      }
+      const holder = await removeStaleLocks(restic, clock.now(), signal);
+      if (holder === undefined && attempt === 0) continue;
+      onWait(holder ?? "the repository is locked");
+      await wait(lockRetryMs, signal);
+      onWait(undefined);
+    }
+  }
+
+  async #backUp(
+    command: ResticCommand,
+    tags: readonly string[],
+    onProgress: OnProgress,
+    areTolerated: (errors: readonly ResticMessage[]) => Promise<boolean>,
+  ): Promise<BackupResult> {
+    let summary: ResticMessage | undefined;
+    const errors: ResticMessage[] = [];
+    try {
+      await this.#options.restic.run({
+        ...command,
+        args: ["backup", "--json", hostFlag, ...tags.map((tag) => `--tag=${tag}`), ...command.args],
+        onMessage: (message) => {
+          if (message.message_type === "summary") summary = message;
+          if (message.message_type === "error") errors.push(message);
+          if (message.message_type === "status") onProgress(message.bytes_done ?? 0, message.total_bytes);
+        },
+      });
+    } catch (error) {
+      const isIncomplete = error instanceof ResticError && error.exitCode === incompleteExitCode;
+      if (!isIncomplete || !(await areTolerated(errors))) throw error;
+    }
+    const { snapshot_id: snapshotId, total_bytes_processed: bytes = 0, data_added: addedBytes = 0 } = summary ?? {};
+    if (snapshotId === undefined) throw new Error("restic backup did not report a snapshot");
+    onProgress(bytes, bytes);
+    return { snapshotId, bytes, addedBytes };
+  }
+
+  #run(args: readonly string[]): Promise<string> {
+    return this.#options.restic.run({ args, signal: this.#options.signal });
+  }
+}
+
+function checkId(id: string): string {
+  if (!/^[0-9a-f]{8,64}$/.test(id)) throw new Error(`invalid snapshot ID ${JSON.stringify(id)}`);
+  return id;
+}
+
+/** Whether restic failed to read a file only because the application deleted that file during the backup. */
+async function wasDeleted({ item, error }: ResticMessage, cwd: string, startedAt: Instant): Promise<boolean> {
+  if (error?.message !== undefined) return error.message.includes("no such file or directory");
+  if (typeof error?.Err === "number") return error.Err === 2;
+  // restic 0.14 omits the cause of most errors.
+  if (item === undefined) return false;
+  return await lstat(resolve(cwd, item)).then(
+    ({ birthtimeMs }) => birthtimeMs >= startedAt,
+    ({ code }: NodeJS.ErrnoException) => code === "ENOENT",
+  );
+}

@@ -1,0 +1,167 @@
+import { execFile } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { mkdir, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import type { Writable } from "node:stream";
+import { promisify } from "node:util";
+import { getErrorMessage } from "../../../../base/error.ts";
+import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/target.ts";
+import { type AccessSettings, buildAccessSettings } from "./access.ts";
+import { formatErrorLine, parseMessage, ResticError, type ResticMessage } from "./output.ts";
+import { runSupervised, type Write } from "./process.ts";
+
+export interface ResticOptions {
+  /** A directory in memory, for credentials. */
+  readonly secretDirectory: string;
+  readonly cacheDirectory: string;
+  /** The environment of skeind. restic receives only the search path, and the proxy and CA settings. */
+  readonly environment: Readonly<Record<string, string | undefined>>;
+}
+
+export interface ResticCommand {
+  readonly args: readonly string[];
+  /** A volume's mount point. restic runs in its parent directory, and cannot follow symbolic links inside the volume. */
+  readonly volume?: string;
+  readonly input?: (write: Write, signal: AbortSignal) => Promise<void>;
+  readonly output?: Writable;
+  /** Receives the JSON messages of both standard output and standard error. */
+  readonly onMessage?: (message: ResticMessage) => void;
+  readonly signal: AbortSignal;
+}
+
+const inheritedVariables = /^(PATH|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
+const oldestMinorVersion = 14;
+const errorLinesMax = 8;
+
+/**
+ * restic stores symbolic links without following them, but it opens files by path. A running container could replace a
+ * directory with a link between two of those calls. The `nosymfollow` mount prevents that, in restic's own mount
+ * namespace. It needs Linux 5.10 and util-linux 2.37, and older hosts get a plain bind mount.
+ */
+const confineScript = [
+  'mount --bind "$1" "$1" || exit',
+  'mount -o remount,bind,nosymfollow "$1" 2>/dev/null',
+  'shift; exec "$@"',
+].join("\n");
+
+/** The host's restic, with the credentials for one repository. */
+export class Restic {
+  readonly minorVersion: number;
+  readonly #directory: string;
+  readonly #settings: AccessSettings;
+  readonly #secrets: readonly string[];
+
+  /** The caller must call `close`, which removes the credentials. */
+  static async open(access: RepositoryAccess, options: ResticOptions): Promise<Restic> {
+    const inherited = Object.fromEntries(
+      Object.entries(options.environment).filter(
+        (entry): entry is [string, string] => inheritedVariables.test(entry[0]) && entry[1] !== undefined,
+      ),
+    );
+    const minorVersion = await checkRequirements(access.targetUrl, inherited);
+    await mkdir(options.secretDirectory, { recursive: true, mode: 0o700 });
+    const directory = await mkdtemp(join(options.secretDirectory, "restic-"));
+    try {
+      const settings = buildAccessSettings(access, directory);
+      for (const [path, content] of Object.entries(settings.files)) await writeFile(path, content, { mode: 0o600 });
+      const env = {
+        ...inherited,
+        ...settings.env,
+        HOME: directory,
+        RESTIC_CACHE_DIR: options.cacheDirectory,
+        RESTIC_PROGRESS_FPS: "1",
+      };
+      return new Restic({ minorVersion, directory, settings: { ...settings, env }, access });
+    } catch (error) {
+      await rm(directory, { recursive: true, force: true });
+      throw error;
+    }
+  }
+
+  private constructor(parts: {
+    readonly minorVersion: number;
+    readonly directory: string;
+    readonly settings: AccessSettings;
+    readonly access: RepositoryAccess;
+  }) {
+    this.minorVersion = parts.minorVersion;
+    this.#directory = parts.directory;
+    this.#settings = parts.settings;
+    const { password, credentials } = parts.access;
+    this.#secrets = [password, credentials.secretAccessKey, credentials.accessKeyId].flatMap((secret) => secret || []);
+  }
+
+  /** Returns the lines of standard output that are not messages. Throws ResticError unless restic exits with 0. */
+  async run({ args, volume, input, output, onMessage, signal }: ResticCommand): Promise<string> {
+    const lines: string[] = [];
+    const errors: string[] = [];
+    const details = (): string => this.#redact(errors.join("; "));
+    // Only root can mount. skeind always runs as root, but unit tests may not.
+    const isConfined = volume !== undefined && process.getuid?.() === 0;
+    const confine = isConfined ? ["unshare", "--mount", "sh", "-c", confineScript, "sh", `./${basename(volume)}`] : [];
+    const exitCode = await runSupervised({
+      argv: [...confine, "restic", "--cleanup-cache", ...this.#settings.flags, ...args],
+      env: this.#settings.env,
+      cwd: volume === undefined ? "/" : dirname(volume),
+      ...(input !== undefined && { input: { fifo: join(this.#directory, randomUUID()), produce: input } }),
+      ...(output !== undefined && { output }),
+      onLine: (line) => {
+        const message = parseMessage(line);
+        if (message?.message_type === undefined) lines.push(line);
+        else onMessage?.(message);
+      },
+      onErrorLine: (line) => {
+        const message = parseMessage(line);
+        if (message !== undefined) onMessage?.(message);
+        const text = formatErrorLine(line).slice(0, 500);
+        if (text !== "" && !errors.includes(text)) errors.push(text);
+        if (errors.length > errorLinesMax) errors.shift();
+      },
+      signal,
+    }).catch((error: unknown) => {
+      // restic retries connection errors for minutes, so its warnings are the only explanation of a timeout.
+      if (!(error instanceof DOMException && error.name === "TimeoutError")) throw error;
+      throw new Error(`restic ${args[0]} timed out: ${details() || "the target did not respond"}`);
+    });
+    if (exitCode !== 0) throw new ResticError(args[0] ?? "", exitCode, details());
+    return lines.join("\n");
+  }
+
+  async close(): Promise<void> {
+    await rm(this.#directory, { recursive: true, force: true });
+  }
+
+  #redact(text: string): string {
+    return this.#secrets.reduce((result, secret) => result.replaceAll(secret, "[redacted]"), text);
+  }
+}
+
+/** Returns restic's minor version. */
+async function checkRequirements(targetUrl: string, env: Readonly<Record<string, string>>): Promise<number> {
+  const readVersion = async (program: string, flag: string, packages: string): Promise<string> => {
+    try {
+      return (await promisify(execFile)(program, [flag], { env })).stdout;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      throw new Error(`${program} is not installed on this node: install the package ${packages}`);
+    }
+  };
+  const version = await readVersion("restic", "version", '"restic"');
+  const [, major, minor] = /^restic (\d+)\.(\d+)/.exec(version) ?? [];
+  const minorVersion = major === "0" ? Number(minor) : Number.POSITIVE_INFINITY;
+  if (minorVersion < oldestMinorVersion)
+    throw new Error(`this node has restic 0.${minor}: install restic 0.${oldestMinorVersion} or later`);
+  const kind = getTargetKind(targetUrl);
+  if (kind === "sftp") await readVersion("ssh", "-V", '"openssh-client" or "openssh-clients"');
+  if (kind === "directory") await checkDirectory(targetUrl);
+  return minorVersion;
+}
+
+async function checkDirectory(path: string): Promise<void> {
+  const found = await stat(path).catch((error: unknown) => {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
+    throw new Error(`failed to open the target directory: ${getErrorMessage(error)}`);
+  });
+  if (found?.isDirectory() !== true)
+    throw new Error(`the target directory ${path} does not exist on this node: create or mount it`);
+}
