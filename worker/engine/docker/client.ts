@@ -13,21 +13,21 @@ import type {
   EngineVolume,
   ExecRequest,
   ExecResult,
-  Pause,
   LogLine,
   LogRequest,
   NetworkListing,
+  Pause,
   PullRequest,
 } from "../engine.ts";
 import type { ContainerPlan } from "../plan.ts";
 import { execInContainer } from "./exec.ts";
-import { pauseContainer, unpauseContainer } from "./pause.ts";
 import { getImageDirectory, type ImageStoreInfo } from "./image-directory.ts";
 import { findRegistryDigest, type ImageInspection, pullImage } from "./images.ts";
 import { parseJsonLines } from "./json-lines.ts";
 import { LogFrames } from "./log-frames.ts";
 import { withManagedPlugins } from "./managed-plugins.ts";
 import { ensureDockerNetwork, hasDockerNetwork, removeDockerNetwork } from "./networks.ts";
+import { pauseContainer, unpauseContainer } from "./pause.ts";
 import {
   type CreateResponse,
   type EventResponse,

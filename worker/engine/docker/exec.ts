@@ -39,7 +39,8 @@ export async function execInContainer(
   const { Id } = (await http.call({ method: "POST", path: `/containers/${containerId}/exec`, body, signal })) as {
     readonly Id: string;
   };
-  const inspect = async (): Promise<ExecInspection> => (await http.call({ path: `/exec/${Id}/json` })) as ExecInspection;
+  const inspect = async (): Promise<ExecInspection> =>
+    (await http.call({ path: `/exec/${Id}/json` })) as ExecInspection;
   const socket = await startExec(socketPath, `/v1.${await http.minorVersion()}/exec/${Id}/start`, signal);
   const abort = (): void => void socket.destroy(signal.reason);
   signal.addEventListener("abort", abort, { once: true });
@@ -49,11 +50,14 @@ export async function execInContainer(
     const { messages, isComplete } = await readOutput(socket, marker, onOutput);
     let status = await inspect();
     for (; status.Running || status.ExitCode === null; status = await inspect()) await wait(exitPollMs, signal);
-    if (status.ExitCode === 0 && !isComplete) throw new EngineError("away", "the engine truncated the command's output");
+    if (status.ExitCode === 0 && !isComplete)
+      throw new EngineError("away", "the engine truncated the command's output");
     return { exitCode: status.ExitCode, messages };
   } catch (error) {
     // The process may have exited in the meantime, and the original error matters more.
-    await inspect().then((status) => killExec(status, containerId)).catch(() => undefined);
+    await inspect()
+      .then((status) => killExec(status, containerId))
+      .catch(() => undefined);
     throw error;
   } finally {
     signal.removeEventListener("abort", abort);

@@ -43,11 +43,15 @@ export async function pauseContainer(
   containerId: string,
   maxMs: number,
 ): Promise<Pause> {
-  const watchdog = spawn(process.execPath, ["--disable-sigusr1", "-e", watchdogScript, socketPath, containerId, `${maxMs}`], {
-    detached: true,
-    env: {},
-    stdio: ["pipe", "pipe", "ignore"],
-  });
+  const watchdog = spawn(
+    process.execPath,
+    ["--disable-sigusr1", "-e", watchdogScript, socketPath, containerId, `${maxMs}`],
+    {
+      detached: true,
+      env: {},
+      stdio: ["pipe", "pipe", "ignore"],
+    },
+  );
   const exited = new AbortController();
   const { promise: reply, resolve } = Promise.withResolvers<{ readonly status: number; readonly body: string }>();
   const onExit = (cause: unknown): void => {

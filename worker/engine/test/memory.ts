@@ -12,10 +12,10 @@ import type {
   EngineVolume,
   ExecRequest,
   ExecResult,
-  Pause,
   LogLine,
   LogRequest,
   NetworkListing,
+  Pause,
   PullRequest,
 } from "../engine.ts";
 import type { ContainerPlan } from "../plan.ts";
@@ -70,7 +70,10 @@ export class MemoryEngine implements Engine {
   /** The IDs of the paused containers. Aborting a controller makes that pause expire. */
   readonly paused = new Map<string, AbortController>();
   /** Runs the commands of `exec`. */
-  onExec: (request: ExecRequest, plan: ContainerPlan) => Promise<ExecResult> = async () => ({ exitCode: 0, messages: "" });
+  onExec: (request: ExecRequest, plan: ContainerPlan) => Promise<ExecResult> = async () => ({
+    exitCode: 0,
+    messages: "",
+  });
   /** A log of all mutating calls, such as "create web.1.t1". */
   readonly calls: string[] = [];
   readonly #containers = new Map<string, FakeContainer>();

@@ -44,7 +44,10 @@ const sftpUrl = /^sftp:\/\/(?:([\w.-]+)@)?(\w[\w.-]*|\[[\da-f:.]+\])(?::(\d+))?\
 const shortSftpUrl = /^sftp:(?:([\w.-]+)@)?(\w[\w.-]*):/;
 
 /** ssh reads none of the host's own settings, keys or known hosts. */
-function forSftp({ targetUrl, credentials: { sshKey, knownHosts } }: RepositoryAccess, directory: string): AccessSettings {
+function forSftp(
+  { targetUrl, credentials: { sshKey, knownHosts } }: RepositoryAccess,
+  directory: string,
+): AccessSettings {
   const [, user, host, port = "22"] = sftpUrl.exec(`${targetUrl}/`) ?? shortSftpUrl.exec(targetUrl) ?? [];
   if (host === undefined) throw new Error(`invalid SFTP address ${targetUrl}: use sftp://USER@HOST:PORT//PATH`);
   if (!sshKey || !knownHosts) throw new Error("the SFTP target needs a private key and the server's host key");

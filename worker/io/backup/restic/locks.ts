@@ -24,7 +24,9 @@ export async function removeStaleLocks(restic: Restic, now: Instant, signal: Abo
     const lock = await readLock(restic, id, signal);
     if (lock === undefined || now - Date.parse(lock.time) > staleMs) continue;
     const isLocal = lock.hostname === hostname();
-    const commandLine = isLocal ? await readFile(`/proc/${lock.pid}/cmdline`, "utf8").catch(() => undefined) : undefined;
+    const commandLine = isLocal
+      ? await readFile(`/proc/${lock.pid}/cmdline`, "utf8").catch(() => undefined)
+      : undefined;
     if (!isLocal || /^[^\0]*restic[^\0/]*\0/.test(commandLine ?? ""))
       return `process ${lock.pid} on ${lock.hostname} has locked the repository since ${lock.time.replace(/\.\d+/, "")}`;
     isPidReused ||= commandLine !== undefined;

@@ -31,8 +31,11 @@ export function formatErrorLine(line: string): string {
   if (item !== undefined) return error?.message ?? `failed to read ${item}`;
   // Lines that start with a tab, or that are a bare function name, belong to a Go stack trace.
   if (/^(\t|(github\.com|main|runtime|golang\.org)[\w./*()-]+$)/.test(line)) return "";
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: restic prints terminal escape sequences.
-  return (message ?? line).replace(/\u001b\[\d*[A-Z]/g, "").replace(/^Fatal: /, "").replace(/\s+/g, " ").trim();
+  return (message ?? line)
+    .replace(/\p{Cc}\[\d*[A-Z]/gu, "")
+    .replace(/^Fatal: /, "")
+    .replace(/\s+/g, " ")
+    .trim();
 }
 
 /** restic exited with an error. */

@@ -87,7 +87,12 @@ export class Repository {
    */
   async backUpVolume({ directory, tags, parent, tolerates, onProgress, signal }: VolumeBackup): Promise<BackupResult> {
     const startedAt = this.#options.clock.now();
-    const args = ["--one-file-system", parent === undefined ? "--force" : `--parent=${parent}`, "--", basename(directory)];
+    const args = [
+      "--one-file-system",
+      parent === undefined ? "--force" : `--parent=${parent}`,
+      "--",
+      basename(directory),
+    ];
     return await this.#backUp({ args, volume: directory, signal }, tags, onProgress, async (errors) => {
       if (tolerates !== "deleted") return tolerates === "all";
       for (const error of errors) if (!(await wasDeleted(error, dirname(directory), startedAt))) return false;
@@ -97,11 +102,22 @@ export class Repository {
 
   /** Stores the data as one file. No snapshot is stored unless `produce` resolves. `produce` may be called again. */
   backUpStream(
-    { fileName, tags, onProgress }: { readonly fileName: string; readonly tags: readonly string[]; readonly onProgress: OnProgress },
+    {
+      fileName,
+      tags,
+      onProgress,
+    }: { readonly fileName: string; readonly tags: readonly string[]; readonly onProgress: OnProgress },
     produce: (write: Write, signal: AbortSignal) => Promise<void>,
   ): Promise<BackupResult> {
     const command = { args: ["--stdin", `--stdin-filename=${fileName}`], input: produce, signal: this.#options.signal };
-    return this.whenUnlocked(() => this.#backUp(command, tags, (bytes) => onProgress(bytes, undefined), async () => false));
+    return this.whenUnlocked(() =>
+      this.#backUp(
+        command,
+        tags,
+        (bytes) => onProgress(bytes, undefined),
+        async () => false,
+      ),
+    );
   }
 
   async commit(ids: readonly string[]): Promise<void> {
