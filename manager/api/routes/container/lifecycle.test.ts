@@ -1,4 +1,5 @@
 import { request } from "node:http";
+import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { asId } from "../../../../base/id.ts";
 import { sampleNetwork } from "../../../../worker/io/test/recording-data-plane.ts";
@@ -28,11 +29,30 @@ test("keeps a container's networks when the client disconnects during `docker st
     return { status: 200, value: { Id: "box", Name: "/box", NetworkSettings: { Networks } } };
   };
   const handled = Promise.withResolvers<void>();
-  endpoint.node.reportContainer = async () => handled.resolve();
+  endpoint.node.reportContainer = async () => {
+    if (client.destroyed) handled.resolve();
+  };
   client.on("error", () => undefined).end();
   await handled.promise;
   expect(Networks).toMatchObject({ blue: { IPAMConfig: { IPv4Address: "10.0.1.5" } } });
   expect(endpoint.node.detached).toEqual([]);
+});
+
+test("reserves ports only after the leader has committed the report that the container is stopped", async () => {
+  const Networks = { blue: { DriverOpts: { "skein.request": "{}" } } };
+  endpoint.engine.replyTo = () => ({ status: 200, value: { Id: "box", Name: "/box", NetworkSettings: { Networks } } });
+  const steps: string[] = [];
+  const attach = endpoint.node.onAttach;
+  endpoint.node.onAttach = (attachment) => {
+    steps.push(attachment.Id === undefined ? "create the task" : "reserve");
+    return attach(attachment);
+  };
+  endpoint.node.reportContainer = async () => {
+    await setImmediate();
+    steps.push("report committed");
+  };
+  await endpoint.post("/containers/box/restart", {});
+  expect(steps).toEqual(["create the task", "report committed", "reserve", "report committed"]);
 });
 
 test("does not inherit published ports from an image created by `docker commit`", async () => {

@@ -72,9 +72,15 @@ async function reserve(context: LocalContext, call: Call, container: Container):
     context.node.findAttachment(toContainerKey(container), signal),
   );
   const requestAttachment = (request: Omit<AttachmentRequest, "Ports">, timeoutMs: number): Promise<Attachment> =>
-    withTimeout(timeoutMs, call.signal, (signal) =>
-      context.node.attach({ ...request, Ports: [], Phase: "start", ...(Bindings && { Bindings }) }, signal),
-    );
+    withTimeout(timeoutMs, call.signal, async (signal) => {
+      // A report that the container is stopped releases its ports. Reports travel separately from this request, so one
+      // that is still on its way would cancel the reservation, and the node would wait for the ports in vain.
+      if (request.Id !== undefined) await context.node.reportContainer(toContainerKey(container));
+      return await context.node.attach(
+        { ...request, Ports: [], Phase: "start", ...(Bindings && { Bindings }) },
+        signal,
+      );
+    });
   if (attachedTask !== undefined && !lacksStaticAddress(attachedTask)) {
     try {
       await requestAttachment(
