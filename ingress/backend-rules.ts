@@ -14,13 +14,8 @@ const defaultMaintenancePage =
 
 /** Returns no rules for a route without options, so that such a route fits into any spare backend. */
 export function getBackendRules(route: ProxyRoute): BackendRules {
-  const { allow, users, redirectTo, maintenancePage, stripPath, path, isSticky, isHttp2 } = route;
+  const { users, redirectTo, maintenancePage, stripPath, path, isSticky, isHttp2 } = route;
   const lines: string[] = [];
-  if (allow !== undefined) {
-    // One line per block, because a line is limited to 64 words.
-    lines.push(...allow.map((block) => `acl allowed var(txn.client) -m ip ${block}`));
-    lines.push(allow.length > 0 ? "http-request deny unless allowed" : "http-request deny");
-  }
   if (redirectTo !== undefined) {
     lines.push(`http-request redirect prefix %[var(txn.scheme)]://${redirectTo} code 308`);
   }

@@ -1,3 +1,4 @@
+import { getAllowListFile } from "./allow-list.ts";
 import type { Backend, Layout } from "./layout.ts";
 import type { ProxyState } from "./proxy-state.ts";
 import { httpsRedirectBackend } from "./route-map.ts";
@@ -105,30 +106,31 @@ function renderClientRules(trustedProxies: readonly string[]): readonly string[]
     ...(hasProxies ? fromProxy : []),
     // CGI and WSGI applications cannot distinguish an underscore in a header name from a hyphen.
     "http-request del-header '^(x[-_]forwarded[-_]|x[-_]real[-_]ip$|forwarded$)' -m reg",
-    "http-request set-header X-Forwarded-For %[var(txn.client)]",
-    "http-request set-header X-Real-IP %[var(txn.client)]",
-    "http-request set-header X-Forwarded-Proto %[var(txn.scheme)]",
-    "http-request set-header X-Forwarded-Host %[req.fhdr(host)]",
+    "http-request add-header X-Forwarded-For %[var(txn.client)]",
+    "http-request add-header X-Real-IP %[var(txn.client)]",
+    "http-request add-header X-Forwarded-Proto %[var(txn.scheme)]",
+    "http-request add-header X-Forwarded-Host %[req.fhdr(host)]",
   ];
 }
 
 function renderRoutingRules({ acmeThumbprint }: ProxyState, mapFile: string): readonly string[] {
   const challenge = "{ path_beg /.well-known/acme-challenge/ } { path_reg ^/[^/]+/[^/]+/[A-Za-z0-9_-]+$ }";
+  const normalizedPath = "path,url_dec,lower,regsub(;[^/]*,,g),regsub([/\\x5c]+,/,g)";
   const lookup = `concat(,txn.path,/),map_beg(${mapFile})`;
   return [
     "http-request set-var(txn.host) req.fhdr(host),field(1,:),rtrim(.),lower",
     "http-request set-var(txn.url) base",
     // Applications decode and normalize paths, and many ignore their case. Routes match on the same form, or
     // "/public/../admin", "//admin" and "/Admin" would bypass the allow list and authentication of "/admin".
-    "http-request set-var(txn.path) path,lower",
-    "acl needs_normalizing path_sub % // /. ; '\\' '#'",
-    "http-request set-var(txn.path) 'path,url_dec,lower,regsub(;[^/]*,,g),regsub([/\\x5c]+,/,g)' if needs_normalizing",
-    "http-request deny deny_status 400 if needs_normalizing { var(txn.path) -m reg /[.][.]?(/|$) }",
-    "http-request deny deny_status 400 if needs_normalizing !{ path,url_dec -m found }",
+    // Every rule costs CPU time on every request, so a plain path is recognized with a single test.
+    "http-request set-var(txn.path) path,lower unless { path_reg '[%;#\\x5c]|/[/.]' }",
+    "acl has_path var(txn.path) -m found",
+    `acl is_ambiguous '${normalizedPath}' -m reg /[.][.]?(/|$)`,
     // Applications disagree about where such a path, or its segment parameter, ends.
-    "http-request deny deny_status 400 if needs_normalizing { path_reg -i '#|%00|;[^/]*(%2f|%5c|\\x5c)' }",
-    "http-request deny deny_status 400 unless { var(txn.path) -m found }",
-    "http-request deny deny_status 400 if { var(txn.host) -m sub / }",
+    "acl is_ambiguous path_reg -i '#|%00|;[^/]*(%2f|%5c|\\x5c)'",
+    // The variable also stays unset if the path cannot be decoded.
+    `http-request set-var(txn.path) '${normalizedPath}' if !has_path !is_ambiguous`,
+    "http-request deny deny_status 400 if !has_path || { var(txn.host) -m sub / }",
     // After an upgrade to HTTP/2, the connection would be a tunnel to every path of the task.
     "http-request del-header upgrade if { req.hdr(upgrade) -i -m beg h2 }",
     // A request that may have changed something is only retried if it was never sent.
@@ -153,20 +155,19 @@ export function renderBackends(layout: Layout, configDirectory: string): string 
 function renderBackend(backend: Backend, configDirectory: string): string {
   const { name, rules, slots } = backend;
   const { lines, users, maintenancePage } = rules;
-  const access = lines.filter((line) => /^(acl|http-request deny)/.test(line));
   const page = `${configDirectory}/${getPageFile(backend)}`;
   const userlist = users?.map((line) => `user ${line.replace(":", " password '")}'`);
   return (
     (userlist === undefined ? "" : section(`userlist ${name}`, userlist)) +
     section(`backend ${name}`, [
-      ...access,
+      `http-request deny unless { var(txn.client) -m ip -f ${configDirectory}/${getAllowListFile(backend)} }`,
       ...(users === undefined ? [] : [`http-request auth realm Restricted unless { http_auth(${name}) }`]),
       ...(maintenancePage === undefined
         ? []
         : [
             `http-request return status 503 content-type "text/html; charset=utf-8" file ${page} hdr Cache-Control no-store`,
           ]),
-      ...lines.slice(access.length),
+      ...lines,
       ...slots.map(
         ({ endpoint, isEnabled }, index) =>
           `server s${index} ${endpoint}${index === 0 ? " backup" : ""}${isEnabled ? "" : " disabled"}`,

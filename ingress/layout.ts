@@ -13,6 +13,8 @@ export interface Backend {
   /** The route has been removed. The backend is not reused, because it may still have connections and statistics. */
   readonly isRetired?: true;
   readonly rules: BackendRules;
+  /** CIDR blocks of the only clients that the backend admits. Undefined if it admits everyone. */
+  readonly allow?: readonly string[] | undefined;
   readonly slots: readonly Slot[];
 }
 
@@ -55,7 +57,7 @@ export function createLayout(routes: readonly ProxyRoute[]): Layout {
       const endpoint = endpoints[slot - 1];
       return endpoint === undefined ? freeSlot : { endpoint, isEnabled: true };
     });
-    return { name: `b${index}`, routeId: route.id, rules: getBackendRules(route), slots };
+    return { name: `b${index}`, routeId: route.id, rules: getBackendRules(route), allow: route.allow, slots };
   });
   const spares = Array.from({ length: Math.max(minSpareBackends, routes.length >> 4) }, (_, index) => ({
     name: `b${routes.length + index}`,
@@ -105,7 +107,7 @@ export function updateLayout(
       if (slot.isEnabled) change.enable.push(`set server ${server} state ready`);
       else change.disable.push(`set server ${server} state maint`);
     }
-    if (route !== undefined) change.layout.push({ ...backend, routeId: route.id, slots });
+    if (route !== undefined) change.layout.push({ ...backend, routeId: route.id, allow: route.allow, slots });
     else change.layout.push(backend.routeId === undefined ? backend : { ...backend, isRetired: true, slots });
   }
   return change;

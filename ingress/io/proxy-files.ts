@@ -10,6 +10,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { formatAllowList, getAllowListFile } from "../allow-list.ts";
 import { certificateListFile, getPageFile, renderBackends, routeMapFile } from "../haproxy-config.ts";
 import type { Layout } from "../layout.ts";
 import type { ProxyCertificate } from "../proxy-state.ts";
@@ -67,6 +68,7 @@ export class ProxyFiles {
       certificates.map(({ host }) => `${this.getCertificateFile(host)} ${host}\n`).join(""),
     );
     for (const backend of layout) {
+      files.set(`${directory}/${getAllowListFile(backend)}`, formatAllowList(backend));
       if (backend.rules.maintenancePage !== undefined)
         files.set(`${directory}/${getPageFile(backend)}`, backend.rules.maintenancePage);
     }

@@ -79,7 +79,7 @@ test("keeps WebSockets open and fails no request while other routes force reload
   });
   const pids = new Set();
   for (let reload = 0; reload < 5; reload += 1) {
-    await apply([createRoute("other.test", [task], { allow: [`10.0.0.${reload}`] }), chat]);
+    await apply([createRoute("other.test", [task], { maintenancePage: `back at ${reload}` }), chat]);
     pids.add(getWorkerPid());
   }
   isDone = true;
@@ -214,13 +214,13 @@ test("reports a port that is in use, and starts once it is free", async () => {
 test("does not pass the requests of a rejected route to a route with a shorter prefix", async () => {
   const { options, get } = createProxy();
   const binary = `${dirname(options.directory)}/haproxy`;
-  const script = `#!/bin/sh\ngrep -qs 203.0.113.66 "$2" && exit 1\nexec ${options.binary} "$@"\n`;
+  const script = `#!/bin/sh\ngrep -qs refused.test "$2" && exit 1\nexec ${options.binary} "$@"\n`;
   writeFileSync(binary, script, { mode: 0o755 });
   const tasks = [await startTask("shop")];
   const routes = [
     createRoute("shop.test", tasks),
     createRoute("shop.test", tasks, { id: "invalid", path: "/invalid", users: ["ops:$apr1$salt$hash"] }),
-    createRoute("shop.test", tasks, { id: "refused", path: "/refused", allow: ["203.0.113.66"] }),
+    createRoute("shop.test", tasks, { id: "refused", path: "/refused", redirectTo: "refused.test" }),
   ];
   const proxy = new IngressProxy({ ...options, binary });
   // The first call starts HAProxy, and the second call updates it at runtime.
@@ -229,6 +229,26 @@ test("does not pass the requests of a rejected route to a route with a shorter p
     const responses = await Promise.all(["/", "/invalid", "/refused"].map((path) => get(`http://shop.test${path}`)));
     expect(responses.map(({ status }) => status)).toEqual([200, 503, 503]);
   }
+});
+
+test("adds, changes and removes an allow list without a reload, and keeps it across one", async () => {
+  const { apply, get, getWorkerPid, warnings } = createProxy();
+  const tasks = [await startTask("web")];
+  const other = createRoute("other.test", tasks);
+  await apply([other]);
+  const pid = getWorkerPid();
+  const getStatus = async (allow: string[] | undefined, otherOptions = {}) => {
+    await apply([{ ...other, ...otherOptions }, createRoute("shop.test", tasks, allow && { allow })]);
+    return (await get("http://shop.test/")).status;
+  };
+  expect(await getStatus(["192.0.2.0/24"])).toBe(403);
+  expect(await getStatus(["192.0.2.0/24", "127.0.0.0/8", "2001:db8::/32"])).toBe(200);
+  expect(await getStatus([])).toBe(403);
+  expect(await getStatus(undefined)).toBe(200);
+  expect(await getStatus(["2001:db8::/32"])).toBe(403);
+  expect([(await get("http://other.test/")).status, getWorkerPid(), warnings]).toEqual([200, pid, []]);
+  expect(await getStatus(["2001:db8::/32"], { isSticky: true })).toBe(403);
+  expect(getWorkerPid()).not.toBe(pid);
 });
 
 test("keeps holding requests at the moment when a crashed replica is removed", async () => {

@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { getErrorMessage } from "../../base/error.ts";
 import type { AccessLogEntry, Rejection, RouteCounters, RouteStatistics } from "../../model/http/node-status.ts";
+import { diffAllowLists } from "../allow-list.ts";
 import {
   accessLogRing,
   type ConfigOptions,
@@ -157,7 +158,8 @@ export class IngressProxy {
         applied.routeMap,
         snapshot.routeMap,
       );
-      await runCommands(socket, [...change.enable, ...mapCommands, ...change.disable]);
+      const allowCommands = diffAllowLists(this.#files.configDirectory, applied.layout, change.layout);
+      await runCommands(socket, [...allowCommands, ...change.enable, ...mapCommands, ...change.disable]);
       for (const host of Object.keys(applied.certificates)) {
         if (!Object.hasOwn(snapshot.certificates, host)) await this.#deleteCertificate(host);
       }

@@ -35,7 +35,7 @@ export const manyRoutes: Benchmark = async (reportProgress) => {
       await measureChange(hosts.at(-1) ?? "", 200, () => api.requestOk("POST", "/services/create", spec));
     }
     await waitForContainers("s0", 1);
-    const [added, restricted]: [number[], number[]] = [[], []];
+    const [added, restricted, closed]: [number[], number[], number[]] = [[], [], []];
     const memory = [measureMemory()];
     for (let index = 0; index < changes; index += 1) {
       reportProgress(`change ${index + 1} of ${changes}`);
@@ -43,12 +43,14 @@ export const manyRoutes: Benchmark = async (reportProgress) => {
       const route = { [`${prefix}.host`]: host, [`${prefix}.port`]: "3000", [`${prefix}.tls`]: "internal" };
       added.push(await measureLabels(host, 200, route));
       memory.push(measureMemory());
+      closed.push(await measureLabels(host, 503, { [`${prefix}.maintenance`]: "true" }));
       restricted.push(await measureLabels(host, 403, { [`${prefix}.allow`]: "192.0.2.0/24" }));
     }
     const details = "resident memory of master and workers; the highest sample of any node";
     return [
       getRow("1,000 routes: a new route and certificate", added),
-      getRow("1,000 routes: a new allow list (reload)", restricted),
+      getRow("1,000 routes: a new allow list", restricted),
+      getRow("1,000 routes: a maintenance page (reload)", closed),
       { what: "1,000 routes: proxy memory", result: `${Math.max(...memory).toFixed(0)} MB`, details },
     ];
   } finally {
