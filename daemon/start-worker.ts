@@ -29,6 +29,8 @@ export interface WorkerStartOptions {
   readonly socket: string;
   readonly dataplane: DataPlane;
   readonly proxy?: ProxyLoader;
+  /** Replaces the directory under /run that holds the secrets of tasks. Must be on a tmpfs. */
+  readonly secretsDirectory?: string;
   /** Returns this host's node description for the identity. Rejects if the engine is unavailable. */
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
@@ -58,7 +60,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
         listTcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
       readSandbox,
       directories: {
-        secrets: memoryDirectory(stateDir, "secrets"),
+        secrets: options.secretsDirectory ?? memoryDirectory(stateDir, "secrets"),
         configs: join(statePaths(stateDir).worker, "configs"),
       },
       clock,

@@ -18,6 +18,7 @@ import { attach } from "./network/attachment.ts";
 import { createNetwork, removeNetwork } from "./network/network.ts";
 import { createSecretOrConfig, removeSecretOrConfig, updateSecretOrConfig } from "./secret-config.ts";
 import { autoscaleService } from "./service/autoscale.ts";
+import { followTag } from "./service/follow.ts";
 import { rebalanceService } from "./service/rebalance.ts";
 import { rollBackTo } from "./service/revision.ts";
 import { createService, removeService, updateService } from "./service/service.ts";
@@ -63,6 +64,8 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return rebalanceService(draft, command, context);
     case "autoscaleService":
       return autoscaleService(draft, command, context);
+    case "followTag":
+      return followTag(draft, command, context);
     case "restartService":
       return restartService(draft, command, context);
     case "attach":

@@ -40,6 +40,15 @@ export interface Service extends Meta {
   readonly UpdateStatus?: UpdateStatus;
   /** The reason for the autoscaler's last change. Skein extension. */
   readonly AutoscaleStatus?: { readonly ChangedAt: string; readonly Message: string };
+  /** The state of the label `skein.follow`. Skein extension. */
+  readonly FollowStatus?: {
+    /** The time of the last automatic update. */
+    readonly UpdatedAt?: string;
+    /** The digests that are not deployed automatically. */
+    readonly RolledBack: readonly string[];
+    /** Why the service receives no updates. */
+    readonly Message?: string;
+  };
   /** Included only when a list request sets `status`. */
   readonly ServiceStatus?: TaskCounts;
   readonly JobStatus?: JobStatus;

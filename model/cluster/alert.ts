@@ -13,6 +13,8 @@ export interface Alert {
   readonly format: AlertFormat;
   /** The unresolved problems already sent to the webhook. Stored so that a new leader does not send duplicates. */
   readonly told: readonly NotifiedProblem[];
+  /** The IDs of the recent notices, such as automatic updates, that were already sent to the webhook. */
+  readonly notices?: readonly string[];
   /** Whether the initial test message was delivered. */
   readonly isGreeted: boolean;
   /** The error from the last failed delivery. */

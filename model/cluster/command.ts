@@ -3,6 +3,7 @@ import type { SiteCertificate } from "../http/certificate.ts";
 import type { Ingress, IngressUpdate } from "../http/ingress.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription } from "../node/node.ts";
+import type { TagCheck } from "../service/follow.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "../service/spec.ts";
 import type { PortBinding } from "../task/standalone.ts";
@@ -65,6 +66,8 @@ type CommandKind =
       readonly replicas: number;
       readonly reason: string;
     }
+  /** Sent by the leader after it has checked the tag of `image`. Has no effect if the service's image has changed. */
+  | { readonly kind: "followTag"; readonly id: ServiceId; readonly image: string; readonly check: TagCheck }
   | { readonly kind: "restartService"; readonly id: ServiceId }
   | {
       readonly kind: "attach";
@@ -149,7 +152,7 @@ type CommandKind =
   | { readonly kind: "addAlert"; readonly alert: Pick<Alert, "url" | "format"> }
   | { readonly kind: "removeAlert"; readonly id: AlertId }
   /** Records the result of a webhook delivery. */
-  | ({ readonly kind: "noteTold"; readonly id: AlertId } & Pick<Alert, "told" | "isGreeted" | "failure">)
+  | ({ readonly kind: "noteTold"; readonly id: AlertId } & Pick<Alert, "told" | "notices" | "isGreeted" | "failure">)
   | { readonly kind: "updateIngress"; readonly update: IngressUpdate }
   /** Sent by the leader. Has no effect on keys that already exist. */
   | { readonly kind: "createIngressKeys"; readonly keys: Pick<Ingress, "acmeAccount" | "internalCa"> }

@@ -6,6 +6,7 @@ import { rejectConflictingRoutes } from "../http/claims.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
 import { affinityLabels } from "./affinity.ts";
 import { autoscaleLabels } from "./autoscale.ts";
+import { followLabel } from "./follow.ts";
 import { isValidPublishOn, publishIpv6Label, publishOnLabel, stickyLabel } from "./load-balancing.ts";
 import { isValidMinAvailable, minAvailableLabel } from "./min-available.ts";
 import { scheduleLabels } from "./schedule.ts";
@@ -159,6 +160,7 @@ export const skeinLabelPrefix = "skein.";
 const labelsValidatedElsewhere: readonly string[] = [
   ...affinityLabels,
   ...autoscaleLabels,
+  followLabel,
   ...scheduleLabels,
   volumeAffinityLabel,
 ];

@@ -3,6 +3,7 @@ import { omit } from "../../base/collections.ts";
 import { limits } from "../../base/limit.ts";
 import { parseAutoscale, withReplicas } from "../labels/autoscale.ts";
 import { withStopped } from "../labels/stopped.ts";
+import { recordRollback } from "./follow.ts";
 import type { Service } from "./service.ts";
 import type { ServiceSpec } from "./spec.ts";
 import { isSame } from "./spec-equality.ts";
@@ -66,10 +67,17 @@ export function reviseForUpdate(service: Service, to: Target, origin: Origin): R
   };
 }
 
-/**
- * Returns the revision fields after a rollback. Reuses the revision that had this spec if it is still in the history.
- */
-export function reviseForRollback(service: Service, to: Target, origin: Origin): RevisionFields {
+/** Returns the revision fields after a rollback, and records the rolled-back image for `skein.follow`. */
+export function reviseForRollback(
+  service: Service,
+  to: Target,
+  origin: Origin,
+): RevisionFields & Pick<Service, "follow"> {
+  return { ...restoreRevision(service, to, origin), ...recordRollback(service, to.spec, origin.now) };
+}
+
+/** Reuses the revision that had this spec if it is still in the history. */
+function restoreRevision(service: Service, to: Target, origin: Origin): RevisionFields {
   if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
   const { revisions = [] } = service;
   const matchingRevision = revisions.findLast((revision) => isSameRevision(revision.spec, to.spec));

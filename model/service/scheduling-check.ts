@@ -3,6 +3,7 @@ import { limits } from "../../base/limit.ts";
 import { isHttpLabel } from "../http/route.ts";
 import { validateAffinity } from "../labels/affinity.ts";
 import { validateAutoscale } from "../labels/autoscale.ts";
+import { validateFollow } from "../labels/follow.ts";
 import { validateSchedule } from "../labels/schedule.ts";
 import { validateMinAvailable } from "../labels/update-order.ts";
 import { validateVolumeAffinity } from "../labels/volume-affinity.ts";
@@ -26,6 +27,7 @@ export function validateSchedulingSettings(
   const routeLabel = isJob ? Object.keys(spec.Labels).find(isHttpLabel) : undefined;
   if (routeLabel !== undefined)
     throw invalid(`label ${routeLabel}: a job cannot have HTTP routes; use the mode replicated or global`);
+  validateFollow(spec);
   validateVolumeAffinity(spec);
   validateAffinity(spec);
   validateMinAvailable(spec);

@@ -3,6 +3,7 @@ import type { NetworkId, NodeId, ServiceId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { ScaleState } from "../labels/autoscale.ts";
 import type { StandaloneState } from "../task/standalone.ts";
+import type { FollowState } from "./follow.ts";
 import type { JobRuns } from "./job-run.ts";
 import type { RebalanceStatus } from "./rebalance.ts";
 import type { Revision } from "./revision.ts";
@@ -42,6 +43,8 @@ export interface Service {
   readonly rebalance?: RebalanceStatus;
   /** The autoscaling state, if the service is autoscaled. */
   readonly scale?: ScaleState;
+  /** The state of the label `skein.follow`. It outlasts the label, so that rolled-back digests are not forgotten. */
+  readonly follow?: FollowState;
   /** Set if this service represents a standalone container on the given node. Such a service is hidden from clients. */
   readonly attachedTo?: NodeId;
   /** Set together with `attachedTo`, unless the container's node runs an older version. */

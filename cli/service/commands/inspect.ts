@@ -45,6 +45,7 @@ export function formatService(service: Service): string {
       "Update status:",
       service.UpdateStatus?.State && `${service.UpdateStatus.State}: ${service.UpdateStatus.Message ?? ""}`,
     ],
+    ["Follow status:", service.FollowStatus?.Message],
     ["Placement:", [...(task.Placement?.Constraints ?? []), ...formatMaxReplicas(spec)].join(", ")],
     ["UpdateConfig:", formatUpdateConfig(spec.UpdateConfig)],
     ["RollbackConfig:", formatUpdateConfig(spec.RollbackConfig)],

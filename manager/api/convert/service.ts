@@ -6,6 +6,7 @@ import type { Service } from "../../../model/service/service.ts";
 import { getMode, type Mode } from "../../../model/service/service.ts";
 import type { ServiceSpec, UpdateConfig } from "../../../model/service/spec.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { findFollowProblems } from "../overview/follow-problem.ts";
 import { withTaskNetworks } from "./adjust-spec.ts";
 import { buildResponse, convertMeta, formatOptionalRfc3339, formatRfc3339, zeroTime } from "./meta.ts";
 import { convertTaskSpec } from "./task.ts";
@@ -46,6 +47,7 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
     }),
     UpdateStatus: getIdleUpdateStatus(service) ?? convertUpdate(service),
     AutoscaleStatus: convertScale(service),
+    FollowStatus: convertFollow(service),
     ServiceStatus: options.tasks && countTasks(service, options.tasks),
     JobStatus: convertJob(service),
   });
@@ -64,6 +66,16 @@ function convertUpdate({ updateStatus: update }: Service): answer.UpdateStatus |
 function convertScale({ scale }: Service): answer.Service["AutoscaleStatus"] {
   if (scale?.chosen === undefined) return undefined;
   return { ChangedAt: formatRfc3339(scale.chosen.at), Message: scale.chosen.reason };
+}
+
+function convertFollow(service: Service): answer.Service["FollowStatus"] {
+  if (service.follow === undefined) return undefined;
+  const { update, rolledBack = [] } = service.follow;
+  return buildResponse<NonNullable<answer.Service["FollowStatus"]>>({
+    UpdatedAt: formatOptionalRfc3339(update?.at),
+    RolledBack: rolledBack,
+    Message: findFollowProblems(service)[0]?.cause,
+  });
 }
 
 function convertJob(service: Service): answer.JobStatus | undefined {

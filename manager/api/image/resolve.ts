@@ -50,7 +50,7 @@ export async function inspectDistribution(
  * Converts credentials to padded base64url. Docker Engine silently ignores any other base64 variant, which older
  * `skein` versions and some SDKs send.
  */
-function toPaddedBase64Url(auth: string): string {
+export function toPaddedBase64Url(auth: string): string {
   return auth
     .replaceAll("+", "-")
     .replaceAll("/", "_")
@@ -96,19 +96,23 @@ export async function resolveTag(
   serviceId: string,
 ): Promise<Resolution> {
   try {
-    const response = await inspectDistribution(context, call, image, serviceId);
-    if (response.status !== 200) return { failure: readErrorMessage(response) };
-    const found: unknown = JSON.parse(response.body.toString("utf8"));
-    const digest = asString(getField(getField(found, "Descriptor"), "digest"));
-    if (digest === "") return { failure: "the registry returned no digest" };
-    const platforms = asArray(getField(found, "Platforms")).map((platform) => {
-      const architecture = asString(getField(platform, "architecture"));
-      // Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names.
-      return { Architecture: architecture === "arm" ? "" : architecture, OS: asString(getField(platform, "os")) };
-    });
-    return { digest, platforms };
+    return parseDistribution(await inspectDistribution(context, call, image, serviceId));
   } catch (error) {
     if (call.signal.aborted) throw error;
     return { failure: getErrorMessage(error) };
   }
+}
+
+/** Parses the engine's response to `GET /distribution/{image}/json`. */
+export function parseDistribution(response: BufferedResponse): Resolution {
+  if (response.status !== 200) return { failure: readErrorMessage(response) };
+  const found: unknown = JSON.parse(response.body.toString("utf8"));
+  const digest = asString(getField(getField(found, "Descriptor"), "digest"));
+  if (digest === "") return { failure: "the registry returned no digest" };
+  const platforms = asArray(getField(found, "Platforms")).map((platform) => {
+    const architecture = asString(getField(platform, "architecture"));
+    // Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names.
+    return { Architecture: architecture === "arm" ? "" : architecture, OS: asString(getField(platform, "os")) };
+  });
+  return { digest, platforms };
 }

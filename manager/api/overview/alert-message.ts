@@ -1,8 +1,10 @@
 import type { Problem } from "../../../model/api/live.ts";
 import type { Alert, NotifiedProblem } from "../../../model/cluster/alert.ts";
+import type { Notice } from "./follow-problem.ts";
 
 export type AlertMessage =
   | { readonly kind: "greeting" }
+  | { readonly kind: "notice"; readonly notice: Notice }
   | { readonly kind: "begins"; readonly problem: Problem }
   | { readonly kind: "ends"; readonly problem: NotifiedProblem; readonly now: number };
 
@@ -42,6 +44,8 @@ function formatLines(message: AlertMessage): readonly string[] {
   switch (message.kind) {
     case "greeting":
       return ["Skein will post here when a problem occurs in the cluster and when it is resolved."];
+    case "notice":
+      return [message.notice.title, message.notice.details];
     case "begins":
       return [message.problem.title, message.problem.cause, message.problem.command];
     case "ends":

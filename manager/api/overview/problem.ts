@@ -9,6 +9,7 @@ import { findPreviousEntries } from "../../../model/node/rejoin.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { findCertificateProblems } from "./certificate-problem.ts";
+import { findFollowProblems } from "./follow-problem.ts";
 import { findJobProblems } from "./job-problem.ts";
 import { findControllerProblems, findDiskProblems } from "./node-problem.ts";
 import { findPreviousEntryProblems } from "./previous-entry.ts";
@@ -123,7 +124,11 @@ function checkVersions(nodes: readonly Node[]): readonly Problem[] {
 export function findServiceProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { spec, removedAt, attachedTo } = service;
   if (removedAt !== undefined || attachedTo !== undefined || isStopped(spec)) return [];
-  return [...findWorkloadProblems(view, service, now), ...findSiteCertificateProblems(view, service, now)];
+  return [
+    ...findWorkloadProblems(view, service, now),
+    ...findFollowProblems(service),
+    ...findSiteCertificateProblems(view, service, now),
+  ];
 }
 
 function findWorkloadProblems(view: View, service: Service, now: Instant): readonly Problem[] {

@@ -16,6 +16,8 @@ export class FakeEngine {
   onAborted: () => void = () => undefined;
   /** Called on a request to `/silent`, which never responds. */
   onSilentRequest: () => void = () => undefined;
+  /** Replaces the response to `/info`. */
+  info: object | undefined;
   uploadedBytes = 0;
   readonly bodies: string[] = [];
   /** Returns the response for a path and body. If it returns undefined, the request is echoed. */
@@ -63,7 +65,7 @@ export class FakeEngine {
       });
       response.end(`${JSON.stringify(value)}\n`);
     };
-    const fixed = documents[path];
+    const fixed = (path === "/info" ? this.info : undefined) ?? documents[path];
     if (/^\/v1\.(4[2-9]|5)/.test(url)) json(400, { message: "client version is too new" });
     else if (fixed !== undefined) json(200, fixed);
     else if (path === "/_ping") response.writeHead(200, { "Builder-Version": "2" }).end("OK");

@@ -204,6 +204,12 @@ describe("a privileged service created by an admin", () => {
     expect(update(fixed, { ...fixed, TaskTemplate: { ...TaskTemplate, ContainerSpec } })).toThrow("/srv from the host");
   });
 
+  test("cannot be made to follow its tag by the deploy role", () => {
+    const following = { ...fixed, Labels: { ...shopLabels, "skein.follow": "5m" } };
+    expect(update(fixed, following)).toThrow("/srv from the host");
+    expect(update(following, fixed)).not.toThrow();
+  });
+
   test("keeps its name and affinity rules when the deploy role updates it", () => {
     const Labels = { ...shopLabels, "skein.affinity": "service==shop_admin_db" };
     const withAffinity = { ...fixed, Name: "frontend", Labels };

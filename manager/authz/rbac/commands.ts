@@ -7,6 +7,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { listNewReferences } from "../../../model/http/claims.ts";
 import { getIngressSecretNames } from "../../../model/http/ingress.ts";
 import { parseAffinity, stackLabel } from "../../../model/labels/affinity.ts";
+import { parseFollowInterval } from "../../../model/labels/follow.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
@@ -157,7 +158,11 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
   const hasSameAffinity = before !== undefined && isSame(parseAffinity(before.Labels), parseAffinity(spec.Labels));
   if (caller.stacks !== undefined && !hasSameAffinity) requireOwnAffinityTargets(caller, spec, rows);
   // A deployer may scale and relabel a service that an admin set up, as long as its containers stay the same.
-  const isUnchanged = before !== undefined && isSame(getContainerInputs(before, all), getContainerInputs(spec, all));
+  // Starting to follow the tag counts as a change, because it replaces the image later.
+  const isUnchanged =
+    before !== undefined &&
+    isSame(getContainerInputs(before, all), getContainerInputs(spec, all)) &&
+    (parseFollowInterval(spec.Labels) === undefined || parseFollowInterval(before.Labels) !== undefined);
   if (!isUnchanged) requireVisible(spec, visible);
   const mounted = isUnchanged
     ? []

@@ -17,6 +17,7 @@ import { describeIngressUpdate } from "../ingress/settings.ts";
 const auditedCommands = {
   createService: { table: "service", cliCommand: "service create" },
   updateService: { table: "service", cliCommand: "service update" },
+  followTag: { table: "service", cliCommand: "service update" },
   removeService: { table: "service", cliCommand: "service rm" },
   stopService: { table: "service", cliCommand: "service stop" },
   restartService: { table: "service", cliCommand: "service restart" },
@@ -120,6 +121,10 @@ export function describeCommandChanges(
     case "updateService": {
       const spec = (after as Rows["service"] | undefined)?.spec ?? withNetworkIds(command.spec, view);
       return describeServiceChanges((before as Rows["service"] | undefined)?.spec, spec);
+    }
+    case "followTag": {
+      const spec = (after as Rows["service"] | undefined)?.spec;
+      return spec === undefined ? [] : describeServiceChanges((before as Rows["service"] | undefined)?.spec, spec);
     }
     case "rollBackService":
       return [`to revision ${command.revision}`];

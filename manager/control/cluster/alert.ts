@@ -29,10 +29,16 @@ export function removeAlert(draft: Draft, id: AlertId): CommandResult {
 
 /** Records the alerts delivered to a webhook. The webhook may have been removed since the delivery. */
 export function recordAlertDelivery(draft: Draft, command: Command & { kind: "noteTold" }): CommandResult {
-  const { id, told, isGreeted, failure } = command;
+  const { id, told, notices, isGreeted, failure } = command;
   const alert = draft.get("alert", id);
   if (alert === undefined) return done;
   const { failure: _, ...rest } = alert;
-  draft.put("alert", { ...rest, told, isGreeted, ...(failure !== undefined && { failure }) });
+  draft.put("alert", {
+    ...rest,
+    told,
+    ...(notices !== undefined && { notices }),
+    isGreeted,
+    ...(failure !== undefined && { failure }),
+  });
   return done;
 }

@@ -28,6 +28,7 @@ import type {
   NodeClient,
   SwarmEvent,
 } from "../../api/backend.ts";
+import { createEngine } from "../../api/engine/engine.ts";
 import { Assigner } from "../../assign/assigner.ts";
 import type { Signer, SignerOptions } from "../../ca/io/signer.ts";
 import { createJoinToken, secretBytes } from "../../ca/join-token.ts";
@@ -50,6 +51,8 @@ import { AutoscaleLoop, createUsageReader } from "../monitoring/autoscale-loop.t
 import { UsageCollector } from "../monitoring/usage-collector.ts";
 import { VolumeCollector } from "../monitoring/volume-collector.ts";
 import { post } from "../monitoring/webhook.ts";
+import { followTags } from "../registry/follow-loop.ts";
+import { checkRegistryTag } from "../registry/tag-source.ts";
 import type { Store } from "../store.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { LeaderLoop, type LoopOptions } from "./loop.ts";
@@ -120,6 +123,7 @@ export class Leader implements ManagerBackend {
         this.sessions.updateAll();
         this.#scheduleReconcile();
         this.#startAutoscaler();
+        this.#startFollowingTags();
         this.#startAlerts();
         this.#startCertificates();
       },
@@ -386,6 +390,21 @@ export class Leader implements ManagerBackend {
       submit: (command, signal) => this.submit(command, signal),
     });
     scaling.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
+  }
+
+  #startFollowingTags(): void {
+    const { self, store, engineOf, random, log, onFatal } = this.#options;
+    const engine = createEngine(() => engineOf(self));
+    followTags({
+      view: () => this.view(),
+      random,
+      checkTag: (service, signal) => checkRegistryTag(engine, service, signal),
+      submit: (command, signal) => this.submit(command, signal),
+      onCommit: (listener) => store.onCommit(listener),
+      log,
+      onFatal,
+      signal: this.#shutdown.signal,
+    });
   }
 
   #refreshManagers(): void {

@@ -8,6 +8,7 @@ import type { Alert, NotifiedProblem } from "../../../model/cluster/alert.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { type AlertMessage, buildWebhookRequest, type WebhookRequest } from "../../api/overview/alert-message.ts";
+import { findUpdateNotices, type Notice } from "../../api/overview/follow-problem.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 
 export interface AlertsPort {
@@ -59,20 +60,27 @@ export class AlertNotifier {
     const isLasting = ({ id }: Problem): boolean => notifiedIds.has(id) || isSettled(id);
     const lasting = [...problems.values()].filter(isLasting);
     const isResolved = ({ id }: NotifiedProblem): boolean => !problems.has(id) && isSettled(id);
-    await Promise.all(alerts.map((alert) => this.#notify(alert, { lasting, isResolved, now }, signal)));
+    const notices = findUpdateNotices(view(), now);
+    await Promise.all(alerts.map((alert) => this.#notify(alert, { lasting, isResolved, notices, now }, signal)));
   }
 
   async #notify(alert: Alert, update: AlertUpdate, signal: AbortSignal): Promise<void> {
     const { now } = update;
     const backoff = this.#backoffs.get(alert.id);
     if (backoff !== undefined && backoff.until > now) return;
-    let { told: notifiedIds, isGreeted } = alert;
+    let { told: notifiedIds, notices, isGreeted } = alert;
     let failure: string | undefined;
     const send = async (message: AlertMessage): Promise<void> =>
       this.#port.post(buildWebhookRequest(alert, message), signal);
     try {
       if (!isGreeted) await send({ kind: "greeting" });
       isGreeted = true;
+      for (const notice of update.notices.filter(
+        ({ id, at }) => at >= alert.meta.createdAt && !notices?.includes(id),
+      )) {
+        await send({ kind: "notice", notice });
+        notices = [...(notices ?? []).filter((sent) => update.notices.some(({ id }) => id === sent)), notice.id];
+      }
       for (const problem of update.lasting.filter(({ id }) => !alert.told.some((sent) => sent.id === id))) {
         await send({ kind: "begins", problem });
         notifiedIds = [...notifiedIds, { id: problem.id, title: problem.title, since: problem.since }];
@@ -94,11 +102,12 @@ export class AlertNotifier {
       this.#backoffs.set(alert.id, { until: now + ms, ms });
     }
     const isSame = notifiedIds === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
-    if (isSame) return;
+    if (isSame && notices === alert.notices) return;
     const command = {
       kind: "noteTold",
       id: alert.id,
       told: notifiedIds,
+      ...(notices !== undefined && { notices }),
       isGreeted,
       ...(failure !== undefined && { failure }),
     } as const;
@@ -110,5 +119,6 @@ export class AlertNotifier {
 interface AlertUpdate {
   readonly lasting: readonly Problem[];
   readonly isResolved: (problem: NotifiedProblem) => boolean;
+  readonly notices: readonly Notice[];
   readonly now: number;
 }

@@ -105,6 +105,7 @@ export class TestCluster {
     this.#proxies.set(name, proxy);
     const sharedOptions = {
       proxy,
+      secretsDirectory: join(this.#memory, `${name}.secrets`),
       stateDir,
       engineSocket,
       log,

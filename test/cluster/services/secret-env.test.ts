@@ -20,11 +20,12 @@ let viewApi: Api;
 beforeAll(async () => {
   manager = await cluster.start("m1");
   older = await cluster.start("older");
+  manager.engine.images.add("busybox:latest");
   await manager.request("POST", "/swarm/init", {});
   const { JoinTokens } = (await manager.request("GET", "/swarm")).body;
   await older.request("POST", "/swarm/join", { RemoteAddrs: [manager.address], JoinToken: JoinTokens.Worker });
   await manager.request("POST", "/secrets/create", { Name: "pw", Data: btoa("opal\n") });
-  const flags = ["--name", "db", "--replicas", "2", "--secret", "pw", "--no-resolve-image", "--quiet"];
+  const flags = ["--name", "db", "--replicas", "2", "--secret", "pw", "--no-resolve-image", "--detach"];
   await run("service", "create", ...flags, "--env", 'PASSWORD={{secret "pw"}}', "--env", "USER=joe", "busybox");
   engine.replyTo = (url) => {
     const [plan] = manager.engine.plans.values();

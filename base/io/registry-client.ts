@@ -1,0 +1,229 @@
+import type { IncomingMessage } from "node:http";
+import type { SecureContext } from "node:tls";
+import { getErrorMessage } from "../error.ts";
+import { createTrustContext, requestOutbound } from "./outbound-request.ts";
+
+/** A response from a registry or its token server that is not a success. */
+export class RegistryError extends Error {
+  override readonly name = "RegistryError";
+  readonly status: number;
+
+  constructor(status: number, host: string) {
+    // The body is left out, because users choose the server and must not be able to read its responses.
+    super(`${host} responded with status ${status}${statusTexts[status] ?? ""}`);
+    this.status = status;
+  }
+}
+
+const statusTexts: Readonly<Record<number, string>> = {
+  401: " (unauthorized)",
+  403: " (access denied)",
+  404: " (not found)",
+  429: " (too many requests)",
+};
+
+export interface Repository {
+  /** The origins of the registry. The client uses the first origin that responds. */
+  readonly origins: readonly string[];
+  /** Such as "library/nginx". */
+  readonly path: string;
+  /** The value of X-Registry-Auth. */
+  readonly auth: string | undefined;
+}
+
+const manifestTypes = [
+  "application/vnd.oci.image.index.v1+json",
+  "application/vnd.oci.image.manifest.v1+json",
+  "application/vnd.docker.distribution.manifest.list.v2+json",
+  "application/vnd.docker.distribution.manifest.v2+json",
+];
+/** The size that the OCI distribution specification requires clients to support. */
+const documentBytesMax = 4 * 1024 * 1024;
+const redirectsMax = 5;
+/** Callers limit a request with their signal. A large layer on a slow link can take hours. */
+const requestTimeoutMs = 24 * 3_600_000;
+let trust: SecureContext | undefined;
+
+/** Whether skeind has a proxy for its own HTTPS requests. */
+export function hasOwnProxy(): boolean {
+  return Boolean(process.env["https_proxy"] || process.env["HTTPS_PROXY"]);
+}
+
+/** Reads from one repository with the OCI distribution API. Supports basic and token authentication. */
+export class RegistryClient {
+  readonly #path: string;
+  readonly #credentials: Credentials;
+  #origins: readonly string[];
+  #authorization: string | undefined;
+
+  constructor({ origins, path, auth }: Repository) {
+    this.#origins = origins;
+    this.#path = path;
+    this.#credentials = decodeCredentials(auth);
+  }
+
+  /**
+   * Returns the digest that a tag points to, or undefined if the registry omits the header. Uses HEAD, so that the
+   * registry sends no manifest.
+   */
+  async resolveTag(tag: string, signal: AbortSignal): Promise<string | undefined> {
+    const response = await this.#request("HEAD", `manifests/${tag}`, signal);
+    response.resume();
+    const digest = String(response.headers["docker-content-digest"]);
+    return /^sha256:[0-9a-f]{64}$/.test(digest) ? digest : undefined;
+  }
+
+  /** Returns a manifest or an index. The caller must verify its digest. */
+  async getManifest(digest: string, signal: AbortSignal): Promise<Buffer> {
+    return await readDocument(await this.#request("GET", `manifests/${digest}`, signal));
+  }
+
+  /** The caller must consume the stream and verify its digest. The signal covers the whole download. */
+  openBlob(digest: string, signal: AbortSignal): Promise<IncomingMessage> {
+    return this.#request("GET", `blobs/${digest}`, signal);
+  }
+
+  async #request(method: string, resource: string, signal: AbortSignal): Promise<IncomingMessage> {
+    let { response, url } = await this.#sendToRegistry(method, resource, signal);
+    if (response.statusCode === 401) {
+      response.destroy();
+      // A token can expire between two requests, so every request may authenticate once.
+      const authorization = await this.#authenticate(response.headers["www-authenticate"] ?? "", url, signal);
+      if (authorization === undefined) throw new RegistryError(401, url.host);
+      this.#authorization = authorization;
+      ({ response, url } = await this.#sendToRegistry(method, resource, signal));
+    }
+    const { origin } = url;
+    for (let redirects = 0; isRedirect(response) && redirects < redirectsMax; redirects += 1) {
+      response.destroy();
+      url = resolveUrl(response.headers.location ?? "", url);
+      // Registries redirect downloads to object storage, which must not receive the credentials.
+      response = await send(method, url, { headers: this.#getHeaders(url.origin === origin), signal });
+    }
+    return requireSuccess(response, url);
+  }
+
+  async #sendToRegistry(
+    method: string,
+    resource: string,
+    signal: AbortSignal,
+  ): Promise<{ readonly response: IncomingMessage; readonly url: URL }> {
+    let failure: unknown = new Error("the registry has no address");
+    for (const origin of this.#origins) {
+      const url = new URL(`${origin}/v2/${this.#path}/${resource}`);
+      try {
+        const response = await send(method, url, { headers: this.#getHeaders(true), signal });
+        this.#origins = [origin];
+        return { response, url };
+      } catch (error) {
+        signal.throwIfAborted();
+        failure = error;
+      }
+    }
+    throw failure;
+  }
+
+  #getHeaders(isRegistry: boolean): Readonly<Record<string, string>> {
+    const authorization = isRegistry ? this.#authorization : undefined;
+    return { accept: manifestTypes.join(", "), ...(authorization !== undefined && { authorization }) };
+  }
+
+  /** Returns the Authorization header that answers the challenge, or undefined if the credentials cannot answer it. */
+  async #authenticate(challenge: string, registry: URL, signal: AbortSignal): Promise<string | undefined> {
+    const { basic, identityToken, registryToken } = this.#credentials;
+    if (!/^bearer\s/i.test(challenge)) return basic;
+    if (registryToken !== "") return `Bearer ${registryToken}`;
+    const getParameter = (name: string): string =>
+      new RegExp(`[\\s,]${name}="([^"]*)"`, "i").exec(challenge)?.[1] ?? "";
+    const url = resolveUrl(getParameter("realm"), registry);
+    const query = new URLSearchParams({ service: getParameter("service"), scope: `repository:${this.#path}:pull` });
+    let response: IncomingMessage;
+    if (identityToken === "") {
+      for (const [name, value] of query) if (value !== "") url.searchParams.set(name, value);
+      response = await send("GET", url, { headers: basic === undefined ? {} : { authorization: basic }, signal });
+    } else {
+      const grant = new URLSearchParams({ grant_type: "refresh_token", refresh_token: identityToken });
+      const headers = { "content-type": "application/x-www-form-urlencoded" };
+      response = await send("POST", url, { headers, body: `${query}&${grant}&client_id=skein`, signal });
+    }
+    const fields = parseStrings(await readDocument(requireSuccess(response, url)));
+    const token = fields["token"] || fields["access_token"];
+    return token ? `Bearer ${token}` : undefined;
+  }
+}
+
+interface Request {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: string;
+  readonly signal: AbortSignal;
+}
+
+async function send(method: string, url: URL, { headers, body = "", signal }: Request): Promise<IncomingMessage> {
+  if (url.protocol === "https:") trust ??= createTrustContext(undefined);
+  const options = { headers, body, signal, timeoutMs: requestTimeoutMs, ...(trust !== undefined && { trust }) };
+  try {
+    return await requestOutbound(method, url.href, options);
+  } catch (error) {
+    signal.throwIfAborted();
+    throw new Error(`failed to reach ${url.host}: ${getErrorMessage(error)}`, { cause: error });
+  }
+}
+
+function isRedirect({ statusCode = 0, headers }: IncomingMessage): boolean {
+  return [301, 302, 303, 307, 308].includes(statusCode) && headers.location !== undefined;
+}
+
+/** Resolves a URL from a response header. A server that uses TLS must not refer the client to an unencrypted URL. */
+function resolveUrl(reference: string, base: URL): URL {
+  const url = reference === "" ? null : URL.parse(reference, base.href);
+  if (url !== null && (url.protocol === "https:" || url.protocol === base.protocol)) return url;
+  throw new Error(`${base.host} referred to a URL that is invalid or does not use HTTPS`);
+}
+
+function requireSuccess(response: IncomingMessage, url: URL): IncomingMessage {
+  if (response.statusCode === 200) return response;
+  response.destroy();
+  throw new RegistryError(response.statusCode ?? 0, url.host);
+}
+
+async function readDocument(response: IncomingMessage): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  // The chunks are bytes, because no encoding is set.
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > documentBytesMax) throw new Error("the registry sent a document that is larger than 4 MiB");
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+interface Credentials {
+  /** The Authorization header for a username and password. */
+  readonly basic: string | undefined;
+  readonly identityToken: string;
+  readonly registryToken: string;
+}
+
+function decodeCredentials(header = ""): Credentials {
+  const fields = parseStrings(Buffer.from(header, "base64url"));
+  const { username = "", password = "", auth = "", identitytoken = "", registrytoken = "" } = fields;
+  const login = username === "" ? auth : Buffer.from(`${username}:${password}`).toString("base64");
+  return {
+    basic: login === "" ? undefined : `Basic ${login}`,
+    identityToken: identitytoken,
+    registryToken: registrytoken,
+  };
+}
+
+/** Returns the string fields of a JSON object. Go ignores the case of field names, so they are converted to lower case. */
+function parseStrings(json: Buffer): Readonly<Record<string, string>> {
+  try {
+    const entries = Object.entries(JSON.parse(json.toString("utf8")));
+    return Object.fromEntries(
+      entries.flatMap(([name, value]) => (typeof value === "string" ? [[name.toLowerCase(), value]] : [])),
+    );
+  } catch {
+    return {}; // The parser's error would quote the input, which holds a password or a token.
+  }
+}

@@ -1,0 +1,66 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getTaggedName } from "../../../model/registry/reference.ts";
+import { getFollowInterval } from "../../../model/service/follow.ts";
+import { getCredentialsHint } from "../../../model/service/registry-auth.ts";
+import type { Service } from "../../../model/service/service.ts";
+
+/** Reports why a service does not receive updates from the tag that it follows. */
+export function findFollowProblems(service: Service): readonly Problem[] {
+  const { id, spec, follow } = service;
+  if (follow === undefined || getFollowInterval(service) === undefined) return [];
+  const { failure, skipped } = follow;
+  const { Name: name } = spec;
+  const image = spec.TaskTemplate.ContainerSpec.Image;
+  const tag = getTaggedName(image);
+  const common = { level: "warning", about: { kind: "service", id, name } } as const;
+  if (failure !== undefined) {
+    const hint = getCredentialsHint(failure.reason);
+    return [
+      {
+        ...common,
+        id: `follow/${id}`,
+        title: `Service ${name} cannot follow ${tag}`,
+        cause: hint === undefined ? failure.reason : `${failure.reason} - ${hint}`,
+        since: failure.since,
+        command: `skein service inspect --pretty ${name}`,
+      },
+    ];
+  }
+  if (skipped === undefined || image.endsWith(`@${skipped.digest}`)) return [];
+  return [
+    {
+      ...common,
+      id: `follow-skipped/${id}`,
+      title: `The newest image of ${name} was rolled back`,
+      cause: `${tag} points to ${skipped.digest}, which is not deployed again; push a new image`,
+      since: skipped.since,
+      command: `skein service history ${name}`,
+    },
+  ];
+}
+
+/** An event that each webhook receives once. Unlike a problem, it is never resolved. */
+export interface Notice {
+  readonly id: string;
+  readonly about: Problem["about"];
+  readonly title: string;
+  readonly details: string;
+  readonly at: Instant;
+}
+
+/** A webhook that was unreachable for longer than this does not receive the notice. */
+const noticeLifetimeMs = 24 * 3_600_000;
+
+/** Returns the last automatic update of each service, if it is recent. */
+export function findUpdateNotices(view: View, now: Instant): readonly Notice[] {
+  return [...view.services()].flatMap(({ id, spec, follow }) => {
+    const update = follow?.update;
+    if (update === undefined || now - update.at > noticeLifetimeMs) return [];
+    const { at, from, to } = update;
+    const about = { kind: "service", id, name: spec.Name } as const;
+    const title = `Updating ${spec.Name}, because ${getTaggedName(to)} points to a new image`;
+    return [{ id: `follow/${id}/${at}`, about, title, details: `${from} → ${to}`, at }];
+  });
+}

@@ -1,0 +1,58 @@
+import { omit } from "../../../base/collections.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { getTaggedName } from "../../../model/registry/reference.ts";
+import { getFollowInterval, isBusy, isNewDigest, recordCheck } from "../../../model/service/follow.ts";
+import type { Placement, ServiceSpec } from "../../../model/service/spec.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+import { updateService } from "./service.ts";
+
+/** Applies the result of a tag check. A tag that has moved causes an ordinary service update. */
+export function followTag(draft: Draft, command: Command & { kind: "followTag" }, context: Context): CommandResult {
+  const { id, image, check, by } = command;
+  const service = draft.get("service", id);
+  // A user may have changed the service during the check.
+  if (service?.spec.TaskTemplate.ContainerSpec.Image !== image || getFollowInterval(service) === undefined) return done;
+  if (check.kind !== "moved") {
+    const follow = recordCheck(service, check, context.now);
+    if (follow !== undefined && follow !== service.follow) draft.put("service", { ...service, follow });
+    return done;
+  }
+  if (isBusy(service) || !isNewDigest(service, check.digest)) return done;
+  const to = `${getTaggedName(image)}@${check.digest}`;
+  const spec = withImage(service.spec, to, check.platforms);
+  const update = { id, version: service.meta.version, spec, registryAuthFrom: "spec", rollback: false } as const;
+  const result = updateService(draft, { kind: "updateService", ...update, ...(by !== undefined && { by }) }, context);
+  const updated = requireRow(draft, "service", id);
+  const follow = {
+    ...omit(updated.follow ?? {}, ["skipped", "failure"]),
+    update: { at: context.now, from: image, to },
+  };
+  draft.put("service", { ...updated, follow });
+  return result;
+}
+
+type Platforms = NonNullable<Placement["Platforms"]>;
+
+function withImage(spec: ServiceSpec, Image: string, supported: Platforms): ServiceSpec {
+  const { ContainerSpec, Placement = {} } = spec.TaskTemplate;
+  const Platforms = selectPlatforms(Placement.Platforms ?? [], supported);
+  return {
+    ...spec,
+    TaskTemplate: {
+      ...spec.TaskTemplate,
+      ContainerSpec: { ...ContainerSpec, Image },
+      Placement: { ...Placement, Platforms },
+    },
+  };
+}
+
+/** A single platform may be the user's choice (compose: `platform`), so it is kept if the new image supports it. */
+function selectPlatforms(current: Platforms, supported: Platforms): Platforms {
+  const [only, ...others] = current;
+  const isSupported = supported.some(
+    ({ OS, Architecture = "" }) => OS === only?.OS && Architecture === (only?.Architecture ?? ""),
+  );
+  return others.length === 0 && isSupported ? current : supported;
+}

@@ -1,0 +1,244 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
+import { isNewDigest } from "../../../model/service/follow.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isTerminal, type TaskState } from "../../../model/task/task.ts";
+import { findFollowProblems } from "../../api/overview/follow-problem.ts";
+import { TestLeader } from "../../plan/scenario/leader.ts";
+import { AlertNotifier } from "../monitoring/alerts.ts";
+import { followTags } from "./follow-loop.ts";
+
+/* Runs the loop with the real commands and planner, a fake clock and a fake registry. */
+
+const minute = 60_000;
+const digest = (release: number): string => `sha256:${String(release).repeat(64)}`;
+const pinned = (release: number): string => `app:1@${digest(release)}`;
+let leader: TestLeader;
+let stop: AbortController;
+let registry: { release: number; error?: string; checkedAt: number[] };
+/** Tasks with this image fail. */
+let brokenImage: string;
+
+beforeEach(() => {
+  vi.useFakeTimers({ now: 0 });
+  leader = new TestLeader();
+  registry = { release: 1, checkedAt: [] };
+  brokenImage = "";
+  startLoop();
+});
+afterEach(() => {
+  stop.abort();
+  vi.useRealTimers();
+});
+
+function startLoop(): void {
+  stop = new AbortController();
+  let draws = 0;
+  followTags({
+    view: () => leader.state,
+    random: { fraction: () => (draws++ % 2 === 0 ? 0 : 0.99) },
+    checkTag: async (service) => {
+      registry.checkedAt.push(Date.now());
+      if (registry.error !== undefined) throw new Error(registry.error);
+      const found = { digest: digest(registry.release), platforms: [] };
+      return { kind: isNewDigest(service, found.digest) ? "moved" : "known", ...found };
+    },
+    submit: async (command) => leader.mustRun(command),
+    onCommit: (listener) => {
+      leader.onApplied = (changes) => listener(changes.map((change) => ({ ...change, at: leader.now })));
+      return () => undefined;
+    },
+    log: () => undefined,
+    onFatal: (error) => expect.unreachable(String(error)),
+    signal: stop.signal,
+  });
+}
+
+function changeLeader(): void {
+  stop.abort();
+  leader.changeLeader();
+  startLoop();
+}
+
+/** Advances the time, and reports the state of each task as a worker would. */
+async function pass(ms: number): Promise<void> {
+  for (let left = ms; left > 0; left -= 10_000) {
+    leader.now += 10_000;
+    await vi.advanceTimersByTimeAsync(10_000);
+    const reports = leader.state.tasksOfService(getService().id).flatMap((task) => {
+      const { desiredState } = task;
+      const wanted = desiredState === "ready" || desiredState === "running" ? desiredState : "shutdown";
+      const state: TaskState = task.spec.ContainerSpec.Image === brokenImage ? "failed" : wanted;
+      return isTerminal(task) ? [] : [{ taskId: task.id, state, timestamp: leader.now, message: "" }];
+    });
+    leader.observe({ kind: "reports", nodeId: asId("m1"), reports });
+  }
+}
+
+function toSpec(Image: string, more: object = {}): ServiceSpec {
+  const UpdateConfig = { FailureAction: "rollback" };
+  const TaskTemplate = { ContainerSpec: { Image } };
+  return parseServiceSpec({ Name: "web", Labels: { "skein.follow": "5m" }, TaskTemplate, UpdateConfig, ...more });
+}
+
+async function create(more: object = {}): Promise<void> {
+  leader.mustRun({ kind: "createService", spec: toSpec(pinned(1), more) });
+  await pass(minute);
+}
+
+function update(change: Partial<Command & { kind: "updateService" }>): void {
+  const { id, meta, spec } = getService();
+  const defaults = { id, version: meta.version, spec, registryAuthFrom: "spec", rollback: false } as const;
+  leader.mustRun({ kind: "updateService", ...defaults, ...change });
+}
+
+const getService = (): Service => assertPresent(leader.state.serviceByName("web"), "the service");
+const getImage = (): string => getService().spec.TaskTemplate.ContainerSpec.Image;
+const getProblems = (): readonly string[] => findFollowProblems(getService()).map(({ title }) => title);
+const getGaps = (): readonly number[] => registry.checkedAt.slice(1).map((at, i) => at - (registry.checkedAt[i] ?? 0));
+
+test("starts no timer when no service follows its tag", async () => {
+  await create({ Labels: { "skein.follow": "off" } });
+  expect(vi.getTimerCount()).toBe(0);
+  update({ spec: toSpec(pinned(1)) });
+  expect(vi.getTimerCount()).toBe(1);
+  leader.mustRun({ kind: "removeService", id: getService().id });
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+test("checks with jitter and writes nothing while the tag does not move", async () => {
+  await create();
+  const { index } = leader.state;
+  await pass(15 * minute);
+  expect(getGaps().map((ms) => Math.round(ms / 1_000))).toEqual([329, 270, 329]);
+  expect(leader.state.index).toBe(index);
+});
+
+test("updates the service, and records the update in the audit log and the history", async () => {
+  await create();
+  registry.release = 2;
+  await pass(6 * minute);
+  expect(getService()).toMatchObject({ revision: { number: 2, by: "the label skein.follow" } });
+  expect([getImage(), getService().updateStatus?.state]).toEqual([pinned(2), "completed"]);
+  expect([...leader.state.auditBatches()].flatMap(({ changes }) => changes)).toMatchObject([
+    {
+      by: "the label skein.follow",
+      asked: "service update web",
+      details: expect.stringMatching(/^image .*1111.*2222/),
+    },
+  ]);
+});
+
+test("sends one alert for an update, also after a leader change", async () => {
+  leader.mustRun({ kind: "addAlert", alert: { url: "http://127.0.0.1/hook", format: "json" } });
+  await create();
+  registry.release = 2;
+  await pass(6 * minute);
+  const sent: string[] = [];
+  for (let term = 0; term < 2; term += 1) {
+    await new AlertNotifier({
+      view: () => leader.state,
+      clock: { now: () => leader.now },
+      post: async ({ body }) => void sent.push(JSON.parse(body).text),
+      submit: async (command) => leader.mustRun(command),
+    }).check(stop.signal);
+    changeLeader();
+  }
+  expect(sent.slice(1)).toEqual([`Updating web, because app:1 points to a new image\n${pinned(1)} → ${pinned(2)}`]);
+});
+
+test.each<[string, () => void]>([
+  ["the planner", () => undefined],
+  ["service rollback", () => update({ rollback: true })],
+  ["a revision number", () => leader.mustRun({ kind: "rollBackService", id: getService().id, revision: 1 })],
+])("never deploys a digest again after a rollback by %s", async (cause, rollBack) => {
+  await create();
+  registry.release = 2;
+  brokenImage = cause === "the planner" ? pinned(2) : "";
+  await pass(6 * minute);
+  rollBack();
+  expect([getImage(), getProblems()]).toEqual([pinned(1), ["The newest image of web was rolled back"]]);
+  brokenImage = "";
+  changeLeader();
+  await pass(12 * minute);
+  expect(getImage()).toBe(pinned(1));
+  registry.release = 3;
+  await pass(6 * minute);
+  expect([getImage(), getProblems()]).toEqual([pinned(3), []]);
+  registry.release = 2;
+  changeLeader();
+  await pass(6 * minute);
+  expect([getImage(), getProblems()]).toEqual([pinned(3), ["The newest image of web was rolled back"]]);
+});
+
+test("does not undo a user's update to the previous image", async () => {
+  await create();
+  registry.release = 2;
+  await pass(6 * minute);
+  update({ spec: toSpec(pinned(1)) });
+  await pass(12 * minute);
+  expect(getImage()).toBe(pinned(1));
+});
+
+test("follows a tag that moves back to a digest that was not rolled back", async () => {
+  await create();
+  for (const release of [2, 1, 2]) {
+    registry.release = release;
+    await pass(6 * minute);
+    expect(getImage()).toBe(pinned(release));
+  }
+});
+
+test("does not interrupt an update in progress", async () => {
+  await create();
+  update({ spec: toSpec(pinned(2), { UpdateConfig: { Monitor: 10 * minute * 1e6 } }) });
+  registry.release = 3;
+  await pass(9 * minute);
+  expect(getImage()).toBe(pinned(2));
+  await pass(3 * minute);
+  expect(getImage()).toBe(pinned(3));
+});
+
+test("ignores a check when a user has changed the image in the meantime", async () => {
+  await create();
+  const check = { kind: "moved", digest: digest(3), platforms: [] } as const;
+  leader.mustRun({ kind: "followTag", id: getService().id, image: pinned(2), check });
+  expect(getImage()).toBe(pinned(1));
+});
+
+test("backs off when the registry rejects the credentials, and checks again when they change", async () => {
+  registry.error = "registry responded with status 401 (unauthorized)";
+  await create();
+  expect(getProblems()).toEqual(["Service web cannot follow app:1"]);
+  await pass(30 * minute);
+  expect(getGaps().map((ms) => Math.round(ms / minute))).toEqual([11, 18]);
+  registry = { release: 1, checkedAt: [] };
+  update({ registryAuth: btoa('{"username":"joe"}') });
+  await pass(30_000);
+  expect(getProblems()).toEqual([]);
+});
+
+test("reports a network error only when it repeats", async () => {
+  registry.error = "connection refused";
+  await create();
+  expect([registry.checkedAt.length, getProblems()]).toEqual([3, ["Service web cannot follow app:1"]]);
+  registry = { release: 1, checkedAt: [] };
+  await pass(2 * minute);
+  registry.error = "connection refused";
+  registry.checkedAt = [];
+  while (registry.checkedAt.length < 2) await pass(10_000);
+  expect(getProblems()).toEqual([]);
+});
+
+test.each([
+  [pinned(1), { Labels: { "skein.follow": "5" } }, '"5" is not "off" or an interval from 10s to 168h'],
+  [pinned(1), { Labels: { "skein.follow": "1s" } }, "an interval from 10s to 168h"],
+  [`app@${digest(1)}`, {}, "has no tag to follow"],
+  [pinned(1), { Mode: { ReplicatedJob: {} } }, "every update would run this job again"],
+])("rejects a service that cannot follow its tag (%#)", (image, more, message) => {
+  expect(() => leader.mustRun({ kind: "createService", spec: toSpec(image, more) })).toThrow(message);
+});

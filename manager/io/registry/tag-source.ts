@@ -1,0 +1,62 @@
+import { hasOwnProxy, RegistryClient, RegistryError } from "../../../base/io/registry-client.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { getTaggedName, parseRegistryReference } from "../../../model/registry/reference.ts";
+import { listRegistryOrigins, type RegistryInfo, toRegistrySettings } from "../../../model/registry/settings.ts";
+import { isNewDigest, type TagCheck } from "../../../model/service/follow.ts";
+import { getAuthForImage, withRegistryBoundAuth } from "../../../model/service/registry-auth.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { bufferResponse } from "../../api/call.ts";
+import type { Engine } from "../../api/engine/engine.ts";
+import { parseDistribution, toPaddedBase64Url } from "../../api/image/resolve.ts";
+import { asObject } from "../../api/json.ts";
+
+const timeoutMs = { head: 15_000, engine: 30_000 } as const;
+
+/**
+ * Checks a service's tag in its registry. A check normally costs one HEAD request. The engine, which downloads the
+ * manifest, is used only for the platforms of a new digest, and for a registry that Skein cannot reach itself.
+ */
+export async function checkRegistryTag(engine: Engine, service: Service, signal: AbortSignal): Promise<TagCheck> {
+  const image = getTaggedName(service.spec.TaskTemplate.ContainerSpec.Image);
+  const { registryAuth } = withRegistryBoundAuth(service);
+  const auth = registryAuth && getAuthForImage(registryAuth, image);
+  const digest = await withTimeout(timeoutMs.head, signal, (limited) => sendHead(engine, image, auth, limited));
+  if (digest !== undefined && !isNewDigest(service, digest)) return { kind: "known", digest };
+  const request = {
+    method: "GET",
+    url: `/distribution/${digest === undefined ? image : `${image}@${digest}`}/json`,
+    headers: auth ? { "x-registry-auth": toPaddedBase64Url(auth) } : {},
+    body: new Uint8Array(),
+  };
+  const resolution = await withTimeout(timeoutMs.engine, signal, async (limited) => {
+    try {
+      return parseDistribution(await bufferResponse(engine.relay({ ...request, signal: limited })));
+    } catch (error) {
+      if (!limited.aborted || signal.aborted) throw error;
+      return { failure: `no response from the registry in ${timeoutMs.engine / 1_000}s` };
+    }
+  });
+  if ("failure" in resolution) return { kind: "failed", reason: resolution.failure };
+  return isNewDigest(service, resolution.digest)
+    ? { kind: "moved", ...resolution }
+    : { kind: "known", digest: resolution.digest };
+}
+
+/** Returns undefined if the engine must resolve the tag. Throws if the registry has rejected the request. */
+async function sendHead(
+  engine: Engine,
+  image: string,
+  auth: string | undefined,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { registry, path, tag = "latest" } = parseRegistryReference(image);
+  try {
+    const info = asObject((await engine.get("/info", signal)).value) as RegistryInfo; // The cast follows Docker's API schema.
+    const origins = listRegistryOrigins(registry, toRegistrySettings(info), hasOwnProxy());
+    return origins.length === 0 ? undefined : await new RegistryClient({ origins, path, auth }).resolveTag(tag, signal);
+  } catch (error) {
+    // A second attempt through the engine would count against a rate limit or a limit on failed logins.
+    if (error instanceof RegistryError && [401, 404, 429].includes(error.status)) throw error;
+    return undefined; // The engine may have a CA or client certificate for this registry.
+  }
+}

@@ -1,0 +1,100 @@
+import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
+import { parseFollowInterval } from "../labels/follow.ts";
+import { isStopped } from "../labels/stopped.ts";
+import { parseRegistryReference } from "../registry/reference.ts";
+import { findActiveRun } from "./job-run.ts";
+import type { Service } from "./service.ts";
+import type { Placement, ServiceSpec } from "./spec.ts";
+
+/** The stored state of a service that follows its image tag. A check that finds nothing new writes nothing. */
+export interface FollowState {
+  /** The digests that were rolled back, oldest first. They are never deployed automatically. */
+  readonly rolledBack?: readonly string[];
+  /** The last automatic update. `from` and `to` are image references. */
+  readonly update?: { readonly at: Instant; readonly from: string; readonly to: string };
+  /** Set while the tag points to a digest that was rolled back. */
+  readonly skipped?: { readonly digest: string; readonly since: Instant };
+  /** Set while the tag cannot be checked or deployed. */
+  readonly failure?: { readonly reason: string; readonly since: Instant };
+}
+
+/** The result of checking a tag. */
+export type TagCheck =
+  | { readonly kind: "moved"; readonly digest: string; readonly platforms: NonNullable<Placement["Platforms"]> }
+  /** The service already runs the digest, or the digest was rolled back. */
+  | { readonly kind: "known"; readonly digest: string }
+  | { readonly kind: "failed"; readonly reason: string };
+
+/** The author of automatic updates in the audit log and the service history. */
+export const followAuthor = "the label skein.follow";
+
+const rolledBackMax = 100;
+
+/** Returns the interval between checks, or undefined if the service's tag must not be checked. */
+export function getFollowInterval({ spec, removedAt }: Service): number | undefined {
+  const intervalMs = removedAt === undefined ? parseFollowInterval(spec.Labels) : undefined;
+  return intervalMs === undefined || isStopped(spec) ? undefined : intervalMs;
+}
+
+/** Whether an automatic update must wait, because it would interrupt an update, a rollback or a job's run. */
+export function isBusy({ updateStatus, runs }: Service): boolean {
+  if (runs !== undefined && findActiveRun(runs) !== undefined) return true;
+  return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
+}
+
+/** Whether a tag that points to the digest causes an update. */
+export function isNewDigest(service: Service, digest: string): boolean {
+  return digest !== getDigest(service.spec) && !wasRolledBack(service, digest);
+}
+
+/**
+ * A service can also leave the digest of the last automatic update without a recorded rollback: a user may deploy the
+ * previous image, or a leader with an older version may roll the update back.
+ */
+function wasRolledBack({ follow }: Service, digest: string): boolean {
+  return follow?.rolledBack?.includes(digest) === true || follow?.update?.to.endsWith(`@${digest}`) === true;
+}
+
+/** Returns the state after a check that causes no update. Returns the same object if nothing has changed. */
+export function recordCheck(
+  service: Service,
+  check: Exclude<TagCheck, { readonly kind: "moved" }>,
+  now: Instant,
+): FollowState | undefined {
+  const { follow } = service;
+  const { failure, skipped, ...rest } = follow ?? {};
+  if (check.kind === "failed") {
+    const { reason } = check;
+    return failure?.reason === reason ? follow : { ...follow, failure: { reason, since: failure?.since ?? now } };
+  }
+  const { digest } = check;
+  if (digest !== getDigest(service.spec)) {
+    if (skipped?.digest !== digest) return { ...rest, skipped: { digest, since: now } };
+    return failure === undefined ? follow : { ...rest, skipped };
+  }
+  // A user has deployed the tag's current digest, which supersedes the last automatic update.
+  if (rest.update?.to.endsWith(`@${digest}`) === false) return omit(rest, ["update"]);
+  return failure === undefined && skipped === undefined ? follow : rest;
+}
+
+/** Returns the service's fields that record a rollback to the spec `to`. */
+export function recordRollback(service: Service, to: ServiceSpec, now: Instant): Pick<Service, "follow"> {
+  const isFollowing = [service.spec, to].some(({ Labels }) => parseFollowInterval(Labels) !== undefined);
+  const [digest, restored] = [getDigest(service.spec), getDigest(to)];
+  if ((!isFollowing && service.follow === undefined) || digest === undefined || digest === restored) return {};
+  const { skipped: _, ...follow } = service.follow ?? {};
+  const others = (follow.rolledBack ?? []).filter((other) => other !== digest && other !== restored);
+  const isLatest = follow.update?.to.endsWith(`@${digest}`) === true;
+  return {
+    follow: {
+      ...follow,
+      rolledBack: [...others, digest].slice(-rolledBackMax),
+      ...(isLatest && { skipped: { digest, since: now } }),
+    },
+  };
+}
+
+function getDigest({ TaskTemplate }: ServiceSpec): string | undefined {
+  return parseRegistryReference(TaskTemplate.ContainerSpec.Image).digest;
+}
