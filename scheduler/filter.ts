@@ -25,6 +25,8 @@ export interface Requirements {
   readonly demand: Demand;
   readonly constraints: readonly Constraint[];
   readonly networkNeeds?: readonly NetworkRequirement[];
+  /** Set if the image is available only from the cluster's image store. */
+  readonly needsImageStore?: boolean;
   /** Affinity rules that refer to other services' tasks, if any. */
   readonly neighbours?: AffinityRules;
   /** The resources that the task's predecessor releases on its node, if the task waits for a predecessor. */
@@ -235,6 +237,18 @@ const secretEnv = createNodeFilter({
       : ["this version of Skein does not support secrets in environment variables: upgrade the node"],
 });
 
+const imageStore = createNodeFilter({
+  name: "imageStore",
+  cacheKey: ({ needsImageStore = false }) => needsImageStore,
+  appliesTo: (isRequired) => isRequired,
+  admits: (_, node) => node.description?.hasImageStore === true,
+  explain: (nodes) => `pushed images not supported on ${formatNodeCount(nodes)}`,
+  reasons: (_, node) =>
+    node.description?.hasImageStore === true
+      ? []
+      : ["this version of Skein cannot run pushed images: upgrade the node"],
+});
+
 const disk = createNodeFilter({
   name: "disk",
   // Standalone containers are exempt, because the user has already chosen the node.
@@ -260,6 +274,7 @@ export const filters: readonly Filter[] = [
   affinityFilter,
   antiAffinityFilter,
   viewSocket,
+  imageStore,
   secretEnv,
   disk,
 ];

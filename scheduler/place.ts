@@ -28,6 +28,7 @@ export interface Group {
   readonly specVersion: number;
   readonly ports: readonly PortConfig[];
   readonly networkNeeds?: readonly NetworkRequirement[];
+  readonly needsImageStore?: boolean;
   readonly neighbours?: AffinityRules;
   /**
    * Set only if the group is a single task that waits for this predecessor to stop. The predecessor's resources count
@@ -118,6 +119,7 @@ export function buildRequirements(group: Group, serviceLoad: Pick<ServiceLoad, "
     demand: getDemand(spec, ports),
     constraints: getConstraints(spec),
     networkNeeds: group.networkNeeds ?? [],
+    needsImageStore: group.needsImageStore ?? false,
     ...(neighbours === undefined ? {} : { neighbours }),
     ...(predecessor === undefined || node === undefined ? {} : { released: getReleasedResources(predecessor, node) }),
     ofService: (id) => serviceLoad.liveOn(id) - Number(id === node && predecessor !== undefined && isLive(predecessor)),

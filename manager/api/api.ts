@@ -21,6 +21,7 @@ import { writeOnPresumedLeader } from "./forwarding/presumed-leader.ts";
 import { pageNotFound, toErrorResponse } from "./http/error-response.ts";
 import { createMatcher, type RouteMatcher } from "./http/match-route.ts";
 import { type ApiSocket, type Authenticator, createApiServer } from "./http/server.ts";
+import { clusterImageRoutes, internalImageRoutes, localImageRoutes } from "./image/routes.ts";
 import type { LocalContext, LocalRoute } from "./local-route.ts";
 import { localLogRoutes } from "./logs/follow.ts";
 import { containerRoutes } from "./routes/container/create.ts";
@@ -92,7 +93,11 @@ export function createApi(options: ApiOptions): Api {
   const { node, log, clock, random = realRandom } = options;
   const clusterRoutes = createClusterRoutes({ clock, random });
   const localRoutes = withClusterStats(createLocalRoutes({ clock, log }), clock);
-  const matchClusterRoute = createMatcher<ClusterRoute>([...clusterRoutes, deniedRequestsRoute]);
+  const matchClusterRoute = createMatcher<ClusterRoute>([
+    ...clusterRoutes,
+    deniedRequestsRoute,
+    ...internalImageRoutes,
+  ]);
   const matchLocalRoute = createMatcher<LocalRoute>(localRoutes);
   const baseContext = {
     node,
@@ -143,6 +148,7 @@ export function createLocalRoutes({ clock, log }: Pick<ApiOptions, "clock" | "lo
     ...volumeRoutes(),
     ...systemRoutes(clock, log),
     ...digestRoutes(),
+    ...localImageRoutes(),
     ...engineCompatRoutes(),
     ...metricsRoutes(),
     ...statusRoutes(),
@@ -167,6 +173,7 @@ export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions,
     ...doctorRoutes(clock, random),
     ...explainRoutes(),
     ...outageRoutes(),
+    ...clusterImageRoutes(),
     ...clusterVolumeRoutes(),
     ...logRoutes(),
     ...taskRoutes(),

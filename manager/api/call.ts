@@ -13,7 +13,7 @@ export interface Call {
   readonly query: URLSearchParams;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
-  /** For backup uploads, the request body as a stream. It is used instead of `body`. */
+  /** For backup and layer uploads, the request body as a stream. It is used instead of `body`. */
   readonly upload?: AsyncIterable<Uint8Array>;
   /** The requested API version is 1.<minor>. */
   readonly minor: number;
@@ -38,6 +38,8 @@ export interface ClusterRoute {
   readonly path: string;
   /** Whether the response is a stream that is exempt from the request timeout. */
   readonly streams?: boolean;
+  /** Set if repeating the request is harmless. Such a route ignores idempotency keys, and may submit several commands. */
+  readonly isRepeatable?: boolean;
   handle(manager: ManagerBackend, call: Call): Promise<ApiResponse>;
   /** The handler for a read-only route, which a follower can serve without the leader. */
   readonly read?: ReadHandler;

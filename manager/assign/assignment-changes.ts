@@ -3,6 +3,7 @@ import type { Cluster } from "../../model/cluster/cluster.ts";
 import { getTrustedRoots } from "../../model/cluster/root-ca.ts";
 import type { Change } from "../../model/cluster/view.ts";
 import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
+import type { StoredImage } from "../../model/image/image.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getPathMtu, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
@@ -15,6 +16,7 @@ import type { IndexedView } from "../store/reads.ts";
 import { getRoutes } from "../store/routes.ts";
 import type { AppliedChange } from "../store/state.ts";
 import type { FaultGuard } from "./fault-guard.ts";
+import { findImageNodes } from "./image-items.ts";
 import { hasSameAssignment } from "./node-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getPublishOptions, ingressPorts, isBackend } from "./shared-items.ts";
@@ -40,6 +42,8 @@ export class AssignmentChanges {
   readonly routes = new Set<ServiceId>();
   /** True if a node has gained or lost the label that selects the ingress nodes. */
   hasNewIngressSelection = false;
+  /** The old and new rows of the changed images. */
+  readonly #images: StoredImage[] = [];
   readonly #view: IndexedView;
   readonly #guard: FaultGuard;
 
@@ -50,6 +54,7 @@ export class AssignmentChanges {
       // The old and new rows belong to the same table, but TypeScript cannot infer that.
       guard.make(change.row ?? before ?? change, () => this.#collect({ ...change, before } as RowChange));
     }
+    if (this.#images.length > 0) for (const id of findImageNodes(view, this.#images)) this.own.add(id);
   }
 
   #collect(pair: RowChange): void {
@@ -74,6 +79,12 @@ export class AssignmentChanges {
         return;
       case "task":
         this.#collectTaskChange(pair.row, pair.before);
+        return;
+      case "image":
+        this.#images.push(...[pair.row, pair.before].filter((row) => row !== undefined));
+        return;
+      case "layerUpload":
+        for (const row of [pair.row, pair.before]) if (row !== undefined) this.own.add(row.nodeId);
         return;
       case "network":
         this.networks.add(asId(pair.id));

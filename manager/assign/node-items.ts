@@ -17,6 +17,7 @@ import {
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
 import type { FaultGuard } from "./fault-guard.ts";
+import { buildImageItems, withStoredImage } from "./image-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6 } from "./port-ipv6.ts";
 import { getPublishOptions, isBackend, toBackends } from "./shared-items.ts";
@@ -67,11 +68,12 @@ export function buildNodeItems(
     selfItem(view, node, guard),
     ...tasks.map((task) => {
       const service = view.service(task.serviceId);
-      const item = memory.task(task, service?.registryAuth);
+      const item = withStoredImage(view, node, memory.task(task, service?.registryAuth));
       const ports = guard.make(task, () => withRoutePorts(item.ports, service, task)) ?? item.ports;
       return ports === item.ports ? item : { ...item, ports };
     }),
     ...hostPortItems(view, activeTasks, guard),
+    ...buildImageItems(view, node, activeTasks),
     ...buildSecretAndConfigItems(view, activeTasks, { memory, guard }),
   ];
 }

@@ -12,6 +12,8 @@ import { adoptBackup, resumeSchedules } from "./cluster/restore.ts";
 import { activateUnlockKey } from "./cluster/unlock-keys.ts";
 import type { Context } from "./context.ts";
 import { applyOnce } from "./idempotency.ts";
+import { executeImageCommand } from "./image/commands.ts";
+import { shareImage } from "./image/owners.ts";
 import { createIngressKeys, saveCertificates } from "./ingress/certificates.ts";
 import { updateIngress } from "./ingress/settings.ts";
 import { attach } from "./network/attachment.ts";
@@ -51,8 +53,10 @@ type WriteCommand = Exclude<Command, { readonly kind: "noteRefusal" | "noteRefus
 function dispatch(draft: Draft, command: WriteCommand, context: Context): CommandResult {
   switch (command.kind) {
     case "createService":
+      shareImage(draft, command, context);
       return createService(draft, command, context);
     case "updateService":
+      shareImage(draft, command, context);
       return updateService(draft, command, context);
     case "removeService":
       return removeService(draft, command, context);
@@ -102,6 +106,14 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return useVolume(draft, command, context);
     case "forgetVolume":
       return forgetVolume(draft, command, context);
+    case "saveLayer":
+    case "discardLayers":
+    case "stageImage":
+    case "tagImage":
+    case "removeImage":
+    case "placeImages":
+    case "collectImages":
+      return executeImageCommand(draft, command, context);
     case "putGrant":
       return putGrant(draft, command.grant, context);
     case "addAlert":

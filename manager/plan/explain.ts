@@ -1,6 +1,7 @@
 import { getErrorMessage } from "../../base/error.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { withRoutePorts } from "../../model/http/route-ports.ts";
+import { needsImageStore } from "../../model/image/lookup.ts";
 import { minAvailableLabel } from "../../model/labels/min-available.ts";
 import { startsReplacementFirst } from "../../model/labels/update-order.ts";
 import { getNetworkRequirements } from "../../model/network/requirements.ts";
@@ -56,6 +57,7 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
       specVersion: service.specVersion,
       ports: service.endpoint.ports,
       networkNeeds: getNetworkRequirements(getTaskSpec(service), view, withRoutePorts(service.endpoint.ports, service)),
+      needsImageStore: needsImageStore(view, { spec: service.spec.TaskTemplate, serviceLabels: service.spec.Labels }),
       ...(neighbours === undefined ? {} : { neighbours }),
       ...(predecessor === undefined ? {} : { predecessor }),
     },

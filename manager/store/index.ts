@@ -71,6 +71,8 @@ export const indexes = {
     host: (volume) => `${volume.hostname}/${volume.name}`,
   },
   volumeReport: {},
+  image: { node: ({ targets, seeds = [] }) => [...new Set([...targets, ...seeds])] },
+  layerUpload: { node: (upload) => upload.nodeId },
   alert: {},
   ingress: {},
   certificate: {},

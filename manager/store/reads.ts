@@ -8,6 +8,7 @@ import type { Rows, TableName, View } from "../../model/cluster/view.ts";
 import type { Volume, VolumeReport } from "../../model/cluster/volume.ts";
 import type { SiteCertificate } from "../../model/http/certificate.ts";
 import { type Ingress, ingressId } from "../../model/http/ingress.ts";
+import type { LayerUpload, StoredImage } from "../../model/image/image.ts";
 import type { Network } from "../../model/network/network.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Config, Secret } from "../../model/service/secret.ts";
@@ -46,6 +47,8 @@ export function emptyTables(indexed: IndexingMode): Tables {
     config: new Table(indexes.config, indexed),
     volume: new Table(indexes.volume, indexed),
     volumeReport: new Table(indexes.volumeReport, indexed),
+    image: new Table(indexes.image, indexed),
+    layerUpload: new Table(indexes.layerUpload, indexed),
     alert: new Table(indexes.alert, indexed),
     ingress: new Table(indexes.ingress, indexed),
     certificate: new Table(indexes.certificate, indexed),
@@ -136,6 +139,15 @@ export abstract class BaseView implements IndexedView {
   }
   servicesMounting(source: string): Iterable<Service> {
     return this.find("service", "volume", source);
+  }
+  image(digest: string): StoredImage | undefined {
+    return this.get("image", digest);
+  }
+  images(): Iterable<StoredImage> {
+    return this.all("image");
+  }
+  layerUploads(): Iterable<LayerUpload> {
+    return this.all("layerUpload");
   }
   alerts(): Iterable<Alert> {
     return this.all("alert");

@@ -1,6 +1,7 @@
 import type { AlertId, ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId } from "../../base/id.ts";
 import type { SiteCertificate } from "../http/certificate.ts";
 import type { Ingress, IngressUpdate } from "../http/ingress.ts";
+import type { ImageCommand } from "../image/command.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { CertificateRecord, NodeDescription, NodeSpec, Role, TlsDescription } from "../node/node.ts";
 import type { TagCheck } from "../service/follow.ts";
@@ -36,6 +37,8 @@ type CommandKind =
       readonly spec: ServiceSpec;
       readonly registryAuth?: string;
       readonly overwrite?: boolean;
+      /** The digest of the spec's image, if that image is in the store and the caller may use it. */
+      readonly storedImage?: string;
     }
   | {
       readonly kind: "updateService";
@@ -52,6 +55,8 @@ type CommandKind =
       readonly overwrite?: boolean;
       /** Runs a job again even if its spec is unchanged. */
       readonly rerunsJob?: boolean;
+      /** See `createService`. */
+      readonly storedImage?: string;
     }
   | { readonly kind: "removeService"; readonly id: ServiceId }
   /** Sets or clears the label `skein.stopped`. */
@@ -175,6 +180,7 @@ type CommandKind =
       readonly backupCreatedAt: string;
     }
   | { readonly kind: "resumeSchedules" }
+  | ImageCommand
   | JoinCommand
   | SeedCommand
   | {

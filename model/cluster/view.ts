@@ -1,6 +1,7 @@
 import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
 import type { SiteCertificate } from "../http/certificate.ts";
 import type { Ingress } from "../http/ingress.ts";
+import type { LayerUpload, StoredImage } from "../image/image.ts";
 import type { Network } from "../network/network.ts";
 import type { Node } from "../node/node.ts";
 import type { Config, Secret } from "../service/secret.ts";
@@ -24,6 +25,8 @@ export interface Rows {
   readonly config: Config;
   readonly volume: Volume;
   readonly volumeReport: VolumeReport;
+  readonly image: StoredImage;
+  readonly layerUpload: LayerUpload;
   readonly grant: Grant;
   readonly alert: Alert;
   readonly ingress: Ingress;
@@ -69,6 +72,9 @@ export interface View {
   volumeReport(id: NodeId): VolumeReport | undefined;
   /** Returns the services that mount a local volume with this source. */
   servicesMounting(source: string): Iterable<Service>;
+  image(digest: string): StoredImage | undefined;
+  images(): Iterable<StoredImage>;
+  layerUploads(): Iterable<LayerUpload>;
   grants(): Iterable<Grant>;
   alerts(): Iterable<Alert>;
   ingress(): Ingress | undefined;

@@ -50,10 +50,14 @@ export interface Platform {
 /** An entry in the response to `GET /skein/v1/images`. An image has one entry for each stack that has tagged it. */
 export interface ImageSummary {
   readonly Digest: string;
+  /** The digests of the config files, one for each platform. Docker shows such a digest as the image ID. */
+  readonly ImageIDs: readonly string[];
   /** Empty if no tag points to the image. */
   readonly Tags: readonly string[];
   /** Empty if the image belongs to no stack. */
   readonly Stack: string;
+  /** Set for a cached copy of an image from this repository of an outside registry. */
+  readonly Source?: string;
   /** The total size of the compressed blobs, in bytes. */
   readonly Size: number;
   readonly Platforms: readonly Platform[];
@@ -65,7 +69,10 @@ export interface ImageSummary {
   readonly Services: readonly string[];
 }
 
-/** The response to `DELETE /skein/v1/images?name=…`. The name is a tag, a digest or a unique prefix of a digest. */
+/**
+ * The response to `DELETE /skein/v1/images?name=…`. The name is a tag, a digest or a unique prefix of a digest.
+ * With `force=true`, the tag is removed even if a service runs the image.
+ */
 export interface RemoveImageResponse {
   readonly Untagged: readonly string[];
   /** The image's digest. Absent if another tag or the history of a service still refers to the image. */

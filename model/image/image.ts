@@ -15,6 +15,15 @@ export interface StoredImage extends ImageContent {
   readonly holders: readonly NodeId[];
   /** Other nodes that have some of the blobs. They keep these blobs until the image has enough holders. */
   readonly seeds?: readonly NodeId[];
+  /** The targets that have failed to fetch the image. They keep retrying until other nodes have replaced them. */
+  readonly failures?: readonly CopyFailure[];
+  /** Set if only users who may not deploy privileged services have pushed the image. */
+  readonly isUnprivileged?: true;
+}
+
+export interface CopyFailure {
+  readonly nodeId: NodeId;
+  readonly error: string;
 }
 
 /** The part of an image that its digest determines. */
@@ -50,8 +59,6 @@ export interface ImageOwner {
   readonly tags: readonly string[];
   /** When the stack last pushed the image, started to use it, or moved a tag away from it. */
   readonly at: Instant;
-  /** Set if the stack has pushed the image. A later push can reuse the layers of such images only. */
-  readonly isPushed?: true;
   /** Set if the stack's image is a cached copy from this repository of an outside registry. The engine can pull it itself. */
   readonly source?: string;
 }
@@ -85,4 +92,8 @@ export function isDigest(value: unknown): value is string {
 
 export function getUploadId(stack: string, diffId: string): string {
   return `${stack}/${diffId}`;
+}
+
+export function listConfigDigests({ blobs }: ImageContent): readonly string[] {
+  return blobs.filter(({ mediaType }) => mediaType === mediaTypes.config).map(({ digest }) => digest);
 }

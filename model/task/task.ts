@@ -156,6 +156,7 @@ export type FilterName =
   | "together"
   | "apart"
   | "viewSocket"
+  | "imageStore"
   | "secretEnv"
   | "disk";
 

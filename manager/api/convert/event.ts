@@ -34,6 +34,8 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
     case "certificate":
     case "volume":
     case "volumeReport":
+    case "image":
+    case "layerUpload":
     case "keyedChange":
       return undefined;
     case "cluster":

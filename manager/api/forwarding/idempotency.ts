@@ -50,7 +50,7 @@ export function withDigest({ method, url, headers, body }: ClientRequest): Call[
  */
 export function withIdempotency(route: ClusterRoute, call: Call): ClusterRoute {
   const key = isRead(call) ? undefined : parseIdempotencyKey(call);
-  if (key === undefined) return route;
+  if (key === undefined || route.isRepeatable === true) return route;
   return {
     ...route,
     handle: async (manager, matched) => {
@@ -89,6 +89,7 @@ function rebuildResponse({ method, path }: ClusterRoute, { id, warnings }: Comma
   const noun = path.split("/")[1] ?? "";
   const isSecretOrConfig = noun === "secrets" || noun === "configs";
   const reportedWarnings = warnings.length === 0 ? null : warnings;
+  if (path === "/skein/v1/images") return json(200, { Untagged: [] });
   if (method === "DELETE") return empty(isSecretOrConfig || noun === "networks" ? 204 : 200);
   if (path === "/networks/create") return json(201, { Id: id, Warning: warnings.join("; ") });
   if (path.endsWith("/create"))

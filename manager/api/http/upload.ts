@@ -1,12 +1,13 @@
 import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import { layerContentType } from "../../../model/image/api.ts";
 import type { Call } from "../call.ts";
 
 /** Request bodies of this type may have any size, so routes receive them as a stream. */
 export const backupContentType = "application/vnd.skein.backup";
 
 export function acceptUploads(app: FastifyInstance): void {
-  app.addContentTypeParser(backupContentType, (_request, payload, done) => done(null, payload));
+  app.addContentTypeParser([backupContentType, layerContentType], (_request, payload, done) => done(null, payload));
 }
 
 export function getUpload({ body }: FastifyRequest): Pick<Call, "upload"> {

@@ -7,13 +7,15 @@ import { type BufferedResponse, bufferResponse, type Call, json } from "../call.
 import { asArray, asString, getField } from "../json.ts";
 import type { LocalContext } from "../local-route.ts";
 import { listVisibleServices } from "../rows.ts";
+import { inspectStoredImage } from "./distribution.ts";
 
 const registryTimeoutMs = 30_000;
 /** The maximum number of stored credentials to try, because registries lock an account after many failed logins. */
 const maxStoredCredentialAttempts = 3;
 
 /**
- * Relays `GET /distribution/{image}/json` to the engine. If the client sent no credentials and the request fails,
+ * Serves `GET /distribution/{image}/json` from the cluster's image store, or relays the request to the engine.
+ * If the client sent no credentials and the request fails,
  * retries with stored credentials. The stored credentials come from the caller's services that use the same repository.
  * The service `serviceId` is tried first.
  */
@@ -23,6 +25,8 @@ export async function inspectDistribution(
   image: string,
   serviceId = "",
 ): Promise<BufferedResponse> {
+  const stored = await inspectStoredImage(context, call, image);
+  if (stored !== undefined) return stored;
   const { "x-registry-auth": sent = "", ...headers } = call.headers;
   const attempts = async (signal: AbortSignal): Promise<BufferedResponse> => {
     const relay = (auth: string): Promise<BufferedResponse> => {

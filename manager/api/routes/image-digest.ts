@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { SkeinError } from "../../../base/error.ts";
 import { toPrintable } from "../../../base/printable.ts";
 import type * as answer from "../../../model/api/responses.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isImageReference } from "../../../model/parse/image-reference.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
 import { isSameSpec, isUnpinnedFormOf } from "../../../model/service/canonical-spec.ts";
@@ -49,7 +50,13 @@ async function updateService(context: LocalContext, call: Call, failures: Failed
   if (service === undefined) return context.cluster(call);
   if (!getImage(service).includes("@")) return updateUnpinnedService(context, call, service, lookupError);
   const tag = /:[^/]+$/.test(image) ? image : `${image}:latest`;
-  const resolution = await resolveTag(context, toGetCall(call, `/distribution/${tag}/json`), tag, service.ID);
+  const query = new URLSearchParams({ stack: asString(asObject(asObject(readJson(call))["Labels"])[stackLabel]) });
+  const resolution = await resolveTag(
+    context,
+    { ...toGetCall(call, `/distribution/${tag}/json`), query },
+    tag,
+    service.ID,
+  );
   if ("failure" in resolution)
     return updateWithUnresolvedTag(context, call, { service, tag, reason: resolution.failure });
   // If the tag still points to the same digest, keep the stored image reference and platforms, so that the update is a

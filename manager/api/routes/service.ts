@@ -17,6 +17,7 @@ import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
 import { jsonList } from "../http/json-list.ts";
 import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
+import { pinStoredImage } from "../image/pin.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import { withLimitWarnings } from "./limit-warnings.ts";
 
@@ -58,7 +59,12 @@ async function createService(manager: ManagerBackend, call: Call, random: Random
   validateServiceSpec(spec);
   const registryAuth = parseRegistryAuth(call);
   const auth = registryAuth === undefined ? {} : { registryAuth };
-  const command = { kind: "createService", spec, ...auth, ...parseOverwrite(call) } as const;
+  const command = {
+    kind: "createService",
+    ...pinStoredImage(manager.view(), spec, undefined),
+    ...auth,
+    ...parseOverwrite(call),
+  } as const;
   const { id, warnings } = withLimitWarnings(manager, spec, await manager.submit(command, call.signal));
   const created: answer.ServiceCreateResponse = { ID: requireCreatedId(id), ...convertWarnings(warnings) };
   return json(201, created);
@@ -78,13 +84,14 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
   // A rollback ignores the submitted spec, which may be an invalid spec that an older version accepted.
   if (!rollback) validateServiceSpec(spec);
   const registryAuth = parseRegistryAuth(call);
-  const { id, meta, spec: before } = findService(manager.view(), call.params["id"] ?? "");
+  const service = findService(manager.view(), call.params["id"] ?? "");
+  const { id, meta, spec: before } = service;
   const updated = await manager.submit(
     {
       kind: "updateService",
       id,
       version,
-      spec,
+      ...(rollback ? { spec } : pinStoredImage(manager.view(), spec, service)),
       ...(registryAuth !== undefined && { registryAuth }),
       registryAuthFrom,
       rollback,

@@ -36,6 +36,8 @@ export class FakeManager implements ManagerBackend {
     certificate: new Map(),
     volume: new Map(),
     volumeReport: new Map(),
+    image: new Map(),
+    layerUpload: new Map(),
     audit: new Map(),
     keyedChange: new Map(),
   };
@@ -96,6 +98,9 @@ export class FakeManager implements ManagerBackend {
       volumesNamed: (name) => [...this.tables.volume.values()].filter((row) => row.name === name),
       volumeReport: (id) => this.tables.volumeReport.get(id),
       servicesMounting: () => [],
+      image: (digest) => this.tables.image.get(digest),
+      images: () => this.tables.image.values(),
+      layerUploads: () => this.tables.layerUpload.values(),
       grants: () => grant.values(),
       alerts: () => alert.values(),
       ingress: () => this.tables.ingress.get(ingressId),

@@ -15,6 +15,7 @@ import { getRollbackTarget } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ContainerSpec, ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { coversStack } from "./images.ts";
 import { listNetworkPrivileges, listServicePrivileges } from "./privileges.ts";
 import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks } from "./stack-owner.ts";
 import { isOfOwnStack, VisibleView } from "./visible-view.ts";
@@ -38,6 +39,14 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
     case "restartService":
     case "rebalanceService":
       requireService(rows, command.id);
+      break;
+    case "saveLayer":
+    case "discardLayers":
+    case "stageImage":
+    case "tagImage":
+    case "removeImage":
+      if (!coversStack(caller, command.stack))
+        throw permissionError(caller, "permission to change images of other stacks");
       break;
     case "createNetwork":
       requireOverlay(caller, command.spec);

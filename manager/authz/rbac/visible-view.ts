@@ -8,6 +8,7 @@ import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
 import type { Volume } from "../../../model/cluster/volume.ts";
 import type { SiteCertificate } from "../../../model/http/certificate.ts";
 import type { Ingress } from "../../../model/http/ingress.ts";
+import type { LayerUpload, StoredImage } from "../../../model/image/image.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Network } from "../../../model/network/network.ts";
 import type { Node } from "../../../model/node/node.ts";
@@ -15,6 +16,7 @@ import type { Config, Secret } from "../../../model/service/secret.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { Task } from "../../../model/task/task.ts";
+import { coversStack, toVisibleImage } from "./images.ts";
 import { toPublicCertificate, toPublicIngress, withOnlyCertificate } from "./redact-ingress.ts";
 import { redactService, redactTask, withoutContent, withoutLogOptions, withoutUnlockKeys } from "./redact-values.ts";
 import { getOwner, isNamedAfter, listStacks } from "./stack-owner.ts";
@@ -39,6 +41,10 @@ export function isVisible<Table extends TableName>(permissions: Permissions, tab
       return isSharedNetwork(row as Rows["network"]) || isOfOwnStack(permissions, (row as Rows["network"]).spec.Labels);
     case "volume":
       return isOfOwnStack(permissions, { [stackLabel]: (row as Volume).stack ?? "" });
+    case "image":
+      return toVisibleImage(permissions, row as StoredImage) !== undefined;
+    case "layerUpload":
+      return coversStack(permissions, (row as LayerUpload).stack);
     case "grant":
     case "alert":
     case "audit":
@@ -108,6 +114,16 @@ export class VisibleView implements View {
   volumeReport: View["volumeReport"] = (id) => this.#all.volumeReport(id);
   servicesMounting: View["servicesMounting"] = (source) =>
     [...this.#all.servicesMounting(source)].flatMap((row) => toArray(this.#service(row)));
+  image(digest: string): StoredImage | undefined {
+    const row = this.#all.image(digest);
+    return row && toVisibleImage(this.#permissions, row);
+  }
+  *images(): Generator<StoredImage> {
+    for (const row of this.#all.images()) yield* toArray(toVisibleImage(this.#permissions, row));
+  }
+  *layerUploads(): Generator<LayerUpload> {
+    for (const row of this.#all.layerUploads()) if (isVisible(this.#permissions, "layerUpload", row)) yield row;
+  }
   *alerts(): Generator<Alert> {
     if (this.#permissions.role === "admin") yield* this.#all.alerts();
   }

@@ -41,6 +41,8 @@ const auditedCommands = {
   removeConfig: { table: "config", cliCommand: "config rm" },
   useVolume: { table: "volume", cliCommand: "volume use" },
   forgetVolume: { table: "volume", cliCommand: "volume forget" },
+  tagImage: { table: "image", cliCommand: "image push" },
+  removeImage: { table: "image", cliCommand: "image rm" },
   putGrant: { table: "grant", cliCommand: "access grant" },
   addAlert: { table: "alert", cliCommand: "alert add" },
   removeAlert: { table: "alert", cliCommand: "alert rm" },
@@ -71,6 +73,8 @@ export interface RowChange {
 /** Formats the command like its CLI equivalent, such as "service update shop_web". */
 export function describeCommand(command: AuditedCommand, { before, after }: RowChange): string {
   if (command.kind === "updateIngress") return getVerb(command);
+  if (command.kind === "tagImage") return `${getVerb(command)} ${command.name}`;
+  if (command.kind === "removeImage") return `${getVerb(command)} ${command.tags.join(" ") || command.digest}`;
   const row = after ?? before;
   const name = row === undefined ? getNameFromCommand(command) : getName(getTable(command), row);
   return `${getVerb(command)} ${name}`;
@@ -135,6 +139,9 @@ export function describeCommandChanges(
       const node = view.node(command.nodeId);
       return [`node ${node === undefined ? command.nodeId : getHostname(node)}`];
     }
+    case "tagImage":
+    case "removeImage":
+      return [...(command.stack === "" ? [] : [`stack ${command.stack}`]), `digest ${command.digest}`];
     case "takeOver":
       return [`failed managers demoted: ${command.lost.length}`];
     case "noteBackup":

@@ -33,6 +33,7 @@ import { Assigner } from "../../assign/assigner.ts";
 import type { Signer, SignerOptions } from "../../ca/io/signer.ts";
 import { createJoinToken, secretBytes } from "../../ca/join-token.ts";
 import { formatUnlockKey, unlockKeyBytes } from "../../ca/unlock-key.ts";
+import { ImageLoop } from "../../images/io/image-loop.ts";
 import { explainService } from "../../plan/explain.ts";
 import { simulateOutage } from "../../plan/outage.ts";
 import { isUpToDate } from "../../plan/reconcile/outdated.ts";
@@ -101,6 +102,7 @@ export class Leader implements ManagerBackend {
   readonly #repeatedUpdates = new RepeatedUpdates();
   readonly #unknownMembers = new UnknownMembers();
   readonly #diskGuard: FullDiskGuard;
+  readonly #images: ImageLoop;
   readonly #stopListening: () => void;
   #managers: ManagerAddresses;
   #signer: { readonly cluster: Cluster; readonly signer: Signer } | undefined;
@@ -126,6 +128,7 @@ export class Leader implements ManagerBackend {
         this.#startFollowingTags();
         this.#startAlerts();
         this.#startCertificates();
+        this.#images.start();
       },
     });
     this.loop = loop;
@@ -139,12 +142,25 @@ export class Leader implements ManagerBackend {
     );
     this.#managers = getManagerAddresses(store.state);
     const volumes = new VolumeCollector(this, { log, signal: this.#shutdown.signal });
+    this.#images = new ImageLoop({
+      leaderId: options.self,
+      view: () => store.state,
+      clock,
+      log,
+      submit: (command, signal) => this.submit(command, signal),
+      clientOf: (node) => this.questionsOf(node),
+      signal: this.#shutdown.signal,
+    });
     const port = {
       heartbeatMs: () => loop.heartbeatMs,
       spreadMs: () => loop.spreadMs,
       isCaughtUp: () => loop.isCaughtUp,
       recordHeartbeat: (node: NodeId, periodMs: number) => loop.recordHeartbeat(node, periodMs),
-      observe: (observation: Observation) => loop.observe(observation).then(() => volumes.onObservation(observation)),
+      observe: (observation: Observation) =>
+        loop.observe(observation).then(() => {
+          volumes.onObservation(observation);
+          this.#images.onObservation(observation.nodeId);
+        }),
       getAssignments: (node: NodeId) => assigner.getAssignments(node),
       managers: () => this.#managers,
     };
@@ -345,6 +361,7 @@ export class Leader implements ManagerBackend {
     const affectsManagers = nodes.some(affectsManager);
     if (affectsManagers || changes.length === 0) this.#refreshManagers();
     this.sessions.onCommit(changes);
+    this.#images.onCommit(changes);
     for (const watcher of this.#watchers) {
       for (const change of changes) watcher.push(change);
       if (watcher.weight <= watchMax) continue;

@@ -1,6 +1,7 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { withRoutePorts } from "../../../model/http/route-ports.ts";
+import { needsImageStore } from "../../../model/image/lookup.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
@@ -288,7 +289,8 @@ class Placer {
     const networkNeeds = getNetworkRequirements(task.spec, this.#draft, ports, () =>
       this.#cycle.clusterIndex.fleet.nodes(),
     );
-    const first = networkNeeds.length > 0 ? { ...task, networkNeeds } : task;
+    const isPushed = needsImageStore(this.#draft, task);
+    const first = networkNeeds.length > 0 || isPushed ? { ...task, networkNeeds, needsImageStore: isPushed } : task;
     if (!this.#cycle.clusterIndex.affinities.appliesTo(first)) return first;
     const service = assertPresent(this.#draft.service(first.serviceId), "a waiting task's service");
     const neighbours = resolveAffinityRules(service, this.#cycle.clusterIndex.affinityLookup(this.#draft));

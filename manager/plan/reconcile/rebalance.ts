@@ -4,6 +4,7 @@ import type { ServiceId, TaskId } from "../../../base/id.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { withRoutePorts } from "../../../model/http/route-ports.ts";
+import { needsImageStore } from "../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
 import { getRebalanceBlocker, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
@@ -171,6 +172,7 @@ function buildGroup(service: Service, { view, clusterIndex }: RebalanceContext):
     specVersion: service.specVersion,
     ports: service.endpoint.ports,
     networkNeeds: getNetworkRequirements(getTaskSpec(service), view, withRoutePorts(service.endpoint.ports, service)),
+    needsImageStore: needsImageStore(view, { spec: service.spec.TaskTemplate, serviceLabels: service.spec.Labels }),
   };
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
   return neighbours === undefined ? group : { ...group, neighbours };

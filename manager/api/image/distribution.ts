@@ -1,0 +1,42 @@
+import { resolveStoredImage } from "../../../model/image/lookup.ts";
+import {
+  type BufferedResponse,
+  bufferResponse,
+  type Call,
+  type ClusterRoute,
+  empty,
+  json,
+  readRoute,
+} from "../call.ts";
+import type { LocalContext } from "../local-route.ts";
+import { toInternalCall } from "./internal-call.ts";
+import { getDefaultStack } from "./request.ts";
+
+const path = "/skein/v1/images/distribution";
+
+/** An internal route that responds like `GET /distribution/{name}/json`, from the images that the caller may see. */
+export const storedDistributionRoute: ClusterRoute = readRoute(path, async (rows, { query }) => {
+  const image = resolveStoredImage(rows.view(), query.get("stack") ?? "", query.get("name") ?? "");
+  if (image === undefined) return empty(404);
+  const { id: digest, mediaType, blobs, platforms } = image;
+  const size = blobs.find((blob) => blob.digest === digest)?.size ?? 0;
+  return json(200, { Descriptor: { mediaType, digest, size }, Platforms: platforms });
+});
+
+/**
+ * Looks up an image in the cluster's image store. Returns undefined if the registry must be queried instead. The docker
+ * CLI sends no stack. The tags of a stack then apply only if the caller is limited to that stack, because a deployer
+ * could otherwise replace the image of another stack's service.
+ */
+export async function inspectStoredImage(
+  context: LocalContext,
+  call: Call,
+  name: string,
+): Promise<BufferedResponse | undefined> {
+  // A cluster without stored images needs no request to the leader.
+  const [first] = context.node.appliedRows()?.images() ?? [];
+  if (first === undefined) return undefined;
+  const query = new URLSearchParams({ name, stack: call.query.get("stack") ?? getDefaultStack(call) ?? "" });
+  const response = await bufferResponse(context.cluster(toInternalCall(call, "GET", `${path}?${query}`)));
+  return response.status === 404 ? undefined : response;
+}

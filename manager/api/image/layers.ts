@@ -1,0 +1,79 @@
+import { Readable } from "node:stream";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { type BlobReceipt, type PutBlobRequest, sendBlob } from "../../../base/io/blob-channel.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { isStoreAvailable, listAvailableHolders } from "../../../model/image/copies.ts";
+import type { Layer } from "../../../model/image/image.ts";
+import { putBlobChannel } from "../../../model/image/node-protocol.ts";
+import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { NodeBackend, ReadBackend } from "../backend.ts";
+import { getHostname } from "../rows.ts";
+
+export interface AvailableLayer {
+  readonly layer: Layer;
+  readonly nodes: readonly NodeId[];
+}
+
+/**
+ * Returns the layers that a push to the stack need not upload, by diff ID. `view` is limited to the caller's images, so
+ * the result reveals nothing about other stacks. Every diff ID was computed from its blob, so no client can poison it.
+ */
+export function listAvailableLayers(view: View, stack: string): ReadonlyMap<string, AvailableLayer> {
+  const layers = new Map<string, AvailableLayer>();
+  for (const image of view.images()) {
+    const nodes = listAvailableHolders(view, image);
+    for (const { diffId, ...blob } of nodes.length === 0 ? [] : image.blobs) {
+      if (diffId !== undefined && nodes.length > (layers.get(diffId)?.nodes.length ?? 0))
+        layers.set(diffId, { layer: { ...blob, diffId }, nodes });
+    }
+  }
+  // An upload takes precedence, because the client may be replacing a layer that the holders have lost.
+  for (const { stack: owner, layer, nodeId } of view.layerUploads()) {
+    if (owner === stack && isStoreAvailable(view.node(nodeId))) layers.set(layer.diffId, { layer, nodes: [nodeId] });
+  }
+  return layers;
+}
+
+export interface UploadNode {
+  readonly id: NodeId;
+  readonly hostname: string;
+}
+
+/** Selects the node that receives uploads. The leader is preferred, because the data passes through it anyway. */
+export function selectUploadNode(rows: ReadBackend): UploadNode {
+  const states = rows.managerStates();
+  const rank = (node: Node): number =>
+    4 * Number(getExhaustedDirectories(node).length > 0) +
+    2 * Number(node.status.state !== "ready") +
+    Number(states.get(node.id)?.leader !== true);
+  const [node] = [...rows.view().nodes()].filter(isStoreAvailable).sort((left, right) => rank(left) - rank(right));
+  if (node !== undefined) return { id: node.id, hostname: getHostname(node) };
+  throw new SkeinError("UNAVAILABLE", {
+    reason: "failed to store the image: no node with an image store is available",
+  });
+}
+
+interface BlobUpload {
+  readonly node: UploadNode;
+  readonly request: PutBlobRequest;
+  readonly source: AsyncIterable<Uint8Array> | Buffer;
+  readonly signal: AbortSignal;
+}
+
+/** Streams a blob to a node. A lost connection gives UNAVAILABLE, so that the client retries. */
+export async function uploadBlob(
+  opener: Pick<NodeBackend, "openChannel">,
+  { node, request, source, signal }: BlobUpload,
+): Promise<BlobReceipt> {
+  try {
+    const stream = await opener.openChannel(node.id, { kind: putBlobChannel, body: request }, signal);
+    return await sendBlob(stream, Buffer.isBuffer(source) ? Readable.from([source]) : source);
+  } catch (error) {
+    signal.throwIfAborted();
+    const code = error instanceof SkeinError ? error.code : "UNAVAILABLE";
+    const reason = `failed to store the image on node ${node.hostname}: ${getErrorMessage(error)}`;
+    throw new SkeinError(code === "BAD_REQUEST" || code === "UNKNOWN" ? code : "UNAVAILABLE", { reason }, error);
+  }
+}

@@ -1,0 +1,101 @@
+import { SkeinError } from "../../../base/error.ts";
+import { asId } from "../../../base/id.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { StoredImage } from "../../../model/image/image.ts";
+import {
+  findTaskImage,
+  getReferenceDigest,
+  getSpecDigest,
+  getStackName,
+  normalizeTag,
+  resolveStoredImage,
+  resolveStoredTag,
+} from "../../../model/image/lookup.ts";
+import { hasSameTasks, isUnpinnedFormOf } from "../../../model/service/canonical-spec.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { listNetworkPrivileges, listServicePrivileges } from "../../authz/rbac/privileges.ts";
+
+/** The fields of a `createService` or `updateService` command. */
+export interface PinnedSpec {
+  readonly spec: ServiceSpec;
+  readonly storedImage?: string;
+}
+
+/**
+ * Pins the spec's image to its digest if the image is in the store. `view` is limited to the images that the caller may
+ * see, so another stack's image behaves exactly like an image that does not exist.
+ */
+export function pinStoredImage(view: View, spec: ServiceSpec, service: Service | undefined): PinnedSpec {
+  const [first] = view.images();
+  const image = first && findRequestedImage(view, spec, service);
+  if (image === undefined) return { spec };
+  const { Image: reference } = spec.TaskTemplate.ContainerSpec;
+  const before = service?.spec;
+  const isSameImage = getSpecDigest(before?.TaskTemplate) === image.id;
+  if (!isSameImage) rejectPrivilegeEscalation(view, spec, image);
+  if (getReferenceDigest(reference) !== undefined) return { spec, storedImage: image.id };
+  const { Image: current = "" } = before?.TaskTemplate.ContainerSpec ?? {};
+  // The stored reference and platforms are kept if the tag has not moved, so that the update restarts nothing.
+  const isUnmoved = isSameImage && isUnpinnedFormOf(reference, current);
+  const Image = isUnmoved ? current : `${normalizeTag(reference)}@${image.id}`;
+  const Platforms = isUnmoved ? before?.TaskTemplate.Placement?.Platforms : getPlacementPlatforms(image);
+  const { ContainerSpec, Placement } = spec.TaskTemplate;
+  const TaskTemplate = {
+    ...spec.TaskTemplate,
+    ContainerSpec: { ...ContainerSpec, Image },
+    ...(Platforms !== undefined && { Placement: { ...Placement, Platforms } }),
+  };
+  return { spec: { ...spec, TaskTemplate }, storedImage: image.id };
+}
+
+function findRequestedImage(view: View, spec: ServiceSpec, service: Service | undefined): StoredImage | undefined {
+  const { Image: reference } = spec.TaskTemplate.ContainerSpec;
+  const stack = getStackName(spec.Labels);
+  if (service === undefined) return resolveStoredImage(view, stack, reference);
+  const { TaskTemplate, Labels } = service.spec;
+  const { Image: current } = TaskTemplate.ContainerSpec;
+  const currentImage = findTaskImage(view, { spec: TaskTemplate, serviceLabels: Labels });
+  const running = currentImage && resolveStoredImage(view, stack, current);
+  // A client that cannot resolve a tag sends the tag alone, which must not unpin an image that no registry has.
+  if (reference !== current)
+    return resolveStoredImage(view, stack, reference) ?? (isUnpinnedFormOf(reference, current) ? running : undefined);
+  // The caller did not choose this image. If an admin scales a deployer's service, for example, the admin's access must
+  // not make an image available to the stack.
+  if (getReferenceDigest(reference) !== undefined) return running;
+  const isRunning = [...view.tasksOfService(service.id)].some(({ status }) => status.state === "running");
+  const tagged = resolveStoredTag(view, stack, reference);
+  return tagged !== undefined && isRunning && hasSameTasks(service.spec, spec) ? undefined : tagged;
+}
+
+/** Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names. */
+function getPlacementPlatforms({ platforms }: StoredImage) {
+  return platforms.map(({ architecture, os }) => ({
+    ...(architecture !== "arm" && { Architecture: architecture }),
+    OS: os,
+  }));
+}
+
+/**
+ * Without this check, a deployer could push a name that an admin's privileged service uses, and get root access on the
+ * nodes with the admin's next deploy. Clients keep the tag when they resolve a name, so a digest alone is deliberate.
+ */
+function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: StoredImage): void {
+  const { Image: reference } = spec.TaskTemplate.ContainerSpec;
+  const [requestedName = "", digest] = reference.split("@");
+  const isDigestOnly = digest !== undefined && !/:[^/]+$/.test(requestedName);
+  if (image.isUnprivileged !== true || isDigestOnly) return;
+  const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])].map(
+    ({ Target }) => view.network(asId(Target)) ?? view.networkByName(Target),
+  );
+  const [privilege] = [
+    ...listServicePrivileges({ role: "deploy" }, spec),
+    ...(networks.some((network) => network?.spec.Name === "host") ? ["the host network"] : []),
+    ...listNetworkPrivileges(networks),
+  ];
+  if (privilege === undefined) return;
+  const name = normalizeTag(reference);
+  const pinned = `${name.slice(0, name.lastIndexOf(":"))}@${image.id}`;
+  const reason = `service ${spec.Name} uses ${privilege}, but a user without that permission pushed image ${name}: push the image as a privileged user, or confirm it by using ${pinned}`;
+  throw new SkeinError("FORBIDDEN", { reason });
+}

@@ -1,0 +1,158 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { PushImageResponse } from "../../../model/image/api.ts";
+import { copyCount, getRequiredCopies, isStoreAvailable, listAvailableHolders } from "../../../model/image/copies.ts";
+import { type ImageContent, listConfigDigests, type StoredImage } from "../../../model/image/image.ts";
+import { getImageOwner } from "../../../model/image/lookup.ts";
+import type { ManagerBackend } from "../backend.ts";
+import { type ApiResponse, type Call, json } from "../call.ts";
+import { convertPlatform, getNodeName } from "./convert.ts";
+import { listAvailableLayers, selectUploadNode, uploadBlob } from "./layers.ts";
+import { assembleImage, getDigest } from "./manifest.ts";
+import { type Push, parsePush, parseStack } from "./request.ts";
+
+/** How long a push waits for the nodes' own retries after all of its remaining targets have failed. */
+const failureGraceMs = 10_000;
+
+/**
+ * Stages the image, waits until enough nodes have it, and only then moves the tag. An interrupted push therefore leaves
+ * the tag unchanged, and repeating the request resumes the push.
+ */
+export async function pushImage(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const { caller, signal } = call;
+  const stack = parseStack(call);
+  const push = parsePush(call);
+  const { name } = push;
+  const staged = findPushedImage(manager.view(), push) ?? (await storeDocuments(manager, push, stack, signal));
+  const { digest } = staged;
+  await manager.submit({ kind: "stageImage", stack, ...staged, ...getPrivilege(caller) }, signal);
+  const { holders, failure } = await waitForCopies(manager, { stack, digest, name }, signal);
+  if (failure !== undefined) {
+    // The uploaded files may be the cause, so the next push must not rely on them.
+    await manager.submit(
+      { kind: "discardLayers", stack, diffIds: push.configs.flatMap(({ diffIds }) => diffIds) },
+      signal,
+    );
+    throw new SkeinError("UNKNOWN", { reason: `failed to push image ${name}: ${failure}` });
+  }
+  await manager.submit({ kind: "tagImage", stack, digest, name }, signal);
+  const view = manager.view();
+  const Nodes = holders.map((id) => getNodeName(view, id));
+  const isShort = holders.length < copyCount && [...view.nodes()].length >= copyCount;
+  const warning = `only node ${Nodes[0]} has image ${name}, because the other nodes are down or run an older version of Skein; a second copy is made when a node becomes available`;
+  const response: PushImageResponse = {
+    Reference: `${name}@${digest}`,
+    Digest: digest,
+    Platforms: staged.content.platforms.map(convertPlatform),
+    Nodes,
+    Warnings: isShort ? [warning] : [],
+  };
+  return json(200, response);
+}
+
+function getPrivilege({ role, privileged }: Caller): { readonly isUnprivileged?: true } {
+  return role === "admin" || privileged === true ? {} : { isUnprivileged: true };
+}
+
+interface StagedImage {
+  readonly digest: string;
+  readonly content: ImageContent;
+  readonly seeds: readonly NodeId[];
+}
+
+/** An unchanged image keeps its digest, even if its layers have been uploaded again with another compression. */
+function findPushedImage(view: View, { configs }: Push): StagedImage | undefined {
+  const wanted = configs.map(({ bytes }) => getDigest(bytes)).join();
+  for (const image of view.images()) {
+    const { id, mediaType, blobs, platforms, owners } = image;
+    if (listConfigDigests(image).join() !== wanted || owners.every(({ source }) => source !== undefined)) continue;
+    if (listAvailableHolders(view, image).length > 0)
+      return { digest: id, content: { mediaType, blobs, platforms }, seeds: [] };
+  }
+  return undefined;
+}
+
+/** Writes the manifests, and stores them on a node together with the configs. */
+async function storeDocuments(
+  manager: ManagerBackend,
+  push: Push,
+  stack: string,
+  signal: AbortSignal,
+): Promise<StagedImage> {
+  const layers = listAvailableLayers(manager.view(), stack);
+  const node = selectUploadNode(manager);
+  const seeds = new Set([node.id]);
+  const { digest, content, documents } = assembleImage(push.configs, (diffId) => {
+    const available = layers.get(diffId);
+    if (available === undefined) {
+      const reason = `failed to push image ${push.name}: the cluster does not have layer ${diffId}; push the image again`;
+      throw new SkeinError("CONFLICT", { reason });
+    }
+    for (const id of available.nodes) seeds.add(id);
+    return available.layer;
+  });
+  await Promise.all(documents.map((source) => uploadBlob(manager, { node, request: {}, source, signal })));
+  return { digest, content, seeds: [...seeds] };
+}
+
+interface PushTarget {
+  readonly stack: string;
+  readonly digest: string;
+  readonly name: string;
+}
+
+interface CopyResult {
+  readonly holders: readonly NodeId[];
+  readonly failure?: string;
+}
+
+/** Has no timeout while a node is fetching, because a large image can take any time. */
+async function waitForCopies(
+  manager: ManagerBackend,
+  { stack, digest, name }: PushTarget,
+  outer: AbortSignal,
+): Promise<CopyResult> {
+  const done = new AbortController();
+  const changes = manager.watch(AbortSignal.any([outer, done.signal]))[Symbol.asyncIterator]();
+  let failureTimer: NodeJS.Timeout | undefined;
+  try {
+    for (let isWatching = true; ; isWatching = await waitForRelevantChange(changes)) {
+      outer.throwIfAborted();
+      const view = manager.view();
+      const image = view.image(digest);
+      if (image === undefined || getImageOwner(image, stack) === undefined)
+        throw new SkeinError("CONFLICT", { reason: `image ${name} was removed during the push: push it again` });
+      const holders = listAvailableHolders(view, image);
+      if (holders.length >= getRequiredCopies(view)) return { holders };
+      const failure = describeStall(view, image);
+      if (!isWatching) return { holders, failure: failure ?? "the nodes did not store the image" };
+      if (failure === undefined) clearTimeout(failureTimer);
+      failureTimer =
+        failure === undefined ? undefined : (failureTimer ?? setTimeout(() => done.abort(), failureGraceMs));
+    }
+  } finally {
+    clearTimeout(failureTimer);
+    done.abort();
+  }
+}
+
+/** Returns false if the watch has ended. Throws NO_LEADER if this manager is no longer the leader. */
+async function waitForRelevantChange(
+  changes: AsyncIterator<{ readonly change: { readonly table: string } }>,
+): Promise<boolean> {
+  for (let next = await changes.next(); next.done !== true; next = await changes.next()) {
+    if (next.value.change.table === "image" || next.value.change.table === "node") return true;
+  }
+  return false;
+}
+
+/** Returns the cause if no node is making progress on a missing copy. */
+function describeStall(view: View, { targets, holders, failures = [] }: StoredImage): string | undefined {
+  const hasFailed = (id: NodeId): boolean => failures.some(({ nodeId }) => nodeId === id);
+  if (targets.some((id) => isStoreAvailable(view.node(id)) && !holders.includes(id) && !hasFailed(id)))
+    return undefined;
+  if (failures.length === 0) return "the nodes that have its layers are unavailable; push the image again";
+  return failures.map(({ nodeId, error }) => `node ${getNodeName(view, nodeId)}: ${error}`).join("; ");
+}

@@ -1,0 +1,54 @@
+import type { NodeId } from "../../base/id.ts";
+import { listSources } from "../../model/image/copies.ts";
+import type { StoredImage } from "../../model/image/image.ts";
+import type { BlobItem, ImageItem } from "../../model/image/items.ts";
+import { findTaskImage, getSpecDigest } from "../../model/image/lookup.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { TaskItem } from "../../model/task/assignment.ts";
+import type { Task } from "../../model/task/task.ts";
+import type { IndexedView } from "../store/reads.ts";
+
+/** Adds the digest of the stored image that the task may pull, if there is such an image. */
+export function withStoredImage(view: IndexedView, node: Node, item: TaskItem): TaskItem {
+  const image = node.description?.hasImageStore === true ? findTaskImage(view, item) : undefined;
+  return image === undefined ? item : { ...item, storedImage: image.id };
+}
+
+/** Returns the images that the node stores or runs, and the layers that were uploaded to the node. */
+export function buildImageItems(
+  view: IndexedView,
+  node: Node,
+  activeTasks: readonly Task[],
+): readonly (ImageItem | BlobItem)[] {
+  if (node.description?.hasImageStore !== true) return [];
+  const used = activeTasks.flatMap((task) => findTaskImage(view, task) ?? []);
+  const images = new Set([...view.find("image", "node", node.id), ...used]);
+  return [
+    ...[...images].map((image) => imageItem(image, node.id)),
+    ...view.find("layerUpload", "node", node.id).map(({ layer }): BlobItem => ({ kind: "blob", digest: layer.digest })),
+  ];
+}
+
+function imageItem(image: StoredImage, nodeId: NodeId): ImageItem {
+  return {
+    kind: "image",
+    digest: image.id,
+    mediaType: image.mediaType,
+    blobs: image.blobs,
+    sources: listSources(image).filter((id) => id !== nodeId),
+    ...(image.targets.includes(nodeId) && { isTarget: true }),
+  };
+}
+
+/**
+ * Returns the nodes that store or run any of the changed images. Tasks are scanned, because an index would use memory
+ * in clusters without stored images.
+ */
+export function findImageNodes(view: IndexedView, changed: readonly StoredImage[]): ReadonlySet<NodeId> {
+  const nodes = new Set(changed.flatMap(listSources));
+  const digests = new Set<string | undefined>(changed.map(({ id }) => id));
+  for (const { spec, nodeId } of view.tasks()) {
+    if (nodeId !== undefined && digests.has(getSpecDigest(spec))) nodes.add(nodeId);
+  }
+  return nodes;
+}

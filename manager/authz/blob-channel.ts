@@ -1,0 +1,17 @@
+import { listSources } from "../../model/image/copies.ts";
+import { findTaskImage } from "../../model/image/lookup.ts";
+import type { GetBlobRequest } from "../../model/image/node-protocol.ts";
+import type { ChannelAuthorizer } from "../../model/node/channel.ts";
+import { isTerminal } from "../../model/task/task.ts";
+
+/** A node may fetch only the blobs of images that it must store or that its tasks use. */
+export const authorizeBlobDownload: ChannelAuthorizer = (view, { from, to, body }) => {
+  const request: Partial<Record<keyof GetBlobRequest, unknown>> = typeof body === "object" && body !== null ? body : {};
+  const image = typeof request.image === "string" ? view.image(request.image) : undefined;
+  if (image === undefined || !image.blobs.some(({ digest }) => digest === request.digest)) return false;
+  if (!listSources(image).includes(to)) return false;
+  return (
+    image.targets.includes(from) ||
+    [...view.tasksOfNode(from)].some((task) => findTaskImage(view, task) === image && !isTerminal(task))
+  );
+};

@@ -1,0 +1,48 @@
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import type { ImageCommand } from "../../../model/image/command.ts";
+import { findGarbage } from "../../images/garbage.ts";
+import { planPlacements } from "../../images/placement.ts";
+import type { Draft } from "../../store/draft.ts";
+import { jsonBytes } from "../../store/entry-size.ts";
+import { done } from "../check.ts";
+import type { Context } from "../context.ts";
+import { putOrDropImage, removeImage } from "./owners.ts";
+import { discardLayers, saveLayer, stageImage, tagImage } from "./push.ts";
+
+/** Bounds the Raft entry of the leader's commands. The leader sends another command for the remaining images. */
+const batchBytesMax = 512 * 1024;
+
+export function executeImageCommand(draft: Draft, command: ImageCommand, context: Context): CommandResult {
+  switch (command.kind) {
+    case "saveLayer":
+      return saveLayer(draft, command, context);
+    case "discardLayers":
+      return discardLayers(draft, command.stack, command.diffIds);
+    case "stageImage":
+      return stageImage(draft, command, context);
+    case "tagImage":
+      return tagImage(draft, command, context);
+    case "removeImage":
+      return removeImage(draft, command, context);
+    case "placeImages":
+      for (const image of takeBatch(planPlacements(draft, command))) draft.put("image", image);
+      return done;
+    case "collectImages": {
+      const { images, uploadIds } = findGarbage(draft, context.now);
+      for (const image of takeBatch(images)) putOrDropImage(draft, image);
+      for (const id of uploadIds) draft.drop("layerUpload", id);
+      return done;
+    }
+  }
+}
+
+function takeBatch<Row extends object>(rows: Iterable<Row>): readonly Row[] {
+  const batch: Row[] = [];
+  let bytes = 0;
+  for (const row of rows) {
+    batch.push(row);
+    bytes += jsonBytes(row);
+    if (bytes >= batchBytesMax) break;
+  }
+  return batch;
+}

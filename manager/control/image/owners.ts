@@ -1,0 +1,70 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import type { ImageCommand } from "../../../model/image/command.ts";
+import type { ImageOwner, StoredImage } from "../../../model/image/image.ts";
+import { getImageOwner, getStackName } from "../../../model/image/lookup.ts";
+import { listImageReferences } from "../../../model/image/references.ts";
+import type { Draft } from "../../store/draft.ts";
+import type { Context } from "../context.ts";
+
+/** Adds the owner, or replaces the owner with the same stack. */
+export function withOwner(image: StoredImage, owner: ImageOwner): StoredImage {
+  return { ...image, owners: [...image.owners.filter(({ stack }) => stack !== owner.stack), owner] };
+}
+
+/** Writes the image, or deletes it if it has no owner. */
+export function putOrDropImage(draft: Draft, image: StoredImage): void {
+  if (image.owners.length === 0) draft.drop("image", image.id);
+  else draft.put("image", image);
+}
+
+/**
+ * Lets the service's stack run the stored image that the API has resolved for the caller. This happens in the same
+ * transaction as the service's change, so garbage collection cannot delete the image in between.
+ */
+export function shareImage(
+  draft: Draft,
+  { spec, storedImage }: Command & { kind: "createService" | "updateService" },
+  { now }: Context,
+): void {
+  if (storedImage === undefined) return;
+  const image = draft.image(storedImage);
+  if (image === undefined) {
+    const reason = `image ${spec.TaskTemplate.ContainerSpec.Image} was removed from the cluster: push it again`;
+    throw new SkeinError("CONFLICT", { reason });
+  }
+  const stack = getStackName(spec.Labels);
+  if (getImageOwner(image, stack) === undefined) draft.put("image", withOwner(image, { stack, tags: [], at: now }));
+}
+
+export function removeImage(
+  draft: Draft,
+  { stack, digest, tags: removed, force }: ImageCommand & { kind: "removeImage" },
+  { now }: Context,
+): CommandResult {
+  const image = draft.image(digest);
+  const owner = image && getImageOwner(image, stack);
+  const name = removed[0] ?? digest;
+  if (image === undefined || owner === undefined) throw new SkeinError("NOT_FOUND", { kind: "image", name });
+  const tags = owner.tags.filter((tag) => !removed.includes(tag));
+  const references = listImageReferences(draft).get(digest) ?? [];
+  // Stacks that only run an image without a stack depend on its tag. The caller is not limited to a stack in that case.
+  const users = references.filter((reference) => reference.stack === stack || stack === "");
+  const current = users.find(({ isCurrent }) => isCurrent);
+  const blocker = removed.length === 0 ? (current ?? users[0]) : force ? undefined : current;
+  if (tags.length === 0 && blocker !== undefined) {
+    const cause = blocker.isCurrent ? "uses it" : "has it in its history or in a task that is still running";
+    const fix =
+      removed.length === 0 ? "it is deleted automatically when it is unused" : "use --force to remove only the tag";
+    const reason = `failed to remove image ${name}: service ${blocker.service} ${cause}; ${fix}`;
+    throw new SkeinError("CONFLICT", { reason });
+  }
+  const isNeeded = (other: ImageOwner): boolean =>
+    other.tags.length > 0 ||
+    references.some((reference) => reference.stack === other.stack) ||
+    // Another stack may be pushing the same image.
+    (other.stack !== stack && stack !== "");
+  const { owners } = withOwner(image, { ...owner, tags, at: now });
+  putOrDropImage(draft, { ...image, owners: owners.filter(isNeeded) });
+  return { id: digest, warnings: [] };
+}

@@ -1,0 +1,106 @@
+import { omit } from "../../../base/collections.ts";
+import { SkeinError } from "../../../base/error.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import type { ImageCommand } from "../../../model/image/command.ts";
+import { getUploadId, type ImageOwner, type StoredImage } from "../../../model/image/image.ts";
+import { imageLimits } from "../../../model/image/limits.ts";
+import { getImageOwner, resolveStoredTag } from "../../../model/image/lookup.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, precondition } from "../check.ts";
+import type { Context } from "../context.ts";
+import { withOwner } from "./owners.ts";
+
+export function saveLayer(
+  draft: Draft,
+  { stack, layer, nodeId }: ImageCommand & { kind: "saveLayer" },
+  { now }: Context,
+): CommandResult {
+  const id = getUploadId(stack, layer.diffId);
+  const others = [...draft.layerUploads()].filter((upload) => upload.stack === stack && upload.id !== id);
+  if (others.length >= imageLimits.uploadsPerStackMax) {
+    throw precondition(
+      `the stack has ${others.length} layers of unfinished pushes, which is the limit: finish these pushes, or wait until the layers expire`,
+    );
+  }
+  draft.put("layerUpload", { id, meta: newMeta(now), stack, layer, nodeId });
+  return done;
+}
+
+export function discardLayers(draft: Draft, stack: string, diffIds: readonly string[]): CommandResult {
+  for (const diffId of diffIds) {
+    const id = getUploadId(stack, diffId);
+    if (draft.get("layerUpload", id) !== undefined) draft.drop("layerUpload", id);
+  }
+  return done;
+}
+
+/** The command may be repeated, for example after a leader change. */
+export function stageImage(
+  draft: Draft,
+  command: ImageCommand & { kind: "stageImage" },
+  { now }: Context,
+): CommandResult {
+  const { stack, digest, content, source, isUnprivileged } = command;
+  const stored = draft.image(digest);
+  const previous = stored && getImageOwner(stored, stack);
+  if (previous === undefined) requireCapacity(draft, stack);
+  // A cached copy does not replace a pushed image, which no registry has.
+  const isCached = source !== undefined && (previous === undefined || previous.source !== undefined);
+  const owner: ImageOwner = { stack, tags: previous?.tags ?? [], at: now, ...(isCached && { source }) };
+  const image: StoredImage =
+    stored === undefined
+      ? { id: digest, meta: newMeta(now), ...content, owners: [], targets: [], holders: [] }
+      : withContent(omit(stored, ["failures", "isUnprivileged"]), command);
+  const seeds = [...new Set([...(image.seeds ?? []), ...command.seeds])];
+  const staysUnprivileged = isUnprivileged === true && (stored === undefined || stored.isUnprivileged === true);
+  draft.put("image", {
+    ...withOwner(image, owner),
+    ...(seeds.length > 0 && { seeds }),
+    ...(staysUnprivileged && { isUnprivileged }),
+  });
+  return { id: digest, warnings: [] };
+}
+
+/** A cached index can gain a platform. The holders' copies are then incomplete. */
+function withContent(image: StoredImage, { content }: ImageCommand & { kind: "stageImage" }): StoredImage {
+  const known = new Set(image.blobs.map(({ digest }) => digest));
+  const added = content.blobs.filter(({ digest }) => !known.has(digest));
+  if (added.length === 0) return image;
+  const platforms = new Map([...image.platforms, ...content.platforms].map((one) => [JSON.stringify(one), one]));
+  return { ...image, blobs: [...image.blobs, ...added], platforms: [...platforms.values()], holders: [] };
+}
+
+function requireCapacity(draft: Draft, stack: string): void {
+  const count = [...draft.images()].filter((image) => getImageOwner(image, stack) !== undefined).length;
+  if (count < imageLimits.imagesPerStackMax) return;
+  throw precondition(`the stack has ${count} images, which is the limit: remove some images with skein image rm`);
+}
+
+export function tagImage(
+  draft: Draft,
+  { stack, digest, name }: ImageCommand & { kind: "tagImage" },
+  { now }: Context,
+): CommandResult {
+  const image = draft.image(digest);
+  const owner = image && getImageOwner(image, stack);
+  if (image === undefined || owner === undefined)
+    throw new SkeinError("CONFLICT", { reason: `image ${name} was removed during the push: push it again` });
+  discardLayers(
+    draft,
+    stack,
+    image.blobs.flatMap(({ diffId }) => diffId ?? []),
+  );
+  if (owner.tags.includes(name)) return { id: digest, warnings: [] };
+  if (owner.tags.length >= imageLimits.tagsPerImageMax)
+    throw precondition(
+      `the image has ${owner.tags.length} tags, which is the limit: remove some tags with skein image rm`,
+    );
+  const previous = resolveStoredTag(draft, stack, name);
+  if (previous !== undefined) {
+    const tags = getImageOwner(previous, stack)?.tags.filter((tag) => tag !== name) ?? [];
+    draft.put("image", withOwner(previous, { stack, tags, at: now }));
+  }
+  draft.put("image", withOwner(image, { stack, tags: [...owner.tags, name].sort(), at: now }));
+  return { id: digest, warnings: [] };
+}

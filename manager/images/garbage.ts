@@ -1,0 +1,28 @@
+import type { Instant } from "../../base/clock.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { ImageOwner, StoredImage } from "../../model/image/image.ts";
+import { unusedImageGraceMs, uploadGraceMs } from "../../model/image/limits.ts";
+import { listImageReferences } from "../../model/image/references.ts";
+
+export interface Garbage {
+  /** The images that lose owners, with their remaining owners. An image without owners must be deleted. */
+  readonly images: readonly StoredImage[];
+  readonly uploadIds: readonly string[];
+}
+
+/** Finds the owners that no tag, service, revision or task needs, and the uploads of abandoned pushes. */
+export function findGarbage(view: View, now: Instant): Garbage {
+  const uploadIds = [...view.layerUploads()]
+    .filter(({ meta, nodeId }) => now - meta.createdAt >= uploadGraceMs || view.node(nodeId) === undefined)
+    .map(({ id }) => id);
+  const isExpired = ({ tags, at }: ImageOwner): boolean => tags.length === 0 && now - at >= unusedImageGraceMs;
+  const candidates = [...view.images()].filter(({ owners }) => owners.some(isExpired));
+  if (candidates.length === 0) return { images: [], uploadIds };
+  const references = listImageReferences(view);
+  const images = candidates.flatMap((image) => {
+    const stacks = new Set(references.get(image.id)?.map(({ stack }) => stack));
+    const owners = image.owners.filter((owner) => !isExpired(owner) || stacks.has(owner.stack));
+    return owners.length === image.owners.length ? [] : [{ ...image, owners }];
+  });
+  return { images, uploadIds };
+}

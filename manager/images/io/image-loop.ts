@@ -1,0 +1,157 @@
+import type { Clock } from "../../../base/clock.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { Change, View } from "../../../model/cluster/view.ts";
+import { type ImageCopy, type ImageStoreQuery, imageStoreTopic } from "../../../model/image/node-protocol.ts";
+import { findGarbage } from "../garbage.ts";
+import { planPlacements } from "../placement.ts";
+import { parseImageStoreReport } from "../report.ts";
+
+/** Sends queries over one session of a node. */
+interface SessionClient {
+  knows(topic: string): boolean;
+  ask(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
+}
+
+/** The image loop's access to the leader. */
+export interface ImageLoopPort {
+  readonly leaderId: NodeId;
+  readonly view: () => View;
+  readonly clock: Clock;
+  readonly log: (message: string, details: Readonly<Record<string, unknown>>) => void;
+  /** Resolves when the change is committed and visible in `view`. */
+  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
+  readonly clientOf: (node: NodeId) => SessionClient | undefined;
+  /** Aborts when the leader stops. */
+  readonly signal: AbortSignal;
+}
+
+/** The node checks its files on every query, so this is also how soon a lost file is noticed. */
+const longPollMs = 30_000;
+/** Limits how often one node's reports can cause a Raft entry. */
+const pollDelayMs = 10;
+const retryMs = 2_000;
+const collectIntervalMs = 60_000;
+
+/**
+ * Keeps enough copies of every stored image, and deletes unused images. Runs on the leader, and is idle while the store
+ * is empty. A successor needs only the rows and new reports.
+ */
+export class ImageLoop {
+  readonly #port: ImageLoopPort;
+  readonly #pass = new CoalescedJob(() => this.#runPass());
+  readonly #reports = new Map<NodeId, ReadonlyMap<string, ImageCopy>>();
+  readonly #polledClients = new WeakSet<SessionClient>();
+  #targets: ReadonlySet<NodeId> = new Set();
+  #isStarted = false;
+  #isCollectionDue = false;
+  #collectionTimer: NodeJS.Timeout | undefined;
+
+  constructor(port: ImageLoopPort) {
+    this.#port = port;
+    port.signal.addEventListener("abort", () => clearTimeout(this.#collectionTimer), { once: true });
+  }
+
+  /** Call when the leader has applied all entries of previous terms. */
+  start(): void {
+    this.#isStarted = true;
+    this.#wake();
+  }
+
+  onCommit(changes: readonly { readonly change: Change }[]): void {
+    if (this.#isStoreEmpty()) return;
+    if (changes.some(({ change: { table } }) => table === "image" || table === "layerUpload" || table === "node"))
+      this.#wake();
+  }
+
+  /** Call after each status report, because a node that reconnects quickly gets a new session without a change to its row. */
+  onObservation(nodeId: NodeId): void {
+    if (this.#targets.has(nodeId)) this.#startPoll(nodeId);
+  }
+
+  #isStoreEmpty(): boolean {
+    const view = this.#port.view();
+    for (const _ of view.images()) return false;
+    for (const _ of view.layerUploads()) return false;
+    return true;
+  }
+
+  #wake(): void {
+    if (this.#isStarted && !this.#port.signal.aborted && !this.#isStoreEmpty()) void this.#pass.request();
+  }
+
+  /** Never rejects. */
+  async #runPass(): Promise<void> {
+    const { log, signal } = this.#port;
+    try {
+      await this.#place();
+      if (this.#isCollectionDue) await this.#collect();
+      if (!signal.aborted) this.#collectionTimer ??= setTimeout(() => this.#onCollectionDue(), collectIntervalMs);
+    } catch (error) {
+      if (!signal.aborted) log("failed to update the image store; retrying", { error: getErrorMessage(error) });
+      await wait(retryMs, signal).catch(() => undefined); // Rejects when leadership is lost.
+      this.#wake();
+    }
+  }
+
+  #onCollectionDue(): void {
+    this.#collectionTimer = undefined;
+    this.#isCollectionDue = true;
+    this.#wake();
+  }
+
+  /** The command plans again on the rows at that time, so a concurrent push or removal is not overwritten. */
+  async #place(): Promise<void> {
+    const { view, leaderId, submit, signal } = this.#port;
+    this.#targets = new Set([...view().images()].flatMap(({ targets }) => targets));
+    for (const nodeId of this.#targets) this.#startPoll(nodeId);
+    const inputs = { leaderId, reports: this.#reports };
+    if (planPlacements(view(), inputs).next().done !== true) await submit({ kind: "placeImages", ...inputs }, signal);
+  }
+
+  async #collect(): Promise<void> {
+    const { view, clock, submit, signal } = this.#port;
+    const { images, uploadIds } = findGarbage(view(), clock.now());
+    if (images.length + uploadIds.length > 0) await submit({ kind: "collectImages" }, signal);
+    this.#isCollectionDue = false;
+  }
+
+  #startPoll(nodeId: NodeId): void {
+    const client = this.#port.clientOf(nodeId);
+    if (client?.knows(imageStoreTopic) !== true || this.#polledClients.has(client)) return;
+    this.#polledClients.add(client);
+    void this.#poll(nodeId, client);
+  }
+
+  /** Runs until the session ends or the node is no longer a target. Never rejects. */
+  async #poll(nodeId: NodeId, client: SessionClient): Promise<void> {
+    const signal = AbortSignal.any([this.#port.signal]);
+    const isOpen = (): boolean => !signal.aborted && client.knows(imageStoreTopic);
+    let query: ImageStoreQuery = { waitMs: longPollMs };
+    let copies: ReadonlyMap<string, ImageCopy> | undefined;
+    let lastLoggedError: string | undefined;
+    while (isOpen() && this.#targets.has(nodeId) && !this.#isStoreEmpty()) {
+      let delayMs = pollDelayMs;
+      try {
+        const { version, images } = parseImageStoreReport(await client.ask(imageStoreTopic, query, signal));
+        copies = new Map(images.map((copy) => [copy.digest, copy]));
+        this.#reports.set(nodeId, copies);
+        if (version !== query.knownVersion) this.#wake();
+        query = { knownVersion: version, waitMs: longPollMs };
+      } catch (error) {
+        const reason = getErrorMessage(error);
+        if (isOpen() && reason !== lastLoggedError)
+          this.#port.log("failed to query a node's images", { nodeId, reason });
+        lastLoggedError = reason;
+        delayMs = retryMs;
+      }
+      if (isOpen()) await wait(delayMs, signal).catch(() => undefined); // Rejects when leadership is lost.
+    }
+    // The node's next session may have reported already.
+    if (this.#reports.get(nodeId) === copies) this.#reports.delete(nodeId);
+    this.#polledClients.delete(client);
+  }
+}

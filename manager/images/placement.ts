@@ -1,0 +1,133 @@
+import type { NodeId } from "../../base/id.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { ImageReports } from "../../model/image/command.ts";
+import { copyCount, getRequiredCopies, isStoreAvailable } from "../../model/image/copies.ts";
+import type { CopyFailure, StoredImage } from "../../model/image/image.ts";
+import { getExhaustedDirectories } from "../../model/node/full-disk.ts";
+import type { Node } from "../../model/node/node.ts";
+import { isSame } from "../../model/service/spec-equality.ts";
+
+export interface PlacementInputs {
+  readonly leaderId: NodeId;
+  readonly reports: ImageReports;
+}
+
+/** If the sources are at fault, every new target fails too. This limit stops the image from spreading to all nodes. */
+const availableTargetsMax = 2 * copyCount;
+
+/** Returns the updated rows of the images whose targets, holders, seeds or failures must change. */
+export function* planPlacements(view: View, inputs: PlacementInputs): Generator<StoredImage> {
+  const planner = new PlacementPlanner(view, inputs);
+  for (const image of [...view.images()]) {
+    const placed = planner.place(image);
+    if (!isSame(getPlacement(placed), getPlacement(image))) yield placed;
+  }
+}
+
+function getPlacement({ targets, holders, seeds = [], failures = [] }: StoredImage): unknown {
+  return { targets, holders, seeds, failures };
+}
+
+class PlacementPlanner {
+  readonly #view: View;
+  readonly #inputs: PlacementInputs;
+  readonly #requiredCopies: number;
+  readonly #isAvailable = (id: NodeId): boolean => isStoreAvailable(this.#view.node(id));
+  #assignedBlobs: Map<NodeId, Map<string, number>> | undefined;
+
+  constructor(view: View, inputs: PlacementInputs) {
+    this.#view = view;
+    this.#inputs = inputs;
+    this.#requiredCopies = getRequiredCopies(view);
+  }
+
+  place(image: StoredImage): StoredImage {
+    const { seeds: oldSeeds = [], failures: _, ...rest } = image;
+    const exists = (id: NodeId): boolean => this.#view.node(id) !== undefined;
+    const oldTargets = image.targets.filter(exists);
+    const complete = this.#sortSources(oldTargets.filter((id) => this.#isComplete(image, id)));
+    const available = complete.filter(this.#isAvailable);
+    if (available.length >= copyCount) {
+      // A holder that is down keeps its copy, because that copy costs nothing and may become the last.
+      const holders = [...available.slice(0, copyCount), ...complete.filter((id) => !this.#isAvailable(id))];
+      return { ...rest, targets: holders, holders };
+    }
+    const failures = oldTargets.filter(this.#isAvailable).flatMap((id) => this.#getFailure(image, id) ?? []);
+    const seeds = available.length >= this.#requiredCopies ? [] : oldSeeds.filter(exists);
+    const active = oldTargets.filter(this.#isAvailable).length;
+    const hasSource = available.length > 0 || seeds.some(this.#isAvailable);
+    const missing = hasSource ? Math.min(copyCount - (active - failures.length), availableTargetsMax - active) : 0;
+    return {
+      ...rest,
+      targets: [...oldTargets, ...this.#selectTargets(image, oldTargets, missing)],
+      holders: complete,
+      ...(seeds.length > 0 && { seeds }),
+      ...(failures.length > 0 && { failures }),
+    };
+  }
+
+  /** Without a report, for example after a leader change, the stored state stays valid. */
+  #isComplete({ id, holders }: StoredImage, nodeId: NodeId): boolean {
+    const copy = this.#inputs.reports.get(nodeId)?.get(id);
+    return copy === undefined ? holders.includes(nodeId) : copy.state === "complete";
+  }
+
+  /** A failure stays until the node has the image, so that the node's retries cause no Raft entries. */
+  #getFailure(image: StoredImage, nodeId: NodeId): CopyFailure | undefined {
+    if (this.#isComplete(image, nodeId)) return undefined;
+    const copy = this.#inputs.reports.get(nodeId)?.get(image.id);
+    const stored = image.failures?.find((failure) => failure.nodeId === nodeId);
+    return stored ?? (copy?.state === "failed" ? { nodeId, error: copy.error ?? "unknown error" } : undefined);
+  }
+
+  /** The leader relays all transfers, so a blob crosses the network only once if the leader is its source. */
+  #sortSources(ids: readonly NodeId[]): readonly NodeId[] {
+    const rank = (id: NodeId): number => (!this.#isAvailable(id) ? 2 : id === this.#inputs.leaderId ? 0 : 1);
+    return ids.toSorted((left, right) => rank(left) - rank(right));
+  }
+
+  #selectTargets(image: StoredImage, excluded: readonly NodeId[], count: number): readonly NodeId[] {
+    if (count <= 0) return [];
+    const candidates = [...this.#view.nodes()]
+      .filter((node) => isStoreAvailable(node) && node.status.state === "ready" && !excluded.includes(node.id))
+      .map((node) => ({ id: node.id, cost: this.#getCost(image, node) }))
+      .sort((left, right) => compareCosts(left.cost, right.cost) || (left.id < right.id ? -1 : 1));
+    const selected = candidates.slice(0, count).map(({ id }) => id);
+    for (const id of selected) addBlobs(this.#getAssignedBlobs(), id, image);
+    return selected;
+  }
+
+  /** Prefers nodes that have the image's other versions, so that only the changed layers are transferred. */
+  #getCost({ blobs }: StoredImage, node: Node): readonly number[] {
+    const assigned = this.#getAssignedBlobs().get(node.id) ?? new Map<string, number>();
+    return [
+      Number(getExhaustedDirectories(node).length > 0),
+      Number((node.description?.fullDisks?.length ?? 0) > 0),
+      blobs.reduce((sum, { digest, size }) => sum + (assigned.has(digest) ? 0 : size), 0),
+      Number(node.id !== this.#inputs.leaderId),
+      Number(node.spec.Availability === "drain"),
+      [...assigned.values()].reduce((sum, size) => sum + size, 0),
+    ];
+  }
+
+  /** Returns the size of each blob that a node is assigned, by node and digest. */
+  #getAssignedBlobs(): Map<NodeId, Map<string, number>> {
+    if (this.#assignedBlobs !== undefined) return this.#assignedBlobs;
+    const assigned = new Map<NodeId, Map<string, number>>();
+    for (const image of this.#view.images()) for (const id of image.targets) addBlobs(assigned, id, image);
+    for (const { nodeId, layer } of this.#view.layerUploads()) addBlobs(assigned, nodeId, { blobs: [layer] });
+    this.#assignedBlobs = assigned;
+    return assigned;
+  }
+}
+
+function addBlobs(assigned: Map<NodeId, Map<string, number>>, id: NodeId, { blobs }: Pick<StoredImage, "blobs">): void {
+  const sizes = assigned.get(id) ?? new Map<string, number>();
+  for (const { digest, size } of blobs) sizes.set(digest, size);
+  assigned.set(id, sizes);
+}
+
+/** Compares lexicographically. */
+function compareCosts(left: readonly number[], right: readonly number[]): number {
+  return left.map((value, index) => value - (right[index] ?? 0)).find((difference) => difference !== 0) ?? 0;
+}

@@ -1,0 +1,27 @@
+import type { ImageCopy, ImageStoreReport } from "../../model/image/node-protocol.ts";
+import { sanitizeText } from "../../model/parse/node-message.ts";
+import { boundedString, choice, type Field, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
+
+/** An error is stored in the image's row, which is rewritten with every change of the image. */
+const errorLengthMax = 500;
+const copiesMax = 100_000;
+
+const error: Field<string> = {
+  ...text,
+  read: (value, path) => sanitizeText((text.read(value, path) ?? "").slice(0, errorLengthMax)),
+};
+
+const copy = objectSchema<ImageCopy>(
+  { digest: boundedString(100), state: choice("complete", "fetching", "failed"), error },
+  { defaults: { digest: "", state: "fetching" } },
+);
+
+const report = objectSchema<ImageStoreReport>(
+  { version: boundedString(200), images: list(copy, copiesMax) },
+  { defaults: { version: "", images: [] } },
+);
+
+/** Parses a node's untrusted reply. Throws BAD_REQUEST. */
+export function parseImageStoreReport(reply: unknown): ImageStoreReport {
+  return readDocument(report, reply);
+}

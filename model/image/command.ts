@@ -1,0 +1,40 @@
+import type { NodeId } from "../../base/id.ts";
+import type { ImageContent, Layer } from "./image.ts";
+import type { ImageCopy } from "./node-protocol.ts";
+
+/** The commands that change the image store. */
+export type ImageCommand =
+  /** Records a layer that a node has stored and verified. */
+  | { readonly kind: "saveLayer"; readonly stack: string; readonly layer: Layer; readonly nodeId: NodeId }
+  /** Forgets uploaded layers, so that the next push uploads them again. */
+  | { readonly kind: "discardLayers"; readonly stack: string; readonly diffIds: readonly string[] }
+  | {
+      /** Adds an image without a tag. The leader then copies the blobs from the seeds to the image's targets. */
+      readonly kind: "stageImage";
+      readonly stack: string;
+      readonly digest: string;
+      readonly content: ImageContent;
+      readonly seeds: readonly NodeId[];
+      /** See `ImageOwner.source`. */
+      readonly source?: string;
+      /** See `StoredImage.isUnprivileged`. */
+      readonly isUnprivileged?: true;
+    }
+  /** Completes a push by pointing the stack's tag to a staged image. */
+  | { readonly kind: "tagImage"; readonly stack: string; readonly digest: string; readonly name: string }
+  | {
+      /** Removes the tags from the image, and deletes the image if nothing else refers to it. */
+      readonly kind: "removeImage";
+      readonly stack: string;
+      readonly digest: string;
+      readonly tags: readonly string[];
+      /** Removes the tags even if a service runs the image. */
+      readonly force: boolean;
+    }
+  /** Sent by the leader. Records which nodes have each image, and selects nodes for missing copies. */
+  | { readonly kind: "placeImages"; readonly leaderId: NodeId; readonly reports: ImageReports }
+  /** Sent by the leader. Deletes unused images and abandoned uploads. */
+  | { readonly kind: "collectImages" };
+
+/** The latest report of each connected node, by image digest. */
+export type ImageReports = ReadonlyMap<NodeId, ReadonlyMap<string, ImageCopy>>;

@@ -1,0 +1,33 @@
+import type { NodeId } from "../../base/id.ts";
+import type { View } from "../cluster/view.ts";
+import type { Node } from "../node/node.ts";
+import type { StoredImage } from "./image.ts";
+
+/** The number of available nodes that must have each image. */
+export const copyCount = 2;
+
+/**
+ * Whether the node's copies count. The state of every node is `unknown` for a moment after a leader change, which must
+ * not cause any transfers.
+ */
+export function isStoreAvailable(node: Node | undefined): boolean {
+  return (
+    node?.description?.hasImageStore === true && (node.status.state === "ready" || node.status.state === "unknown")
+  );
+}
+
+export function listAvailableHolders(view: View, { holders }: StoredImage): readonly NodeId[] {
+  return holders.filter((id) => isStoreAvailable(view.node(id)));
+}
+
+/** Returns the number of copies that a push waits for. It is less than `copyCount` only if too few nodes are available. */
+export function getRequiredCopies(view: View): number {
+  let available = 0;
+  for (const node of view.nodes()) if (isStoreAvailable(node) && ++available === copyCount) break;
+  return Math.max(available, 1);
+}
+
+/** Returns the nodes that may have blobs of the image. Nodes with a complete copy come first. */
+export function listSources({ holders, seeds = [], targets }: StoredImage): readonly NodeId[] {
+  return [...new Set([...holders, ...seeds, ...targets])];
+}

@@ -1,0 +1,35 @@
+import type { View } from "../cluster/view.ts";
+import { isTerminal } from "../task/task.ts";
+import { getSpecDigest, getStackName } from "./lookup.ts";
+
+/** A service that refers to an image by digest. */
+export interface ImageReference {
+  readonly stack: string;
+  readonly service: string;
+  /** True for the current spec of a service. False for its history, and for tasks that have not stopped yet. */
+  readonly isCurrent: boolean;
+}
+
+/** Returns the references by digest. Scans all services and tasks, so the planner must not call this function. */
+export function listImageReferences(view: View): ReadonlyMap<string, readonly ImageReference[]> {
+  const references = new Map<string, Map<string, ImageReference>>();
+  const add = (digest: string | undefined, reference: ImageReference): void => {
+    if (digest === undefined || view.image(digest) === undefined) return;
+    const known = references.get(digest) ?? new Map<string, ImageReference>();
+    const key = `${reference.stack}/${reference.service}`;
+    if (known.get(key)?.isCurrent !== true) references.set(digest, known.set(key, reference));
+  };
+  for (const { spec, previousSpec, revisions = [], removedAt } of view.services()) {
+    if (removedAt !== undefined) continue;
+    for (const version of [spec, previousSpec, ...revisions.map((revision) => revision.spec)]) {
+      const reference = { stack: getStackName(version?.Labels), service: spec.Name, isCurrent: version === spec };
+      add(getSpecDigest(version?.TaskTemplate), reference);
+    }
+  }
+  for (const task of view.tasks()) {
+    const digest = getSpecDigest(task.spec);
+    if (digest === undefined || isTerminal(task)) continue;
+    add(digest, { stack: getStackName(task.serviceLabels), service: task.serviceName, isCurrent: false });
+  }
+  return new Map([...references].map(([digest, known]) => [digest, [...known.values()]]));
+}
