@@ -49,6 +49,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       nodeId,
       stateDir: statePaths(stateDir).worker,
       daemonStateDir: stateDir,
+      imageStoreDirectory: statePaths(stateDir).images,
       engine,
       engineSocket,
       socket,

@@ -124,6 +124,7 @@ function selfItem(view: IndexedView, node: Node, guard: FaultGuard): SelfItem {
     wantedRole,
     ...(encryption && { encryption: { ...encryption, ...(translatedTo !== undefined && { translatedTo }) } }),
     ...(imageLimit !== undefined && { imageLimit }),
+    ...(node.description?.hasImageStore === true && { hasImageStore: true }),
     ...(rootMoveMs !== undefined && { trust: { roots: getTrustedRoots(cluster), spreadMs: rootMoveMs } }),
   };
 }

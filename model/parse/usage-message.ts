@@ -47,7 +47,10 @@ const measurementFields = {
 };
 
 const emptyHostUsage = { usage: zeroUsage, counters: zeroUsage, diskSize: 0 };
-const machine = objectSchema<HostUsage>({ ...measurementFields, diskSize: amount }, { defaults: emptyHostUsage });
+const machine = objectSchema<HostUsage>(
+  { ...measurementFields, diskSize: amount, imageStoreBytes: amount },
+  { defaults: emptyHostUsage },
+);
 const task = objectSchema<TaskUsage>(
   { id, ...measurementFields, oomKills: count },
   { defaults: { id: "", usage: zeroUsage, counters: zeroUsage, oomKills: 0 } },

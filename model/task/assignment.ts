@@ -40,6 +40,8 @@ export interface SelfItem {
   readonly wantedRole: "worker" | "manager";
   /** The disk usage fraction above which unused images are removed. Set by a node label. */
   readonly imageLimit?: number;
+  /** Set if the leader assigns the node's images. Without it, the node deletes no blobs of the image store. */
+  readonly hasImageStore?: true;
   readonly trust?: TrustItem;
   /** Absent if the swarm has never used encryption or the leader runs an older version. */
   readonly encryption?: ClusterEncryption & Pick<PeerEncryption, "translatedTo">;

@@ -21,6 +21,8 @@ export interface HostUsage {
   readonly usage: Usage;
   readonly counters: Counters;
   readonly diskSize: number;
+  /** The size of the node's part of the image store. Absent if the node stores nothing. */
+  readonly imageStoreBytes?: number;
 }
 
 export interface TaskUsage {

@@ -105,6 +105,7 @@ export function statePaths(stateDir: string): {
   /** The worker's previous directory. It exists only while the worker state is being moved between disk and memory. */
   readonly formerWorker: string;
   readonly network: string;
+  readonly images: string;
 } {
   const path = (name: string): string => join(stateDir, name);
   return {
@@ -113,6 +114,7 @@ export function statePaths(stateDir: string): {
     worker: path("worker"),
     formerWorker: path("worker.former"),
     network: path("network"),
+    images: path("images"),
   };
 }
 
@@ -164,8 +166,9 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
 
 /** Durably removes all membership state. The identity is removed last, so that an interrupted leave can be repeated. */
 export async function removeState(stateDir: string): Promise<void> {
-  const { identity, raft, worker, formerWorker } = statePaths(stateDir);
+  const { identity, raft, worker, formerWorker, images } = statePaths(stateDir);
   const workerPaths = [
+    images,
     worker,
     formerWorker,
     memoryDirectory(stateDir, "worker"),

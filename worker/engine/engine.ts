@@ -26,6 +26,15 @@ export interface Engine {
    * exist.
    */
   removeImage(idOrName: string): Promise<void>;
+  /** Returns the tags and the digest references of a local image. The list is empty if the image does not exist. */
+  imageNames(idOrName: string): Promise<readonly string[]>;
+  /** Gives a local image another name, which must have a tag. */
+  tagImage(idOrName: string, name: string): Promise<void>;
+  /**
+   * Removes a name, if it exists. The last name is removed together with the image, or throws "conflict" while a container
+   * uses the image.
+   */
+  untagImage(name: string): Promise<void>;
   /**
    * Creates the container on its first network, and returns its ID. Use `connect` to add the other networks before
    * starting the container. Creation can be slow if a new volume must be populated. Pass `waitSignal` to keep waiting

@@ -21,6 +21,7 @@ import { removeContainers } from "./executor/remove-containers.ts";
 import { hasSecretsAndConfigs, type TaskFileDirectories } from "./executor/task-files.ts";
 import type { TaskRecord } from "./executor/task-record.ts";
 import { ContainerWatcher } from "./executor/watcher.ts";
+import { NodeImageStore } from "./image-store/store.ts";
 import { ImageCleaner } from "./images/cleaner.ts";
 import type { Log } from "./log.ts";
 import { LogRequestHandler } from "./logs/request-handler.ts";
@@ -45,6 +46,8 @@ export interface WorkerOptions {
   readonly stateDir: string;
   /** skeind's top-level state directory, whose free space is monitored. Defaults to `stateDir`. */
   readonly daemonStateDir?: string;
+  /** The directory of this node's part of the image store. It is never in memory, unlike `stateDir`. */
+  readonly imageStoreDirectory: string;
   readonly engine: Engine;
   /** The engine's Unix socket, through which managers reach its containers. */
   readonly engineSocket: string;
@@ -133,6 +136,7 @@ class WorkerImpl implements Worker {
   readonly #dataPlaneSync: DataPlaneSync;
   readonly #proxy: ProxyController | undefined;
   readonly #actions: ContainerActions;
+  readonly #imageStore: NodeImageStore;
   readonly #imageCleaner: ImageCleaner;
   readonly #executor: Executor;
   readonly #watcher: ContainerWatcher;
@@ -187,7 +191,11 @@ class WorkerImpl implements Worker {
         onHealth: (proxy) => this.#session.updateDescription({ proxy }),
       });
     dataplane.onUnresponsiveBackends?.((addresses) => this.#proxy?.setUnresponsive(addresses));
+    const directory = options.imageStoreDirectory;
+    this.#imageStore = new NodeImageStore({ directory, channels: this.#channels, clock, log, signal });
+    this.#channels.register(this.#imageStore.channelHandlers);
     this.#actions = new ContainerActions({
+      imageStore: this.#imageStore,
       nodeId,
       engine,
       clock,
@@ -205,7 +213,7 @@ class WorkerImpl implements Worker {
       log,
       pulled: this.#actions.images.pulled,
       limit: () => this.#imageLimit(),
-      neededImages: () => new Set([...this.#listTaskItems()].map(({ spec }) => spec.ContainerSpec.Image)),
+      neededImages: () => new Set([...this.#listTaskItems()].map((task) => this.#actions.images.getEngineName(task))),
     });
     this.#executor = new Executor({
       ...sharedOptions,
@@ -235,6 +243,7 @@ class WorkerImpl implements Worker {
       ...sharedOptions,
       stateDir: options.stateDir,
       kernel: { proc: options.processes ?? "/proc", sys: "/sys" },
+      imageStoreBytes: () => this.#imageStore.bytes,
       running: () => listRunningTasks(this.#executor.records.values()),
       engineDirectory: async () => (await engine.info()).directory,
     });
@@ -268,6 +277,7 @@ class WorkerImpl implements Worker {
       topics: {
         ...this.#channels.topics,
         ...this.#usage.topics,
+        ...this.#imageStore.topics,
         ...this.#dataPlaneSync.topics,
         ...this.#proxy?.topics,
         ...doctorTopics(options),
@@ -409,6 +419,7 @@ class WorkerImpl implements Worker {
       this.#dataPlaneSync.idle(),
       this.#proxy?.stop(),
       this.#logs.idle(),
+      this.#imageStore.stop(),
     ]);
     clearTimeout(this.#saving);
   }
@@ -417,6 +428,8 @@ class WorkerImpl implements Worker {
     const first = complete && !this.#hasCompleteSet;
     if (complete) this.#hasCompleteSet = true;
     const changes = this.#applyAssignments(assignments);
+    if (first || changes.some(({ kind }) => kind === "image" || kind === "blob" || kind === "self"))
+      this.#imageStore.update(this.#assignments);
     if (first || changes.some(isProxyItem)) this.#proxy?.update(this.#assignments);
     this.#notify();
     this.#save();
@@ -555,6 +568,7 @@ class WorkerImpl implements Worker {
       ...(await this.#options.describe()),
       ...this.#usage.descriptionFields,
       ...this.#diskMonitor.descriptionFields,
+      hasImageStore: true,
     };
     return this.#proxy?.describe(description) ?? description;
   }

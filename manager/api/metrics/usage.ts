@@ -23,6 +23,11 @@ const hostFamilies: readonly MetricFamily<HostSample>[] = [
   ["memory_size_bytes", "Total memory of the host in bytes", ({ memorySize }) => memorySize],
   ["disk_used_bytes", "Used space on the Docker Engine disk in bytes", ({ usage }) => usage.disk],
   ["disk_size_bytes", "Size of the Docker Engine disk in bytes", ({ diskSize }) => diskSize],
+  [
+    "image_store_bytes",
+    "Size of the node's part of the image store in bytes",
+    ({ imageStoreBytes = 0 }) => imageStoreBytes,
+  ],
 ];
 const taskFamilies: readonly MetricFamily<TaskSample>[] = [
   ...commonFamilies,

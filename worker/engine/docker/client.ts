@@ -22,6 +22,7 @@ import type {
 import type { ContainerPlan } from "../plan.ts";
 import { execInContainer } from "./exec.ts";
 import { getImageDirectory, type ImageStoreInfo } from "./image-directory.ts";
+import { buildPullQuery } from "./image-reference.ts";
 import { findRegistryDigest, type ImageInspection, pullImage } from "./images.ts";
 import { parseJsonLines } from "./json-lines.ts";
 import { LogFrames } from "./log-frames.ts";
@@ -168,6 +169,21 @@ export class DockerEngine implements Engine {
     // engine does not store such names.
     const id = await this.imageId(idOrName);
     if (id !== undefined) await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/images/${id}` }));
+  }
+
+  async imageNames(idOrName: string): Promise<readonly string[]> {
+    const found = await ignoreError("absent", this.#http.call({ path: `/images/${idOrName}/json` }));
+    const { RepoTags, RepoDigests } = (found ?? {}) as ImageInspection;
+    return [...new Set([...(RepoTags ?? []), ...(RepoDigests ?? [])])];
+  }
+
+  async tagImage(idOrName: string, name: string): Promise<void> {
+    const { fromImage: repo, tag } = buildPullQuery(name);
+    await this.#http.call({ method: "POST", path: `/images/${idOrName}/tag`, query: { repo, tag } });
+  }
+
+  async untagImage(name: string): Promise<void> {
+    await ignoreError("absent", this.#http.call({ method: "DELETE", path: `/images/${name}` }));
   }
 
   async inspect(containerIdOrName: string): Promise<ContainerStatus | undefined> {

@@ -1,5 +1,6 @@
 import { EngineError } from "../../../base/docker/error.ts";
 import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
+import { isEngineImageName } from "../../../model/image/engine-name.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
 import type { Mount } from "../../../model/service/spec.ts";
@@ -20,6 +21,7 @@ import type {
 } from "../engine.ts";
 import type { ContainerPlan } from "../plan.ts";
 import { AsyncQueue } from "./async-queue.ts";
+import { pullFromLoopback } from "./loopback-pull.ts";
 import { MemoryVolumeStore } from "./memory-volume-store.ts";
 
 interface FakeContainer {
@@ -46,6 +48,8 @@ export class MemoryEngine implements Engine {
    */
   readonly images = new Set<string>();
   readonly registry = new Set<string>();
+  /** The digests of the layers that were pulled from the image store. */
+  readonly layers = new Set<string>();
   /** For each tag that has moved to another image, the current image ID locally and in the registry. */
   readonly #movedTags = { here: new Map<string, string>(), registry: new Map<string, string>() };
   /** Makes pulls hang, as with a very slow registry. */
@@ -162,10 +166,30 @@ export class MemoryEngine implements Engine {
     this.#checkAvailable();
     const image = [...this.images].find((one) => one === idOrName || this.#getImageId(one) === idOrName);
     if (image === undefined) return;
+    if ((await this.imageNames(image)).length > 1)
+      throw new EngineError("conflict", `image ${idOrName} is referenced in multiple repositories`);
     const isUsed = [...this.#containers.values()].some(({ imageId }) => imageId === this.#getImageId(image));
     if (isUsed) throw new EngineError("conflict", `image ${image} is used by a container`);
     this.images.delete(image);
     this.calls.push(`remove image ${image}`);
+  }
+
+  async imageNames(idOrName: string): Promise<readonly string[]> {
+    this.#checkAvailable();
+    const id = this.images.has(idOrName) ? this.#getImageId(idOrName) : idOrName;
+    return [...this.images].filter((name) => name !== id && this.#getImageId(name) === id);
+  }
+
+  async tagImage(idOrName: string, name: string): Promise<void> {
+    this.#checkAvailable();
+    if (!this.images.has(idOrName)) throw new EngineError("absent", `No such image: ${idOrName}`);
+    this.#movedTags.here.set(name, this.#getImageId(idOrName));
+    this.images.add(name);
+  }
+
+  async untagImage(name: string): Promise<void> {
+    if ((await this.imageNames(name)).length > 1) this.images.delete(name);
+    else await this.removeImage(name);
   }
 
   /** Images that are not in the registry are treated as local builds. */
@@ -173,9 +197,15 @@ export class MemoryEngine implements Engine {
     return this.images.has(image) && this.registry.has(image) ? this.#getImageId(image) : undefined;
   }
 
-  async pull(image: string, { signal }: PullRequest): Promise<void> {
+  async pull(image: string, request: PullRequest): Promise<void> {
     this.#checkAvailable("pull");
-    if (this.pullsHang) await rejectOnAbort(signal);
+    if (this.pullsHang) await rejectOnAbort(request.signal);
+    if (isEngineImageName(image)) {
+      this.#movedTags.here.set(image, await pullFromLoopback(image, request, this.layers));
+      this.calls.push(`pull ${image}`);
+      this.images.add(image);
+      return;
+    }
     if (this.isRegistrySilent) throw new EngineError("away", "the registry did not respond");
     if (!this.registry.has(image)) throw new EngineError("absent", `pull access denied for ${image}`);
     this.calls.push(`pull ${image}`);

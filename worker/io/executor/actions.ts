@@ -16,6 +16,7 @@ import type { ContainerPlan } from "../../engine/plan.ts";
 import { containerLabels, containerName, label } from "../../naming.ts";
 import { expandTaskSpec } from "../../secret-env.ts";
 import { findPublishedTasksWithoutOverlay } from "../../task-endpoints.ts";
+import type { NodeImageStore } from "../image-store/store.ts";
 import { ImageManager, type PullStatus } from "../images/manager.ts";
 import type { Log } from "../log.ts";
 import { NetworkManager } from "../network/manager.ts";
@@ -32,6 +33,7 @@ export interface ContainerActionsOptions {
   /** Skein's API socket on this node. */
   readonly socket: string;
   readonly log: Log;
+  readonly imageStore?: Pick<NodeImageStore, "serve">;
   describe(): Promise<NodeDescription>;
   assignments(): Assignments;
   /** Resolves when the leader has no more secrets or configs to send for this task. Throws the signal's reason. */
@@ -53,7 +55,7 @@ export class ContainerActions {
 
   constructor(options: ContainerActionsOptions) {
     this.#options = options;
-    this.images = new ImageManager(options.engine, options.clock);
+    this.images = new ImageManager(options.engine, options.clock, options.imageStore);
     this.networks = new NetworkManager(options.engine);
     this.taskFiles = new TaskFiles(options.directories);
     this.#volumes = new VolumeManager(options.engine, options.log);
@@ -174,10 +176,11 @@ export class ContainerActions {
     const { hostname, architecture, os } = await this.#options.describe();
     const node = { id: nodeId, hostname, architecture, os };
     const now = assignments();
+    const spec = withDockerSocket(expandTaskSpec(task, node, now), socket);
     return {
       name: containerName(task, nodeId),
       labels: containerLabels(task, nodeId),
-      spec: withDockerSocket(expandTaskSpec(task, node, now), socket),
+      spec: { ...spec, ContainerSpec: { ...spec.ContainerSpec, Image: this.images.getEngineName(task) } },
       networking: await this.#getNetworking(task, now),
       files: await this.taskFiles.write(task, node, now, remappedRoot),
     };

@@ -2,12 +2,13 @@ import type { Instant } from "../../../base/clock.ts";
 import { isEngineError } from "../../../base/docker/error.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import { wait } from "../../../base/io/wait.ts";
+import { isEngineImageName } from "../../../model/image/engine-name.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Log } from "../log.ts";
 import { getDiskSpace } from "../usage/disk-space.ts";
 
 export interface ImageCleanerOptions {
-  readonly engine: Pick<Engine, "info" | "imageId" | "removeImage">;
+  readonly engine: Pick<Engine, "info" | "imageId" | "imageNames" | "untagImage" | "removeImage">;
   /**
    * The IDs of images pulled for tasks, with the time that each was last needed. The cleaner deletes removed images
    * from this map.
@@ -65,6 +66,9 @@ export class ImageCleaner {
       const isNeededAgain = pulled.get(image) !== neededAt;
       if (keptImages.has(image) || isNeededAgain) continue;
       try {
+        // An image that was pushed under several names has several tags, which would prevent its removal.
+        const names = await engine.imageNames(image);
+        if (names.length > 1 && names.every(isEngineImageName)) for (const name of names) await engine.untagImage(name);
         await engine.removeImage(image);
       } catch (error) {
         if (isEngineError(error, "away")) throw error;

@@ -1,3 +1,4 @@
+import { assertPresent } from "../../../base/assert.ts";
 import { backoffDelay } from "../../../base/backoff.ts";
 import type { Clock, Instant } from "../../../base/clock.ts";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
@@ -5,15 +6,18 @@ import { formatWaitTime } from "../../../base/duration.ts";
 import { getErrorMessage } from "../../../base/error.ts";
 import type { ServiceId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
+import { getEngineImageName } from "../../../model/image/engine-name.ts";
 import { pullLabel } from "../../../model/labels/service.ts";
 import { getCredentialsHint, getRegistry } from "../../../model/service/registry-auth.ts";
 import type { TaskSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine } from "../../engine/engine.ts";
+import type { NodeImageStore } from "../image-store/store.ts";
 import { Puller } from "./puller.ts";
 import { isRateLimit } from "./rate-limits.ts";
 import { PullTimeout } from "./shared-pull.ts";
+import { rejectStoredImage, StoredImagePuller } from "./stored-images.ts";
 
 /** The status of a task's image pull. Each status replaces the previous status, so an absent field is cleared. */
 export interface PullStatus {
@@ -54,24 +58,38 @@ export class ImageManager {
   readonly #engine: Engine;
   readonly #clock: Pick<Clock, "now">;
   readonly #puller: Puller;
+  readonly #storedImages: StoredImagePuller | undefined;
   readonly #inspections = new Map<string, Promise<string | undefined>>();
   /** IDs of the images that were pulled for tasks, and when a task last needed each. Excludes images that users pulled. */
   readonly pulled = new Map<string, Instant>();
   /** For each service, the task spec for which its image tag was last pulled, and whether that pull failed. */
   readonly #checks = new Map<ServiceId, { readonly spec: TaskSpec; readonly hasFailed: boolean }>();
 
-  constructor(engine: Engine, clock: Pick<Clock, "now">) {
+  constructor(engine: Engine, clock: Pick<Clock, "now">, store?: Pick<NodeImageStore, "serve">) {
     this.#engine = engine;
     this.#clock = clock;
-    this.#puller = new Puller(engine, (id) => this.pulled.set(id, clock.now()));
+    const onNewImage = (id: string): void => void this.pulled.set(id, clock.now());
+    this.#puller = new Puller(engine, onNewImage);
+    this.#storedImages = store && new StoredImagePuller(engine, store, onNewImage);
+  }
+
+  /** Returns the name under which the engine has the task's image after `ensure`. */
+  getEngineName({ spec, storedImage }: TaskItem): string {
+    const image = spec.ContainerSpec.Image;
+    return storedImage === undefined ? image : getEngineImageName(image, storedImage);
   }
 
   /** Throws EngineError "refused" if the task's image is not on the node and cannot be pulled. */
   async ensure(task: TaskItem, signal: AbortSignal, onStatus: PullContext["onStatus"] = () => {}): Promise<void> {
     const context = { task, signal, onStatus };
-    const id = await this.#inspect(task.spec.ContainerSpec.Image);
+    const image = task.spec.ContainerSpec.Image;
+    if (task.storedImage === undefined) await rejectStoredImage(this.#engine, image);
+    const id = await this.#inspect(this.getEngineName(task));
     if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
-    if (id === undefined) await this.#pullMissingImage(context);
+    if (task.storedImage !== undefined) {
+      const storedImages = assertPresent(this.#storedImages, "the image store");
+      if (id === undefined) await storedImages.pull({ image, digest: task.storedImage }, signal, onStatus);
+    } else if (id === undefined) await this.#pullMissingImage(context);
     else if (this.#needsRefresh(task)) return await this.#refresh(context, id);
     onStatus({});
   }

@@ -155,6 +155,8 @@ const emptyState: SavedState = { assignments: new Map(), reports: [], managers: 
 type JournalState = Required<Pick<StateFile, "assignments" | "reports" | "images">> & Pick<StateFile, "proxyItems">;
 
 function toStoredItem(item: AssignmentItem): readonly AssignmentItem[] {
+  // The leader resends these items in every session, and older versions do not support them.
+  if (item.kind === "image" || item.kind === "blob") return [];
   if (item.kind === "secret" || item.kind === "proxyFile") return [];
   return [item.kind === "self" ? withoutSecret(item) : item];
 }

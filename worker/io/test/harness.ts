@@ -77,6 +77,7 @@ export class WorkerHarness {
     const worker = await createWorker({
       nodeId: asId<"node">("node1"),
       stateDir: this.stateDir,
+      imageStoreDirectory: join(this.stateDir, "images"),
       engine: this.#engine,
       dataplane: this.#dataplane,
       dataPathAddress: "127.0.0.1",

@@ -19,6 +19,7 @@ export interface RecorderOptions {
   readonly running: () => readonly RunningTask[];
   /** Returns the directory where the engine stores images and containers. */
   readonly engineDirectory: () => Promise<string>;
+  readonly imageStoreBytes?: () => number;
   readonly spaceOf?: typeof getDiskSpace;
   readonly clock: Clock;
   readonly log: Log;
@@ -136,7 +137,13 @@ export class UsageRecorder {
 
   #hostUsage(usage: Usage, { machine }: Snapshot): HostUsage {
     const { used = 0, size = 0 } = this.#engineDisk ?? {};
-    return { usage: { ...usage, disk: used }, counters: machine.counters, diskSize: size };
+    const imageStoreBytes = this.#options.imageStoreBytes?.() ?? 0;
+    return {
+      usage: { ...usage, disk: used },
+      counters: machine.counters,
+      diskSize: size,
+      ...(imageStoreBytes > 0 && { imageStoreBytes }),
+    };
   }
 
   #checkDisks(): Promise<void> {

@@ -1,0 +1,134 @@
+import { hash, randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { getErrorMessage } from "../../../base/error.ts";
+import { writeChunks } from "../../../base/io/blob-channel.ts";
+import type { BlobDescriptor } from "../../../model/image/image.ts";
+import { parseRange, RegistryError, resolveRequest, type ServedImage } from "../../registry-request.ts";
+
+/** The image that a token opens. */
+export interface Grant extends ServedImage {
+  /** Makes an intact copy of the blob available to `read`. */
+  prepare(blob: BlobDescriptor): Promise<void>;
+  /** Yields the bytes from `start` to `end` (exclusive). */
+  read(blob: BlobDescriptor, start: number, end: number): AsyncIterable<Uint8Array>;
+}
+
+export interface RegistryAccess {
+  /** Such as "127.0.0.1:41234". */
+  readonly address: string;
+  /** The password for HTTP basic authentication. The user name is ignored. */
+  readonly token: string;
+}
+
+/** If a blob takes longer to arrive, the headers are sent first, because containerd limits its wait for them. */
+const headerDelayMs = 10_000;
+/** Every local user can connect, and must not be able to use up skeind's file descriptors. */
+const maxConnections = 512;
+
+/**
+ * Serves the pull calls of the OCI distribution specification to the local engine. Engines accept plain HTTP from a
+ * loopback address, and never use a proxy for it. The port is opened by the first pull.
+ */
+export class LoopbackRegistry {
+  /** Indexed by the hash of the token, so that the lookup time reveals nothing about valid tokens. */
+  readonly #grants = new Map<string, { readonly grant: Grant; readonly responses: Set<ServerResponse> }>();
+  #server: Promise<Server> | undefined;
+
+  /** Calls `pull` with a new token, which is valid until `pull` settles. */
+  async withAccess<Result>(grant: Grant, pull: (access: RegistryAccess) => Promise<Result>): Promise<Result> {
+    const token = randomBytes(32).toString("base64url");
+    const responses = new Set<ServerResponse>();
+    this.#grants.set(hash("sha256", token), { grant, responses });
+    let hasFailed = true;
+    try {
+      this.#server ??= this.#listen();
+      const { port } = (await this.#server).address() as AddressInfo; // A TCP server always has this kind of address.
+      const result = await pull({ address: `127.0.0.1:${port}`, token });
+      hasFailed = false;
+      return result;
+    } finally {
+      this.#grants.delete(hash("sha256", token));
+      for (const response of responses) response.destroy();
+      // The next pull gets another port, in case a published port with the same number takes this port's connections.
+      if (hasFailed && this.#grants.size === 0) await this.close();
+    }
+  }
+
+  async close(): Promise<void> {
+    const listening = this.#server;
+    this.#server = undefined;
+    const server = await listening?.catch(() => undefined); // `withAccess` has already thrown the error.
+    server?.close().closeAllConnections();
+  }
+
+  async #listen(): Promise<Server> {
+    const options = { headersTimeout: 10_000, requestTimeout: 10_000 };
+    const server = createServer(options, (request, response) => {
+      this.#respond(request, response).catch((error: unknown) => sendError(response, error));
+    });
+    server.maxConnections = maxConnections;
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    return server.on("error", () => undefined); // A failure to accept a connection fails only that pull.
+  }
+
+  async #respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    response.setHeader("Docker-Distribution-API-Version", "registry/2.0");
+    const access = this.#grants.get(hash("sha256", getPassword(request)));
+    if (access === undefined) {
+      response.setHeader("WWW-Authenticate", 'Basic realm="skein"');
+      throw new RegistryError(401, "UNAUTHORIZED", "authentication required");
+    }
+    const { grant, responses } = access;
+    responses.add(response);
+    response.once("close", () => responses.delete(response));
+    const { method = "", url = "", headers } = request;
+    const content = resolveRequest(method, url, grant);
+    if (content === undefined) return sendJson(response, 200, {});
+    const { blob, contentType } = content;
+    const range = method === "GET" ? parseRange(headers.range, blob.size) : undefined;
+    if (range === "unsatisfiable") {
+      response.setHeader("Content-Range", `bytes */${blob.size}`);
+      throw new RegistryError(416, "SIZE_INVALID", `the range is outside the ${blob.size} bytes of the blob`);
+    }
+    const { start, end } = range ?? { start: 0, end: blob.size };
+    const sendHeaders = (): void => {
+      if (response.headersSent) return;
+      response.writeHead(range === undefined ? 200 : 206, {
+        "Content-Type": contentType,
+        "Content-Length": end - start,
+        "Docker-Content-Digest": blob.digest,
+        "Accept-Ranges": "bytes",
+        ...(range !== undefined && { "Content-Range": `bytes ${start}-${end - 1}/${blob.size}` }),
+      });
+      response.flushHeaders();
+    };
+    if (method === "GET") {
+      const timer = setTimeout(sendHeaders, headerDelayMs);
+      await grant.prepare(blob).finally(() => clearTimeout(timer));
+    }
+    sendHeaders();
+    response.strictContentLength = method === "GET";
+    if (method === "GET") await writeChunks(response, grant.read(blob, start, end));
+    response.end();
+  }
+}
+
+function getPassword({ headers }: IncomingMessage): string {
+  const [, encoded = ""] = /^Basic +(\S+)$/i.exec(headers.authorization ?? "") ?? [];
+  const credentials = Buffer.from(encoded, "base64").toString();
+  return credentials.slice(credentials.indexOf(":") + 1);
+}
+
+function sendError(response: ServerResponse, error: unknown): void {
+  if (response.headersSent) return void response.destroy();
+  const { status, code } = error instanceof RegistryError ? error : { status: 503, code: "UNAVAILABLE" };
+  if (status === 405) response.setHeader("Allow", "GET, HEAD");
+  sendJson(response, status, { errors: [{ code, message: getErrorMessage(error) }] });
+}
+
+function sendJson(response: ServerResponse, status: number, value: object): void {
+  const body = Buffer.from(JSON.stringify(value));
+  response.writeHead(status, { "Content-Type": "application/json", "Content-Length": body.length }).end(body);
+}

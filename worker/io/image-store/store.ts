@@ -1,0 +1,207 @@
+import type { Clock, MonotonicTime } from "../../../base/clock.ts";
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import type { BlobDescriptor } from "../../../model/image/image.ts";
+import type { ImageItem } from "../../../model/image/items.ts";
+import {
+  getBlobChannel,
+  type ImageStoreQuery,
+  imageStoreTopic,
+  putBlobChannel,
+} from "../../../model/image/node-protocol.ts";
+import type { Assignments } from "../../../model/task/assignment.ts";
+import type { Log } from "../log.ts";
+import type { ChannelHandlers, ChannelOpener } from "../session/channels.ts";
+import type { Topics } from "../session/reply.ts";
+import { BlobStore, type BlobStoreOptions } from "./blob-store.ts";
+import { BlobCollector } from "./collector.ts";
+import { BlobFetcher, type FetchRequest, SourcesUnavailableError } from "./fetcher.ts";
+import { type Grant, LoopbackRegistry, type RegistryAccess } from "./registry.ts";
+import { Replicator } from "./replicator.ts";
+import { serveDownload, serveUpload } from "./transfers.ts";
+
+export interface NodeImageStoreOptions extends Pick<BlobStoreOptions, "directory" | "spaceOf"> {
+  readonly channels: ChannelOpener;
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+export interface ServeRequest {
+  /** The digest of an assigned image. */
+  readonly digest: string;
+  /** The name under which the loopback registry serves the image. */
+  readonly repository: string;
+  readonly signal: AbortSignal;
+  /** Called while a blob is downloaded from another node. */
+  onDownload(blob: BlobDescriptor, bytes: number): void;
+}
+
+const maintenanceMs = 60_000;
+/** How often the assigned blobs are read in full, to find corruption while another node still has a good copy. */
+export const scrubMs = 24 * 3_600_000;
+
+/** This node's part of the cluster's image store. While the node has no blobs, it has no directory, port or timer. */
+export class NodeImageStore {
+  readonly blobs: BlobStore;
+  readonly topics: Topics = {
+    // The cast is safe because the leader serialized the same type.
+    [imageStoreTopic]: (query) => this.#replicator.report(query as ImageStoreQuery),
+  };
+  readonly channelHandlers: ChannelHandlers = {
+    [getBlobChannel]: ({ body }, stream) => serveDownload(this.blobs, body, stream),
+    [putBlobChannel]: async ({ body, isFromManager }, stream, signal) => {
+      if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only managers may upload blobs" });
+      await this.#track(serveUpload(this.blobs, body, stream, signal));
+      // The upload may replace a lost blob of an assigned image.
+      this.#runInBackground(this.#replicator.check());
+    },
+  };
+  readonly #options: NodeImageStoreOptions;
+  readonly #collector: BlobCollector;
+  readonly #fetcher: BlobFetcher;
+  readonly #replicator: Replicator;
+  readonly #registry = new LoopbackRegistry();
+  readonly #maintenance = new CoalescedJob(() => this.#maintain());
+  readonly #unfinished = new Set<Promise<unknown>>();
+  #images: ReadonlyMap<string, ImageItem> = new Map();
+  #timer: NodeJS.Timeout | undefined;
+  #scrubbedAt: MonotonicTime;
+  #lastError = "";
+
+  constructor(options: NodeImageStoreOptions) {
+    this.#options = options;
+    const { directory, spaceOf, channels, clock, log, signal } = options;
+    this.#scrubbedAt = clock.monotonic();
+    this.#collector = new BlobCollector(clock);
+    this.blobs = new BlobStore({
+      directory,
+      spaceOf,
+      onWrite: (digest) => {
+        this.#collector.recordWrite(digest);
+        this.#scheduleMaintenance();
+      },
+      reclaimSpace: () => this.#collector.collect(this.blobs, { isDiskFull: true }),
+      onCorrupt: (digest) => {
+        log("warn", "deleted a corrupt blob from the image store", { blob: digest });
+        this.#runInBackground(this.#replicator.check());
+      },
+    });
+    this.#fetcher = new BlobFetcher({
+      store: this.blobs,
+      log,
+      open: (source, body, until) => channels.open(source, { kind: getBlobChannel, body }, until),
+    });
+    this.#replicator = new Replicator({ store: this.blobs, fetcher: this.#fetcher, log, signal });
+    this.#runInBackground(this.blobs.removePartialFiles().then(() => this.#maintenance.request()));
+  }
+
+  /** The size of the stored blobs. The value is at most a minute old. */
+  get bytes(): number {
+    return this.#collector.bytes;
+  }
+
+  /** Applies the leader's complete assignments. */
+  update(assignments: Assignments): void {
+    if (this.#options.signal.aborted) return;
+    const items = [...assignments.values()];
+    const images = items.filter((item) => item.kind === "image");
+    const blobs = [...images.flatMap((image) => image.blobs), ...items.filter((item) => item.kind === "blob")];
+    const self = assignments.get("self");
+    // A leader that runs an older version assigns no images, although the cluster still needs them.
+    const canCollect = self?.kind === "self" && self.hasImageStore === true;
+    this.#collector.setAssigned(canCollect ? new Set(blobs.map(({ digest }) => digest)) : undefined);
+    this.#images = new Map(images.map((image) => [image.digest, image]));
+    this.#replicator.setTargets(images.filter(({ isTarget }) => isTarget));
+    this.#runInBackground(this.#replicator.check());
+  }
+
+  /**
+   * Serves an assigned image on the loopback registry while `pull` runs. A blob is downloaded from another node only when
+   * the engine requests it. If that fails, the signal of `pull` aborts and the cause is thrown, because the engine
+   * would retry for a minute and then report only a status code.
+   */
+  async serve(
+    request: ServeRequest,
+    pull: (access: RegistryAccess, signal: AbortSignal) => Promise<void>,
+  ): Promise<void> {
+    const { digest, repository, onDownload } = request;
+    const image = this.#images.get(digest);
+    if (image === undefined) throw new SourcesUnavailableError("the leader has not sent the image's location yet");
+    const cancel = new AbortController();
+    const signal = AbortSignal.any([request.signal, cancel.signal, this.#options.signal]);
+    const grant: Grant = {
+      repository,
+      blobs: image.blobs,
+      prepare: (blob) =>
+        this.#prepare(image, blob, { signal, onProgress: (bytes) => onDownload(blob, bytes) }).catch((error) => {
+          cancel.abort(error);
+          throw error;
+        }),
+      read: (blob, start, end) => this.blobs.readRange(blob.digest, start, end),
+    };
+    try {
+      signal.throwIfAborted();
+      await this.#track(this.#registry.withAccess(grant, (access) => pull(access, signal)));
+    } catch (error) {
+      throw signal.aborted ? signal.reason : error;
+    } finally {
+      cancel.abort(new Error("the pull has finished"));
+    }
+  }
+
+  /** Deletes expired blobs, fetches lost blobs, and verifies the blobs if that is due. */
+  maintain(): Promise<void> {
+    return this.#maintenance.request();
+  }
+
+  /** Resolves when nothing writes to the store's directory. Call it after the signal has aborted. */
+  async stop(): Promise<void> {
+    clearTimeout(this.#timer);
+    await Promise.allSettled([...this.#unfinished, this.#fetcher.idle()]);
+    await this.#registry.close();
+  }
+
+  /** Verifies a stored blob before the engine receives it, so that a corrupt blob is replaced without failing the pull. */
+  async #prepare(image: ImageItem, blob: BlobDescriptor, request: FetchRequest): Promise<void> {
+    if (await this.blobs.verify(blob.digest, request.signal)) return;
+    await this.#fetcher.fetch(this.#images.get(image.digest) ?? image, blob, request);
+  }
+
+  async #maintain(): Promise<void> {
+    const { clock, signal } = this.#options;
+    if (signal.aborted) return;
+    try {
+      await this.#collector.collect(this.blobs);
+      await this.#replicator.check();
+      if (clock.monotonic() - this.#scrubbedAt < scrubMs) return;
+      this.#scrubbedAt = clock.monotonic();
+      for (const { digest } of await this.blobs.list()) await this.blobs.verify(digest, signal);
+    } finally {
+      if (this.#collector.bytes > 0) this.#scheduleMaintenance();
+    }
+  }
+
+  #scheduleMaintenance(): void {
+    if (this.#options.signal.aborted) return;
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      this.#runInBackground(this.maintain());
+    }, maintenanceMs);
+  }
+
+  async #track(work: Promise<void>): Promise<void> {
+    this.#unfinished.add(work);
+    await work.finally(() => this.#unfinished.delete(work));
+  }
+
+  /** Only logs errors, because the next maintenance repeats the work. */
+  #runInBackground(work: Promise<void>): void {
+    this.#track(work).catch((error: unknown) => {
+      const reason = getErrorMessage(error);
+      if (this.#options.signal.aborted || reason === this.#lastError) return;
+      this.#lastError = reason;
+      this.#options.log("warn", "failed to maintain the image store", { reason });
+    });
+  }
+}

@@ -1,0 +1,79 @@
+import { createHash } from "node:crypto";
+import { type Duplex, Readable, type Transform } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { createGunzip, createZstdDecompress } from "node:zlib";
+import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
+import { type BlobReceipt, writeChunks } from "../../../base/io/blob-channel.ts";
+import { isDigest } from "../../../model/image/image.ts";
+import type { BlobStore } from "./blob-store.ts";
+
+/* The serving side of the channels that base/io/blob-channel.ts describes. */
+
+interface Compression {
+  readonly name: "gzip" | "zstd";
+  /** The first bytes of a compressed file, in hexadecimal. */
+  readonly magic: string;
+  createDecompressor(): Transform;
+}
+
+const chunkSize = 128 * 1024;
+const compressions: readonly Compression[] = [
+  { name: "gzip", magic: "1f8b08", createDecompressor: () => createGunzip({ chunkSize }) },
+  { name: "zstd", magic: "28b52ffd", createDecompressor: () => createZstdDecompress({ chunkSize }) },
+];
+
+/** Sends a blob to another node. The leader has already checked that the node may have the blob. */
+export async function serveDownload(store: BlobStore, body: unknown, stream: Duplex): Promise<void> {
+  const { digest, offset = 0 }: Readonly<Record<string, unknown>> = { ...(body as object) };
+  if (!isDigest(digest)) throw invalid("digest must be sha256: followed by 64 hexadecimal digits");
+  if (typeof offset !== "number" || !Number.isSafeInteger(offset) || offset < 0)
+    throw invalid("offset must be a non-negative integer");
+  stream.resume();
+  // The skipped bytes are read too, because the blob is verified as a whole.
+  await writeChunks(stream, skipBytes(store.read(digest), offset));
+}
+
+/** Stores a blob from a manager, and responds with a receipt. */
+export async function serveUpload(store: BlobStore, body: unknown, stream: Duplex, signal: AbortSignal): Promise<void> {
+  const { computeDiffId }: Readonly<Record<string, unknown>> = { ...(body as object) };
+  // The stream must stay open after a failed write, so that the manager receives the cause.
+  const blob = await store.write(stream.iterator({ destroyOnReturn: false }), {});
+  const receipt: BlobReceipt = {
+    ...blob,
+    ...(computeDiffId === true && (await inspectLayer(store, blob.digest, signal))),
+  };
+  stream.write(JSON.stringify(receipt));
+}
+
+/** The node computes the diff ID, because an engine reuses any layer that it has with the diff ID that an image claims. */
+async function inspectLayer(
+  store: BlobStore,
+  digest: string,
+  signal: AbortSignal,
+): Promise<Required<Pick<BlobReceipt, "diffId" | "compression">>> {
+  let start = "";
+  for await (const chunk of store.readRange(digest, 0, 4)) start += chunk.toString("hex");
+  const compression = compressions.find(({ magic }) => start.startsWith(magic));
+  if (compression === undefined) return { diffId: digest, compression: "none" };
+  const hash = createHash("sha256");
+  const hashChunks = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
+    for await (const chunk of chunks) hash.update(chunk);
+  };
+  try {
+    const source = Readable.from(store.read(digest), { objectMode: false });
+    await pipeline(source, compression.createDecompressor(), hashChunks, { signal });
+  } catch (error) {
+    if (signal.aborted || error instanceof SkeinError) throw error;
+    const reason = `the layer is not valid ${compression.name} data: ${getErrorMessage(error)}`;
+    throw new SkeinError("BAD_REQUEST", { reason }, error);
+  }
+  return { diffId: `sha256:${hash.digest("hex")}`, compression: compression.name };
+}
+
+async function* skipBytes(chunks: AsyncIterable<Buffer>, count: number): AsyncGenerator<Buffer> {
+  let remaining = count;
+  for await (const chunk of chunks) {
+    if (remaining < chunk.length) yield chunk.subarray(remaining);
+    remaining = Math.max(0, remaining - chunk.length);
+  }
+}

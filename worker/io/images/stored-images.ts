@@ -1,0 +1,124 @@
+import { backoffDelay } from "../../../base/backoff.ts";
+import { EngineError, isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { getEngineImageName, getEngineRepository, isEngineImageName } from "../../../model/image/engine-name.ts";
+import type { Engine, PullRequest } from "../../engine/engine.ts";
+import { SourcesUnavailableError } from "../image-store/fetcher.ts";
+import type { NodeImageStore } from "../image-store/store.ts";
+import type { PullStatus } from "./manager.ts";
+import { PullTimeout, SharedPull, type Waiter } from "./shared-pull.ts";
+
+export interface StoredImageReference {
+  /** The image's name in the service spec. */
+  readonly image: string;
+  /** The image's digest in the image store. */
+  readonly digest: string;
+}
+
+/** The limit doubles with each stalled pull, because some engines report no progress while they extract a large layer. */
+const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
+const retryMs = { first: 250, max: 10_000 } as const;
+
+/** Makes the engine pull images from the cluster's image store, and gives them the name from `getEngineImageName`. */
+export class StoredImagePuller {
+  readonly #engine: Engine;
+  readonly #store: Pick<NodeImageStore, "serve">;
+  readonly #onNewImage: (id: string) => void;
+  readonly #runningPulls = new Map<string, SharedPull>();
+
+  constructor(engine: Engine, store: Pick<NodeImageStore, "serve">, onNewImage: (id: string) => void) {
+    this.#engine = engine;
+    this.#store = store;
+    this.#onNewImage = onNewImage;
+  }
+
+  /**
+   * Pulls the image, and retries for as long as a node that has the image is unreachable. Throws EngineError "refused" if
+   * the image is lost or the disk is full.
+   */
+  async pull(
+    reference: StoredImageReference,
+    signal: AbortSignal,
+    onStatus: (status: PullStatus) => void,
+  ): Promise<void> {
+    let retry: PullStatus = {};
+    const waiter = {
+      signal,
+      responseTimeoutMs: undefined,
+      onProgress: (progress: string) => onStatus({ ...retry, progress }),
+    };
+    for (let attempt = 0, stalls = 0; ; attempt += 1) {
+      try {
+        return await this.pullOnce(reference, waiter, backoffDelay(stallMs, stalls));
+      } catch (error) {
+        if (signal.aborted || isEngineError(error, "away")) throw error;
+        const reason = getErrorMessage(error);
+        // The message starts like Docker's own, which clients match on.
+        if (!isTemporary(error))
+          throw new EngineError("refused", `No such image: ${reference.image} (image store: ${reason})`, error);
+        if (error instanceof PullTimeout) stalls += 1;
+        retry = { warning: `waiting for the image store: ${reason}` };
+        onStatus(retry);
+      }
+      await wait(backoffDelay(retryMs, attempt), signal);
+    }
+  }
+
+  /** Makes one attempt, or joins the attempt that is in progress. */
+  pullOnce(reference: StoredImageReference, waiter: Waiter, stallTimeoutMs: number = stallMs.first): Promise<void> {
+    const name = getEngineImageName(reference.image, reference.digest);
+    const running = this.#runningPulls.get(name);
+    if (running !== undefined && !running.isOver) return running.join(waiter);
+    const pull = new SharedPull({ stallMs: stallTimeoutMs, run: (request) => this.#run(reference, request) });
+    const remove = (): void => void (this.#runningPulls.get(name) === pull && this.#runningPulls.delete(name));
+    this.#runningPulls.set(name, pull);
+    pull.done.then(remove, remove);
+    return pull.join(waiter);
+  }
+
+  async #run({ image, digest }: StoredImageReference, request: Omit<PullRequest, "registryAuth">): Promise<void> {
+    const [repository, name] = [getEngineRepository(image), getEngineImageName(image, digest)];
+    const onDownload: Parameters<NodeImageStore["serve"]>[0]["onDownload"] = (blob, current) => {
+      // The engine receives a layer only when the download is complete, so it cannot report this progress itself.
+      if (!blob.mediaType.endsWith("+json"))
+        request.onProgress?.({ id: getLayerId(blob.digest), status: "Downloading", current, total: blob.size });
+    };
+    await this.#store.serve({ digest, repository, signal: request.signal, onDownload }, async (access, signal) => {
+      const credentials = { username: "skein", password: access.token, serveraddress: access.address };
+      // The engine requires padding, which Node's base64url encoding omits.
+      const registryAuth = btoa(JSON.stringify(credentials)).replaceAll("+", "-").replaceAll("/", "_");
+      const source = `${access.address}/${repository}@${digest}`;
+      await this.#engine.pull(source, { ...request, signal, registryAuth });
+      await this.#engine.tagImage(source, name);
+    });
+    const id = await this.#engine.imageId(name);
+    if (id !== undefined) this.#onNewImage(id);
+    // Also removes the names with an earlier port, which a crash may have left behind.
+    for (const other of await this.#engine.imageNames(name))
+      if (isEngineImageName(other) && other.endsWith(`/${repository}@${digest}`)) await this.#engine.untagImage(other);
+  }
+}
+
+/**
+ * Throws EngineError "refused" if the reference selects an image that the engine has pulled from the image store. Call
+ * it for tasks that have no access to a stored image, because the engine's images are shared by all stacks.
+ */
+export async function rejectStoredImage(engine: Pick<Engine, "imageNames">, image: string): Promise<void> {
+  const mayBeId = /^(sha256:)?[0-9a-f]+$/.test(image);
+  const names = mayBeId ? await engine.imageNames(image) : [image];
+  if (names.length === 0 || !names.every(isEngineImageName)) return;
+  const hint = "refer to an image in the image store by the name that it was pushed with";
+  throw new EngineError("refused", `No such image: ${image} (${hint})`);
+}
+
+function isTemporary(error: unknown): boolean {
+  if (error instanceof SourcesUnavailableError || error instanceof PullTimeout) return true;
+  // The engine shares a layer's download between pulls, and keeps using the first pull's token after that pull has failed.
+  return error instanceof EngineError && /authentication required|401 Unauthorized/.test(error.message);
+}
+
+/** Returns the ID that the engine uses for the layer in its progress events. */
+function getLayerId(digest: string): string {
+  return digest.slice("sha256:".length).slice(0, 12);
+}
