@@ -10,6 +10,7 @@ import {
   type ReportedVolume,
   type Volume,
   volumeId,
+  withoutAbandonment,
 } from "../../model/cluster/volume.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -40,11 +41,11 @@ export function reportVolumes(
   if (!isSame(report, draft.volumeReport(node.id))) draft.put("volumeReport", report);
   const reportedNames = new Set(volumes.map(({ name }) => name));
   for (const copy of draft.find("volume", "node", node.id)) {
-    if (reportedNames.has(copy.name) || copy.isChosen === true) continue;
+    if (reportedNames.has(copy.name) || copy.isChosen === true || copy.reservedBy !== undefined) continue;
     // A volume that is missing from the report may still have its data. That is possible if the node now uses a
     // different volume store, or if the report is incomplete.
     const isUnknown = belongsToOtherStore(copy, storeId) || isPartial || isAnonymousName(copy.name);
-    if (!isUnknown || !holdsData(copy)) draft.drop("volume", copy.id);
+    if (!isUnknown || (!holdsData(copy) && copy.supersededAt === undefined)) draft.drop("volume", copy.id);
   }
   let capacity = 2 * maxVolumesPerNode - draft.find("volume", "node", node.id).length;
   for (const volume of volumes) {
@@ -100,7 +101,7 @@ export function useVolume(draft: Draft, command: Command & { kind: "useVolume" }
     ...(storeId !== undefined && { storeId }),
   };
   const isAwaited = findMountingTasks(draft, chosenCopy).every(({ status }) => status.state !== "running");
-  draft.put("volume", { ...omit(chosenCopy, ["isStale"]), ...(isAwaited && { isChosen: true }) });
+  draft.put("volume", { ...withoutAbandonment(chosenCopy), ...(isAwaited && { isChosen: true }) });
   return { id: chosenCopy.id, warnings };
 }
 

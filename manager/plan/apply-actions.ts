@@ -53,7 +53,7 @@ export function applyActions(draft: Draft, service: Service, actions: readonly A
 }
 
 function spendBudget(service: Service, action: Action, { budget, spec, networks }: ActionContext): boolean {
-  if (action.kind === "want" || action.kind === "away") return budget.spend(action.task);
+  if (action.kind === "want" || action.kind === "away" || action.kind === "held") return budget.spend(action.task);
   if (action.kind !== "start") return budget.spendService(service);
   return budget.spend(
     { spec, serviceLabels: service.spec.Labels, ports: service.endpoint.ports, restart: action.restart },
@@ -82,6 +82,9 @@ function applyAction(draft: Draft, service: Service, action: Action, cycle: Acti
         ...assertPresent(draft.task(action.task.id), "the task on the down node"),
         away: action.since,
       });
+      return;
+    case "held":
+      draft.put("task", { ...assertPresent(draft.task(action.task.id), "the held task"), wasHeld: true });
       return;
     case "updateStatus": {
       const current = draft.service(service.id) ?? service;

@@ -23,6 +23,7 @@ import { type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
 import { reconcileAttachment } from "./reconcile/attachment.ts";
 import { createDisruptionBudget, type DisruptionBudget } from "./reconcile/disruption-budget.ts";
 import { reconcileGlobal } from "./reconcile/global.ts";
+import { expireHolds, getNextHoldExpiry } from "./reconcile/hold.ts";
 import { reconcileGlobalJob, reconcileReplicatedJob } from "./reconcile/job.ts";
 import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
@@ -141,7 +142,7 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
   for (let pass = 0; pass < maxPasses; pass += 1) {
     const row = draft.service(id);
     if (row === undefined) return { wakeAt: never, isSeen: true, rest: [] };
-    const service = row.removedAt === undefined ? allocateEndpoint(draft, row) : row;
+    const service = row.removedAt === undefined ? allocateEndpoint(draft, expireHolds(draft, row, cycle.now)) : row;
     const dirty = getDirtySlots(draft, cycle.clusterIndex, service);
     if (pass === 0) cycle.budget.visited(dirty.tasks.length);
     const relocated = relocateWaitingTasks(draft, service, dirty.tasks, cycle);
@@ -156,7 +157,11 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     if (!applyActions(draft, service, moves.actions, cycle)) return unfinishedResult;
     if (moves.actions.length > 0) continue;
     cycle.clusterIndex.unconvergedCycles.delete(id);
-    return { wakeAt: Math.min(result.wakeAt, moves.wakeAt), isSeen: true, rest: disruptionBudget.held };
+    return {
+      wakeAt: Math.min(result.wakeAt, moves.wakeAt, getNextHoldExpiry(service)),
+      isSeen: true,
+      rest: disruptionBudget.held,
+    };
   }
   addToCount(cycle.clusterIndex.unconvergedCycles, id, 1);
   assert(

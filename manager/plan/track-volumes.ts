@@ -2,7 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import { omit } from "../../base/collections.ts";
 import { asId, type NodeId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
-import { holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import { getAbandonment, holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
@@ -58,7 +58,8 @@ function updateCopiesForTask(draft: Draft, task: Task, now: Instant): void {
   if (task.desiredState === "shutdown" || task.desiredState === "remove") return;
   for (const name of getVolumeNames(task, getTemplateNode(node.id, node))) {
     const copy = draft.volume(volumeId(node.id, name));
-    if (copy === undefined || (copy.isChosen !== true && copy.isStale !== true)) continue;
+    if (copy === undefined || copy.supersededAt !== undefined || (copy.isChosen !== true && copy.isStale !== true))
+      continue;
     const content = copy.content === "empty" ? "mounted" : copy.content;
     draft.put("volume", { ...omit(copy, ["isChosen", "isStale"]), content });
   }
@@ -128,7 +129,7 @@ function mergeRejoinedCopies(draft: Draft, { id, name, hostname }: Volume, now: 
     draft.put("volume", {
       ...current,
       formerNodeIds: [...new Set(formerNodeIds)].slice(0, maxPreviousNodeIds),
-      ...(previous.isStale === true && { isStale: true }),
+      ...getAbandonment(previous),
     });
   }
 }
@@ -150,6 +151,8 @@ function dropUnneededCopies(draft: Draft, nodeId: NodeId): void {
   if (copies.length === 0) return;
   const findUsers = createUserLookup(draft);
   for (const copy of copies) {
+    // If the host rejoins, its superseded copies must still be recognized as outdated.
+    if (copy.supersededAt !== undefined && copy.content !== "empty") continue;
     const users = findUsers(copy);
     const isDisposable = users.length > 0 && !users.some(followsVolumes);
     if (!holdsData(copy) || isDisposable) draft.drop("volume", copy.id);

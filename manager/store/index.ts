@@ -69,6 +69,7 @@ export const indexes = {
     name: (volume) => volume.name,
     node: (volume) => volume.nodeId,
     host: (volume) => `${volume.hostname}/${volume.name}`,
+    superseded: (volume) => (volume.supersededAt === undefined ? undefined : "yes"),
   },
   volumeReport: {},
   image: { node: ({ targets, seeds = [] }) => [...new Set([...targets, ...seeds])] },

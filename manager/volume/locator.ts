@@ -328,7 +328,7 @@ const placeholderNodeId = "node" as NodeId;
 /** Returns the node whose volume copy is claimed by this task's slot, or an empty list if there is no claim. */
 function getClaim(task: Task, isKept: (slot: number) => boolean): readonly NodeId[] {
   const hasClaim = isLive(task) || (isKept(task.slot) && task.status.runningAt !== undefined);
-  const nodeId = task.nodeId ?? task.homeId;
+  const nodeId = task.movedTo ?? task.nodeId ?? task.homeId;
   return hasClaim && nodeId !== undefined ? [nodeId] : [];
 }
 

@@ -1,3 +1,5 @@
+import type { Instant } from "../../base/clock.ts";
+import { omit } from "../../base/collections.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Node } from "../node/node.ts";
 import type { Meta } from "./meta.ts";
@@ -29,6 +31,33 @@ export interface Volume extends ReportedVolume {
    * task uses the copy.
    */
   readonly isChosen?: boolean;
+  /**
+   * Set together with `isStale` if a move or a restore has replaced this copy, or if a move has not completed it yet.
+   * No task that mounts the volume is placed on the copy's node.
+   */
+  readonly supersededAt?: Instant;
+  /** The ID of the move that is copying to this node. The row exists even if the node does not have the volume yet. */
+  readonly reservedBy?: string;
+  /** Set on the copy that a move has left behind, which is deleted at this time. */
+  readonly expiresAt?: Instant;
+  /** Identifies the directory of the copy that a move has left behind, so that a recreated volume is never deleted. */
+  readonly directoryId?: string;
+}
+
+const abandonmentFields = ["isStale", "supersededAt", "reservedBy", "expiresAt", "directoryId"] as const;
+
+/** Returns the copy as an ordinary copy, which tasks may mount and which is never deleted. */
+export function withoutAbandonment(copy: Volume): Volume {
+  return omit(copy, abandonmentFields);
+}
+
+/** Returns the fields that keep tasks away from the copy. A reservation is omitted, because it refers to a node ID. */
+export function getAbandonment({ isStale, supersededAt, expiresAt, directoryId }: Volume): Partial<Volume> {
+  return {
+    ...(isStale === true && { isStale }),
+    ...(supersededAt !== undefined && { supersededAt }),
+    ...(expiresAt !== undefined && directoryId !== undefined && { expiresAt, directoryId }),
+  };
 }
 
 export interface ReportedVolume {

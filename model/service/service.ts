@@ -4,6 +4,7 @@ import type { Meta } from "../cluster/meta.ts";
 import type { ScaleState } from "../labels/autoscale.ts";
 import type { StandaloneState } from "../task/standalone.ts";
 import type { FollowState } from "./follow.ts";
+import type { SlotHold } from "./hold.ts";
 import type { JobRuns } from "./job-run.ts";
 import type { RebalanceStatus } from "./rebalance.ts";
 import type { Revision } from "./revision.ts";
@@ -34,6 +35,8 @@ export interface Service {
   readonly runs?: JobRuns;
   /** Maps each replica slot that currently has no task to the node that stores the slot's volume data. */
   readonly homes?: Readonly<Record<string, NodeId>>;
+  /** The slots that are kept stopped while their volumes are copied or replaced. */
+  readonly holds?: readonly SlotHold[];
   /** Registry credentials as the client sent them (X-Registry-Auth, base64url); never shown to clients. */
   readonly registryAuth?: string;
   /** The credentials of previousSpec, for `registryAuthFrom=previous-spec`. */

@@ -49,6 +49,10 @@ export interface Task {
    * since, the worker rejects the task, because the task would start with empty volumes.
    */
   readonly volumeStoreId?: string;
+  /** The node to which the volume data of the task's slot was moved after this task had stopped. */
+  readonly movedTo?: NodeId;
+  /** Set on a slot's newest task when a hold stops the slot. The slot gets a new task when the hold is released. */
+  readonly wasHeld?: boolean;
   /** The restart attempt number and the last error, after repeated failures. */
   readonly restart?: TaskRestart;
   /**

@@ -75,6 +75,8 @@ export interface Engine {
   logs(containerId: string, request: LogRequest, signal: AbortSignal): AsyncIterable<LogLine>;
   /** Returns the volume and the containers that mount it, in any state. Returns undefined if it does not exist. */
   volume(name: string): Promise<EngineVolume | undefined>;
+  /** Creates a volume of the `local` driver. An existing volume is not changed. */
+  createVolume(name: string, labels: Labels): Promise<void>;
   /** Throws "conflict" while a container in any state mounts the volume. Does nothing if the volume does not exist. */
   removeVolume(name: string): Promise<void>;
   networks(label: string): Promise<readonly NetworkListing[]>;
@@ -166,6 +168,7 @@ export interface EngineVolume {
   readonly driver: string;
   /** The driver options that the volume was created with. */
   readonly options: Labels;
+  readonly labels: Labels;
   /** The volume's mount point on this host. The volume's files are visible there while a container uses the volume. */
   readonly directory: string;
   readonly users: readonly VolumeUser[];

@@ -111,6 +111,9 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       clusterIndex.queue.wakeVolumeUsers();
       return;
     case "volume":
+      clusterIndex.queue.wakeVolumeUsers();
+      if (write.before?.supersededAt !== write.after?.supersededAt) clusterIndex.queue.wake("all");
+      return;
     case "volumeReport":
       clusterIndex.queue.wakeVolumeUsers();
       return;

@@ -1,5 +1,6 @@
 import { assertPresent } from "../../../base/assert.ts";
 import type { ServiceId, TaskId } from "../../../base/id.ts";
+import type { Volume } from "../../../model/cluster/volume.ts";
 import { withRoutePorts } from "../../../model/http/route-ports.ts";
 import { needsImageStore } from "../../../model/image/lookup.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
@@ -24,6 +25,7 @@ import { TasksBySlot } from "../index/tasks-by-slot.ts";
 import { isPlacedAlone, type WaitingGroup } from "../index/waiting-group.ts";
 import { allocateEndpoint, hasVirtualIps, withAttachments } from "./allocate.ts";
 import { withBlocked } from "./blocked.ts";
+import { describeSupersededCopy, excludeCopies, findSupersededCopies } from "./superseded-copies.ts";
 import { explainVolumeWait, SlotVolumeLocator, withLocation } from "./volume-affinity.ts";
 
 /** Assigns each pending task a node, or records why it has none. Returns false if the cycle's budget ran out. */
@@ -184,7 +186,8 @@ class Placer {
    */
   #placeEach(first: Task, serviceLoad: ServiceLoad): boolean {
     const predecessor = this.isAlone ? this.#cycle.clusterIndex.predecessorOf(first) : undefined;
-    const group = withPredecessor(this.#buildGroup(first), predecessor);
+    const superseded = this.#findSupersededCopies(first);
+    const group = excludeCopies(withPredecessor(this.#buildGroup(first), predecessor), superseded);
     const selector = place(group, this.#cycle.clusterIndex.fleet, serviceLoad, this.#cycle.now);
     let explanation: Explanation | undefined;
     const volumeLocator = this.#createVolumeLocator(first);
@@ -197,7 +200,8 @@ class Placer {
       const host = explanation === undefined ? selector.best() : undefined;
       if (host === undefined && explanation === undefined) {
         this.failure = new PlacementFailure(buildRequirements(group, serviceLoad), this.#cycle.clusterIndex.fleet);
-        explanation = this.failure.explanation;
+        const { text, filters } = this.failure.explanation;
+        explanation = { text: [text, ...superseded.slice(0, 1).map(describeSupersededCopy)].join("; "), filters };
       }
       const next =
         host === undefined
@@ -207,6 +211,13 @@ class Placer {
       if (host !== undefined) selector.taken();
     }
     return true;
+  }
+
+  /** Returns the superseded copies that any task of the group would mount. */
+  #findSupersededCopies(first: Task): readonly Volume[] {
+    if (!hasNodeVolumes(first.spec) || !this.#draft.has("volume", "superseded", "yes")) return [];
+    const tasks = [...this.#group.inOrder()].flatMap(({ id }) => this.#draft.task(id) ?? []);
+    return tasks.flatMap((task) => findSupersededCopies(this.#draft, task));
   }
 
   #createVolumeLocator({ serviceId, spec }: Task): SlotVolumeLocator | undefined {
@@ -299,6 +310,9 @@ class Placer {
 
   #assign(task: Task, host: Host, message: string): Task {
     const { id, slice } = host.node;
+    const [superseded] = findSupersededCopies(this.#draft, task, id);
+    if (superseded !== undefined)
+      return withExplanation(task, { text: describeSupersededCopy(superseded), filters: [] });
     const gatewayAddress = this.#cycle.clusterIndex.addresses(this.#draft, id).free(this.#meshPool, slice, task.id);
     if (gatewayAddress === undefined) return withExplanation(task, noAddressLeft);
     const ports = assignHostPorts(this.#draft, task.ports, host);

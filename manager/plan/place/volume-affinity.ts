@@ -190,9 +190,12 @@ function findLatestVolumeNode(tasks: readonly Task[]): NodeId | undefined {
   return newest === undefined ? undefined : getVolumeNode(newest);
 }
 
-/** Returns the node on which the task ran or, if it never ran, the node that it was pinned to. */
+/**
+ * Returns the node on which the task ran or, if it never ran, the node that it was pinned to. If the data has been moved
+ * since, returns the node that has it now.
+ */
 function getVolumeNode(task: Task): NodeId | undefined {
-  return task.status.runningAt === undefined ? task.homeId : task.nodeId;
+  return task.movedTo ?? (task.status.runningAt === undefined ? task.homeId : task.nodeId);
 }
 
 function isNewer(left: Task, right: Task): boolean {

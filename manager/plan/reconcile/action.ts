@@ -14,6 +14,8 @@ export type Action =
   | StartAction
   | { readonly kind: "want"; readonly task: Task; readonly desired: DesiredState }
   | { readonly kind: "away"; readonly task: Task; readonly since: Instant }
+  /** Sets `wasHeld`. */
+  | { readonly kind: "held"; readonly task: Task }
   | { readonly kind: "updateStatus"; readonly status: UpdateStatus }
   | { readonly kind: "rebalance"; readonly status: RebalanceStatus }
   /** Updates the task that represents a standalone container, so that its networks match those of its service. */

@@ -1,10 +1,12 @@
 import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { findHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import type { CleanSlots } from "../index/dirty-slots.ts";
 import { findLowestUnusedSlots, type Slot, slotsByNumber } from "../index/slot.ts";
 import { type Action, mergeResults, noActions, type ReconcileResult, setDesiredStates } from "./action.ts";
+import { isSuspended, reconcileHold } from "./hold.ts";
 import { evaluateSlot, isLostAnyway, type ReconcileContext, type TaskEvaluation } from "./loss.ts";
 import { move } from "./move.ts";
 import { promote, repairSlot, shouldRestart } from "./restart.ts";
@@ -23,7 +25,9 @@ export function reconcileReplicated(
 ): ReconcileResult {
   const { service, replicas, tasks, cleanSlots, view, now, disruptionBudget } = input;
   const slots = slotsByNumber(tasks);
-  const filledSlots = slots.filter((slot) => slot.wanted.length > 0 || hasExitedPermanently(slot, service));
+  const filledSlots = slots.filter(
+    (slot) => slot.wanted.length > 0 || isSuspended(slot) || hasExitedPermanently(slot, service),
+  );
   const remaining = replicas - cleanSlots.count;
   const slotsToKeep =
     filledSlots.length <= remaining ? filledSlots : sortByKeepPriority(filledSlots).slice(0, remaining);
@@ -50,7 +54,9 @@ export function reconcileReplicated(
   const actions: readonly Action[] = [
     ...surplus.flatMap((slot) => setDesiredStates(slot.tasks, "remove")),
     ...repairs.flatMap((result) => result.actions),
-    ...vacant.map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
+    ...vacant
+      .filter((slot) => findHold(service, slot) === undefined)
+      .map((slot) => ({ kind: "start", slot, desired: "running" }) as const),
   ];
   return mergeResults([
     // Start waiting tasks before the update step, because the update may stop one of them in the same cycle.
@@ -75,6 +81,9 @@ interface EvaluatedSlot {
 }
 
 function repairOrMove({ slot, evaluations }: EvaluatedSlot, context: ReconcileContext) {
+  const hold = reconcileHold(slot, context.service);
+  // Like a slot whose task is leaving its node, a held slot gets the current spec with its next task.
+  if (hold !== undefined) return { slot, isMoving: true, ...hold };
   if (isHealthy(evaluations)) return { slot, isMoving: false, ...noActions };
   return { slot, isMoving: false, ...(move(slot, evaluations, context) ?? repairSlot(slot, context, evaluations)) };
 }

@@ -249,12 +249,13 @@ export class DockerEngine implements Engine {
   async volume(name: string): Promise<EngineVolume | undefined> {
     const found = await ignoreError("absent", this.#http.call({ path: `/volumes/${encodeURIComponent(name)}` }));
     if (found === undefined) return undefined;
-    const { Driver, Options, Mountpoint } = found as VolumeResponse;
+    const { Driver, Options, Mountpoint, Labels } = found as VolumeResponse;
     const query = { all: "1", filters: JSON.stringify({ volume: [name] }) };
     const users = (await this.#http.call({ path: "/containers/json", query })) as readonly ListResponse[];
     return {
       driver: Driver,
       options: Options ?? {},
+      labels: Labels ?? {},
       directory: Mountpoint,
       users: users.map((user) => ({
         ...toContainerListing(user),
@@ -262,6 +263,14 @@ export class DockerEngine implements Engine {
         ...(mountsReadOnly(user, name) && { isReadOnly: true as const }),
       })),
     };
+  }
+
+  async createVolume(name: string, labels: EngineVolume["labels"]): Promise<void> {
+    await this.#http.call({
+      method: "POST",
+      path: "/volumes/create",
+      body: { Name: name, Driver: "local", Labels: labels },
+    });
   }
 
   async removeVolume(name: string): Promise<void> {

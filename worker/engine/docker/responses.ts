@@ -62,6 +62,7 @@ export interface ListResponse {
 export interface VolumeResponse {
   readonly Driver: string;
   readonly Mountpoint: string;
+  readonly Labels: Readonly<Record<string, string>> | null;
   readonly Options: Readonly<Record<string, string>> | null;
 }
 

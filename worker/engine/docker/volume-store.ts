@@ -3,7 +3,6 @@ import { lstat, opendir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
 import type { DockerHttp } from "../../../base/io/docker-client.ts";
-import type { Labels } from "../../../model/cluster/meta.ts";
 import { isAnonymousName, type ReportedVolume, type VolumeContent } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
@@ -13,7 +12,6 @@ import type { EventResponse, VolumeResponse } from "./responses.ts";
 
 interface ListedVolume extends VolumeResponse {
   readonly Name: string;
-  readonly Labels: Labels | null;
 }
 
 interface RunningContainer {

@@ -1,3 +1,5 @@
+import { mkdirSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { EngineError } from "../../../base/docker/error.ts";
 import { parseSince, parseTimestampNanos } from "../../../base/log-position.ts";
 import { isEngineImageName } from "../../../model/image/engine-name.ts";
@@ -69,6 +71,8 @@ export class MemoryEngine implements Engine {
   hangs = false;
   /** The mount point of every volume. */
   volumeDirectory = "/absent";
+  /** If set, volumes are real directories below this directory, in the layout that Docker uses. */
+  volumeRoot: string | undefined;
   /** Every local volume that this engine creates is reported as containing data. */
   readonly volumeStore = new MemoryVolumeStore();
   /** The IDs of the paused containers. Aborting a controller makes that pause expire. */
@@ -83,7 +87,7 @@ export class MemoryEngine implements Engine {
   readonly #containers = new Map<string, FakeContainer>();
   readonly #byName = new Map<string, FakeContainer>();
   readonly #networks = new Map<string, EngineNetwork & { readonly ownerLabel: string }>();
-  readonly #volumes = new Map<string, Pick<EngineVolume, "driver" | "options">>();
+  readonly #volumes = new Map<string, Pick<EngineVolume, "driver" | "options" | "labels">>();
   readonly #feeds = new Set<{ readonly label: string; readonly feed: AsyncQueue<ContainerEvent> }>();
   readonly #failures = new Map<MemoryCall, EngineError>();
   #isUnavailable = false;
@@ -372,13 +376,28 @@ export class MemoryEngine implements Engine {
       const { id, name: container, state, health, labels } = status;
       return { id, name: container, state, health, labels };
     });
-    return { ...found, directory: this.volumeDirectory, users };
+    const directory = this.volumeRoot === undefined ? this.volumeDirectory : join(this.volumeRoot, name, "_data");
+    return { ...found, directory, users };
+  }
+
+  async createVolume(name: string, labels: EngineVolume["labels"]): Promise<void> {
+    this.#checkAvailable();
+    if (this.#volumes.has(name)) return;
+    this.#addVolume(name, { driver: "local", options: {}, labels });
+    this.volumeStore.set(name, "empty");
+  }
+
+  #addVolume(name: string, volume: Pick<EngineVolume, "driver" | "options" | "labels">): void {
+    this.#volumes.set(name, volume);
+    if (this.volumeRoot !== undefined) mkdirSync(join(this.volumeRoot, name, "_data"), { recursive: true });
   }
 
   async removeVolume(name: string): Promise<void> {
     this.#checkAvailable();
     if (this.#findVolumeUsers(name).length > 0) throw new EngineError("conflict", `remove ${name}: volume is in use`);
     this.volumeStore.set(name, undefined);
+    if (this.volumeRoot !== undefined && this.#volumes.has(name))
+      rmSync(join(this.volumeRoot, name), { recursive: true });
     if (this.#volumes.delete(name)) this.calls.push(`remove volume ${name}`);
   }
 
@@ -431,7 +450,10 @@ export class MemoryEngine implements Engine {
     for (const { Source = "", VolumeOptions } of getNamedVolumeMounts(plan)) {
       const { Name = "", Options = {} } = VolumeOptions?.DriverConfig ?? {};
       if (!this.#volumes.has(Source)) this.volumeStore.set(Source, isLocalVolume(Name, Options) ? "data" : "remote");
-      if (!this.#volumes.has(Source)) this.#volumes.set(Source, { driver: Name || "local", options: Options });
+      if (!this.#volumes.has(Source))
+        this.#addVolume(Source, { driver: Name || "local", options: Options, labels: VolumeOptions?.Labels ?? {} });
+      else if (this.volumeRoot !== undefined && readdirSync(join(this.volumeRoot, Source, "_data")).length > 0)
+        this.volumeStore.set(Source, "data");
     }
   }
 

@@ -1,0 +1,30 @@
+import type { ServiceId } from "../../../base/id.ts";
+import { filterHolds, findHold, type SlotHold } from "../../../model/service/hold.ts";
+import { getMode } from "../../../model/service/service.ts";
+import type { Draft } from "../../store/draft.ts";
+import { precondition, requireRow } from "../check.ts";
+
+/**
+ * Makes the planner stop the slot's tasks, and start no task in that slot until the hold is released or expires.
+ * Replaces the same owner's hold on the slot. Throws PRECONDITION if another owner holds the slot.
+ */
+export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
+  const service = requireRow(draft, "service", id);
+  const { Name, Mode } = service.spec;
+  if (getMode(Mode).kind !== "replicated")
+    throw precondition(`service ${Name} cannot be stopped for ${hold.reason}, because it is not a replicated service`);
+  const current = findHold(service, hold.slot);
+  if (current !== undefined && current.owner !== hold.owner)
+    throw precondition(`${Name}.${hold.slot} is stopped for ${current.reason}: retry when that has finished`);
+  draft.put("service", { ...service, holds: [...(service.holds ?? []).filter((other) => other !== current), hold] });
+}
+
+/** Removes the owner's holds. The stopped tasks are replaced immediately, regardless of the restart policy. */
+export function releaseSlots(draft: Draft, id: ServiceId, owner: string): void {
+  const service = draft.service(id);
+  if (service !== undefined)
+    draft.put(
+      "service",
+      filterHolds(service, (hold) => hold.owner !== owner),
+    );
+}

@@ -1,0 +1,67 @@
+import type { Instant } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
+import type { NodeId, ServiceId } from "../../../base/id.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import { type Volume, volumeId, withoutAbandonment } from "../../../model/cluster/volume.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import { isDesiredAlive } from "../../../model/task/task.ts";
+import type { Draft } from "../../store/draft.ts";
+import { findMountingTasks, listCopies } from "../../volume/copies.ts";
+import { requireRow } from "../check.ts";
+
+export interface VolumeSwitch {
+  readonly serviceId: ServiceId;
+  /** The slot must be held (see `holdSlot`), so that its tasks have been asked to stop. */
+  readonly slot: number;
+  readonly names: readonly string[];
+  /** The node that has the complete data. */
+  readonly to: NodeId;
+  /**
+   * The node whose copies are superseded. If absent, all other copies are superseded, except for copies that a task of
+   * another slot or service is using.
+   */
+  readonly from?: NodeId;
+  readonly now: Instant;
+}
+
+/**
+ * Makes the copies on one node the slot's data. No task is placed on a superseded copy until a user chooses it again
+ * with `skein volume use`. This function deletes no files.
+ */
+export function switchVolumes(draft: Draft, { serviceId, slot, names, to, from, now }: VolumeSwitch): void {
+  const node = requireRow(draft, "node", to);
+  const isUsedByOthers = (copy: Volume): boolean =>
+    findMountingTasks(draft, copy).some(
+      (task) => isDesiredAlive(task) && (task.serviceId !== serviceId || task.slot !== slot),
+    );
+  for (const copy of listCopies(draft, now)) {
+    if (!names.includes(copy.name) || copy.nodeId === to || copy.content === "remote") continue;
+    if (from === undefined ? isUsedByOthers(copy) : copy.nodeId !== from) continue;
+    draft.put("volume", { ...omit(copy, ["isChosen"]), isStale: true, supersededAt: copy.supersededAt ?? now });
+  }
+  for (const name of names) {
+    const stored = draft.volume(volumeId(to, name));
+    const copy = { ...(stored && withoutAbandonment(stored)), ...createCopy(draft, node, name, now) };
+    // `isChosen` keeps the row until a task has used the copy, even if a report from before the switch omits the volume.
+    draft.put("volume", { ...copy, meta: stored?.meta ?? copy.meta, content: "data", isChosen: true });
+  }
+  for (const task of draft.tasksOfService(serviceId))
+    if (task.slot === slot) draft.put("task", { ...task, movedTo: to });
+  const service = requireRow(draft, "service", serviceId);
+  draft.put("service", { ...service, homes: { ...service.homes, [slot]: to } });
+}
+
+/** Returns the row for a volume that the node has not reported yet. */
+export function createCopy(draft: Draft, node: Node, name: string, now: Instant): Volume {
+  const storeId = draft.volumeReport(node.id)?.storeId;
+  return {
+    id: volumeId(node.id, name),
+    meta: newMeta(now),
+    name,
+    content: "empty",
+    nodeId: node.id,
+    hostname: getHostname(node),
+    ...(storeId !== undefined && { storeId }),
+  };
+}

@@ -1,0 +1,35 @@
+import type { NodeId } from "../../../base/id.ts";
+import type { Volume } from "../../../model/cluster/volume.ts";
+import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
+import type { Task } from "../../../model/task/task.ts";
+import type { Group } from "../../../scheduler/place.ts";
+import type { IndexedView } from "../../store/reads.ts";
+import { getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
+
+/*
+ * A superseded copy has outdated or incomplete data, but Docker Engine would mount it like any other volume of that
+ * name. The scheduler therefore excludes its node for every task that mounts the name, whatever the service's labels.
+ */
+
+/** Returns the superseded copies that the task would mount on their nodes. */
+export function findSupersededCopies(view: IndexedView, task: Task, nodeId?: NodeId): readonly Volume[] {
+  if (!hasNodeVolumes(task.spec)) return [];
+  return view.find("volume", "superseded", "yes").filter((copy) => {
+    const node = nodeId === undefined || nodeId === copy.nodeId ? view.node(copy.nodeId) : undefined;
+    return node !== undefined && getVolumeNames(task, getTemplateNode(node.id, node)).includes(copy.name);
+  });
+}
+
+/** Returns the group with constraints that exclude the nodes of these copies. */
+export function excludeCopies(group: Group, copies: readonly Volume[]): Group {
+  if (copies.length === 0) return group;
+  const { Placement } = group.spec;
+  const exclusions = new Set(copies.map(({ nodeId }) => `node.id!=${nodeId}`));
+  const Constraints = [...(Placement?.Constraints ?? []), ...exclusions];
+  return { ...group, spec: { ...group.spec, Placement: { ...Placement, Constraints } } };
+}
+
+export function describeSupersededCopy({ name, hostname, reservedBy }: Volume): string {
+  if (reservedBy !== undefined) return `volume ${name} on ${hostname} is reserved for a move`;
+  return `volume ${name} on ${hostname} is an old copy: run "docker volume rm ${name}" on that node, or choose the copy with "skein volume use"`;
+}

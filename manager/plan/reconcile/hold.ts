@@ -1,0 +1,44 @@
+import { type Instant, never } from "../../../base/clock.ts";
+import { getMinimum } from "../../../base/collections.ts";
+import { filterHolds, findHold } from "../../../model/service/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { Draft } from "../../store/draft.ts";
+import type { Slot } from "../index/slot.ts";
+import { noActions, type ReconcileResult, type StartAction, setDesiredStates } from "./action.ts";
+import { markAsUpdateStep } from "./restart.ts";
+import { isStopping } from "./stopping.ts";
+
+/** Removes the holds whose time has passed, and returns the current row. */
+export function expireHolds(draft: Draft, service: Service, now: Instant): Service {
+  if (service.holds === undefined) return service;
+  const next = filterHolds(service, ({ until = never }) => until > now);
+  draft.put("service", next);
+  return next;
+}
+
+export function getNextHoldExpiry({ holds, removedAt }: Service): Instant {
+  if (holds === undefined || removedAt !== undefined) return never;
+  return getMinimum(holds.map(({ until = never }) => until));
+}
+
+/** Whether a hold stopped the slot's last task. The slot keeps its number, and therefore its volumes. */
+export function isSuspended(slot: Slot): boolean {
+  return slot.wanted.length === 0 && slot.tasks.at(-1)?.wasHeld === true;
+}
+
+/** Stops the tasks of a held slot, or restarts a slot that has been released. Returns undefined for other slots. */
+export function reconcileHold(slot: Slot, service: Service): ReconcileResult | undefined {
+  const newest = slot.tasks.at(-1);
+  if (findHold(service, slot.number) !== undefined) {
+    if (newest === undefined || slot.wanted.length === 0) return noActions;
+    return { actions: [{ kind: "held", task: newest }, ...setDesiredStates(slot.wanted, "shutdown")], wakeAt: never };
+  }
+  if (newest === undefined || !isSuspended(slot)) return undefined;
+  // Wait for a task that is still stopping even if the service updates start-first, because both use the same volumes.
+  const stopping = slot.tasks.findLast(isStopping);
+  const start: StartAction =
+    stopping === undefined
+      ? { kind: "start", slot: slot.number, desired: "running" }
+      : { kind: "start", slot: slot.number, desired: "ready", startAfterTask: stopping.id };
+  return { actions: [markAsUpdateStep(start, newest, service)], wakeAt: never };
+}

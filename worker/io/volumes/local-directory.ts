@@ -1,0 +1,73 @@
+import { lstat, realpath } from "node:fs/promises";
+import { basename, dirname, isAbsolute } from "node:path";
+import { SkeinError } from "../../../base/error.ts";
+import type { Engine, EngineVolume } from "../../engine/engine.ts";
+
+/* The only way in which a volume's files reach an external program such as rsync or restic. */
+
+declare const checked: unique symbol;
+/** The canonical path of a volume's mount point, as checked by `requireLocalVolume`. */
+export type VolumeDirectory = string & { readonly [checked]: true };
+
+export interface LocalVolume extends EngineVolume {
+  readonly directory: VolumeDirectory;
+}
+
+/**
+ * Returns the volume if it is a plain volume of the `local` driver. The directory is the mount point that the engine
+ * reports, and must have the form `…/NAME/_data`. Throws PRECONDITION otherwise.
+ */
+export async function requireLocalVolume(engine: Pick<Engine, "volume">, name: string): Promise<LocalVolume> {
+  const reject = (cause: string): SkeinError => new SkeinError("PRECONDITION", { reason: `volume ${name} ${cause}` });
+  if (!/^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/.test(name)) throw reject("has an invalid name");
+  const volume = await engine.volume(name);
+  if (volume === undefined) throw reject("does not exist on the node");
+  if (volume.driver !== "local" || Object.keys(volume.options).length > 0)
+    throw reject("has a volume driver or driver options: only plain local volumes are supported");
+  const { directory } = volume;
+  const hasLayout = isAbsolute(directory) && basename(directory) === "_data" && basename(dirname(directory)) === name;
+  const stats = hasLayout ? await lstat(directory).catch(() => undefined) : undefined;
+  if (stats?.isDirectory() !== true)
+    throw reject(`has the mount point "${directory}", which is not a volume directory`);
+  // Docker's data directory may be behind a symbolic link. Containers cannot change that part of the path.
+  return { ...volume, directory: (await realpath(directory)) as VolumeDirectory };
+}
+
+const confineScript = `set -e
+directory=$1 options=$2
+shift 2
+mount --no-mtab --bind "$directory" "$directory"
+mount --no-mtab -o "remount,bind,nosymfollow,nodev,$options" "$directory"
+cd "$directory"
+case $(findmnt --noheadings --output VFS-OPTIONS --mountpoint "$directory") in
+  *nosymfollow*) exec "$@" ;;
+esac
+echo "the nosymfollow mount option is not supported: Linux 5.10 and util-linux 2.37 or later are required" >&2
+exit 125`;
+
+/**
+ * Returns a command line that runs `command` in the volume's directory, in private mount and PID namespaces. The kernel
+ * follows no symbolic link and opens no device there, so a running container cannot redirect the command to the host's
+ * files. File systems that are mounted below the directory are hidden. All of the command's processes are killed when
+ * the returned command or skeind exits. Requires root.
+ */
+export function confineToVolume(
+  directory: VolumeDirectory,
+  access: "ro" | "rw",
+  command: readonly string[],
+): readonly [string, ...string[]] {
+  const namespaces = ["unshare", "--mount", "--pid", "--fork", "--kill-child"];
+  return [
+    "setpriv",
+    "--pdeathsig",
+    "KILL",
+    ...namespaces,
+    "sh",
+    "-c",
+    confineScript,
+    "sh",
+    directory,
+    access,
+    ...command,
+  ];
+}
