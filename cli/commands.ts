@@ -43,7 +43,7 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         async () => (await import("./swarm/reconnect.ts")).reconnect,
       ),
       resume: entry(
-        "Resume scheduled jobs and certificate orders after a restore",
+        "Resume scheduled jobs, backups and certificate orders after a restore",
         async () => (await import("./swarm/resume.ts")).resume,
       ),
       leave: entry("Leave the swarm", async () => (await import("./swarm/leave.ts")).leave),

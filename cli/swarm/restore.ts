@@ -17,7 +17,7 @@ export const restore = command({
   summary: "Restore a swarm from a backup, with this node as its only manager",
   about:
     'Restore a swarm from FILE, or from stdin if FILE is "-", on a node that is not part of a swarm. Stop the previous ' +
-    "managers first. The key is read from --key-file, from standard input, or from a prompt. Scheduled jobs and certificate orders stay suspended until " +
+    "managers first. The key is read from --key-file, from standard input, or from a prompt. Scheduled jobs, backups and certificate orders stay suspended until " +
     "you run 'skein swarm resume'.",
   examples: [
     ["skein swarm restore --advertise-addr 10.0.0.11 swarm.age", "Restore a backup and enter the key at the prompt"],
@@ -100,6 +100,8 @@ function formatRestoreReport(result: RestoreResult): string {
       `Scheduled jobs are suspended (${escapeLine(SuspendedJobs.join(", "))}). Unless this is a drill, resume them:\n\n    skein swarm resume`,
     result.SuspendedOrders === true &&
       "Certificate orders and renewals are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
+    result.SuspendedBackups === true &&
+      'Scheduled backups and pruning are suspended. Restore lost volumes with "skein service recover". Then, unless this is a drill, run:\n\n    skein swarm resume',
     result.Autolock && 'Autolock is on. Run "skein swarm unlock-key" and store the key before you restart this node.',
     "Join tokens and access grants are as they were at the time of the backup. Repeat any later rotation or revocation.",
   ];

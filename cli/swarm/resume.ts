@@ -2,9 +2,9 @@ import { command } from "../command.ts";
 
 export const resume = command({
   usage: "swarm resume",
-  summary: "Resume scheduled jobs and certificate orders after a restore",
+  summary: "Resume scheduled jobs, backups and certificate orders after a restore",
   about:
-    "Confirm a restore and resume scheduled jobs and certificate orders. A restore suspends both, so that a test restore cannot send email, overwrite backups or use up rate limits. " +
+    "Confirm a restore and resume scheduled jobs, backups and certificate orders. A restore suspends them, so that a test restore cannot send email, overwrite backups or use up rate limits. " +
     "Missed runs are handled according to the skein.schedule.misfire label.",
   examples: [
     ["skein swarm resume", "Resume jobs on the restored manager"],

@@ -2,6 +2,8 @@ import type { Duplex } from "node:stream";
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId, ServiceId, TaskId } from "../../base/id.ts";
 import type { LogPosition } from "../../base/log-position.ts";
+import type { TargetSettings } from "../../model/backup/command.ts";
+import type { Snapshot } from "../../model/backup/job.ts";
 import type { BackupHeader, RestoreResult } from "../../model/cluster/backup.ts";
 import type { CaConfig, SwarmSpec } from "../../model/cluster/cluster.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
@@ -249,9 +251,11 @@ export interface ManagerBackend extends ReadBackend {
   /** The moves that would spread a service's tasks evenly. */
   moves(id: ServiceId): readonly Move[];
   /** Reports for each node whether it could run the service's next task, and if not, why. */
-  explain(service: Service): readonly NodeFit[];
+  explain(service: Service, options?: ExplainOptions): readonly NodeFit[];
   /** Predicts what would happen to each service's tasks on the node if the node failed. */
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[];
+  /** Lists a backup repository through a node. Throws UNAVAILABLE. */
+  listSnapshots(request: SnapshotRequest, signal: AbortSignal): Promise<readonly Snapshot[]>;
   /** Returns a client for sending queries to the node, or undefined while the node has no session. */
   questionsOf(node: NodeId): NodeClient | undefined;
   /** Opens a byte stream to a channel handler on the node. The signal also destroys the stream. Throws UNAVAILABLE. */
@@ -371,4 +375,17 @@ export interface UsageBackend {
   /** Returns each host's usage over the last minute. */
   machines(): Promise<ReadonlyMap<NodeId, HostUsage>>;
   chart(subject: UsageSubject, span: Span): Promise<UsageChart>;
+}
+
+export interface ExplainOptions {
+  /** Evaluates the nodes as if the service's volume data were on each of them. */
+  readonly ignoresVolumes?: boolean;
+}
+
+export interface SnapshotRequest {
+  /** The name of a stored target, whose credentials a non-admin route cannot read, or the settings of a new target. */
+  readonly target: string | TargetSettings;
+  readonly path: string;
+  readonly tags: readonly string[];
+  readonly nodeId: NodeId;
 }

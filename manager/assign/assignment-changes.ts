@@ -86,6 +86,10 @@ export class AssignmentChanges {
       case "layerUpload":
         for (const row of [pair.row, pair.before]) if (row !== undefined) this.own.add(row.nodeId);
         return;
+      case "backupRun":
+        if (pair.row?.job?.id === pair.before?.job?.id) return;
+        for (const run of [pair.row, pair.before]) if (run?.nodeId !== undefined) this.own.add(run.nodeId);
+        return;
       case "network":
         this.networks.add(asId(pair.id));
         return;

@@ -16,6 +16,7 @@ import {
 } from "../../model/task/assignment.ts";
 import { isAssigned, isTerminal, type Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
+import { listBackupJobs } from "./backup-items.ts";
 import type { FaultGuard } from "./fault-guard.ts";
 import { buildImageItems, withStoredImage } from "./image-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
@@ -64,6 +65,8 @@ export function buildNodeItems(
 ): readonly AssignmentItem[] {
   const tasks = assignedTasks(view, node, guard);
   const activeTasks = tasks.filter((task) => guard.make(task, () => !isTerminal(task)) === true);
+  const backupJobs = guard.make(node, () => listBackupJobs(view, node.id)) ?? [];
+  const scratchTasks = backupJobs.flatMap(({ scratchTask }) => scratchTask ?? []);
   return [
     selfItem(view, node, guard),
     ...tasks.map((task) => {
@@ -73,8 +76,13 @@ export function buildNodeItems(
       return ports === item.ports ? item : { ...item, ports };
     }),
     ...hostPortItems(view, activeTasks, guard),
-    ...buildImageItems(view, node, activeTasks),
-    ...buildSecretAndConfigItems(view, activeTasks, { memory, guard }),
+    ...buildImageItems(view, node, [...activeTasks, ...scratchTasks]),
+    ...buildSecretAndConfigItems(view, [...activeTasks, ...scratchTasks], { memory, guard }),
+    ...backupJobs.map(({ item, scratchTask: task }) =>
+      task === undefined
+        ? item
+        : { ...item, scratchTask: memory.task(task, view.service(task.serviceId)?.registryAuth) },
+    ),
   ];
 }
 

@@ -2,6 +2,7 @@ import { unreachable } from "../../base/assert.ts";
 import type { Command, CommandResult } from "../../model/cluster/command.ts";
 import type { Draft } from "../store/draft.ts";
 import { recordChange, recordDeniedRequests, recordRejection } from "./audit/record.ts";
+import { executeBackupCommand } from "./backup/commands.ts";
 import { done } from "./check.ts";
 import { addAlert, recordAlertDelivery, removeAlert } from "./cluster/alert.ts";
 import { finishRotation, markNodesRotated } from "./cluster/ca-rotation.ts";
@@ -138,6 +139,19 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return setManager(draft, command);
     case "takeOver":
       return takeOver(draft, command);
+    case "addBackupTarget":
+    case "updateBackupTarget":
+    case "removeBackupTarget":
+    case "backUpCluster":
+    case "backUpService":
+    case "verifyBackup":
+    case "restoreService":
+    case "recoverService":
+    case "cancelBackupRun":
+    case "advanceBackups":
+    case "reportBackupJob":
+    case "reportSnapshots":
+      return executeBackupCommand(draft, command, context);
     case "noteBackup":
       return done;
     case "restoreBackup":

@@ -1,4 +1,6 @@
 import type { NetworkId } from "../../base/id.ts";
+import { backupLabel } from "../../model/backup/policy.ts";
+import { isUnfinished } from "../../model/backup/run.ts";
 import type { Rows, TableName } from "../../model/cluster/view.ts";
 import { getCoveringWildcard, listRouteReferences } from "../../model/http/claims.ts";
 import { isSelectedForIngress } from "../../model/http/ingress-node.ts";
@@ -75,6 +77,12 @@ export const indexes = {
   image: { node: ({ targets, seeds = [] }) => [...new Set([...targets, ...seeds])] },
   layerUpload: { node: (upload) => upload.nodeId },
   alert: {},
+  backupTarget: {},
+  backupSchedule: {},
+  backupRun: {
+    state: (run) => (isUnfinished(run) ? "unfinished" : undefined),
+    node: (run) => (isUnfinished(run) ? run.nodeId : undefined),
+  },
   ingress: {},
   certificate: {},
   grant: { credential: (grant) => grant.credential.digest },
@@ -120,13 +128,16 @@ function publishedPorts(service: Service): readonly PortConfig[] {
 }
 
 /** Service categories that must be found quickly when a node changes, or that affect every node. */
-function getTraits(service: Service): readonly ("everywhere" | "balanced" | "ingress" | "routed" | "removed")[] {
+function getTraits(
+  service: Service,
+): readonly ("everywhere" | "balanced" | "ingress" | "routed" | "backedUp" | "removed")[] {
   if (service.removedAt !== undefined) return ["removed"];
   const { Global, GlobalJob } = service.spec.Mode;
   const published = service.endpoint.ports.some((port) => port.PublishMode === "ingress");
   return [
     ...(Global === undefined && GlobalJob === undefined ? [] : (["everywhere"] as const)),
     ...(getServiceSettings(service.spec).isRebalancedAlone ? (["balanced"] as const) : []),
+    ...(backupLabel.to in service.spec.Labels ? (["backedUp"] as const) : []),
     ...(published ? (["ingress"] as const) : []),
     ...(getServiceSettings(service.spec).routes.length > 0 ? (["routed"] as const) : []),
   ];

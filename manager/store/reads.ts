@@ -1,4 +1,6 @@
 import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
+import type { BackupRun, BackupSchedule } from "../../model/backup/run.ts";
+import type { BackupTarget } from "../../model/backup/target.ts";
 import type { Grant } from "../../model/cluster/access.ts";
 import type { Alert } from "../../model/cluster/alert.ts";
 import type { AuditBatch } from "../../model/cluster/audit.ts";
@@ -50,6 +52,9 @@ export function emptyTables(indexed: IndexingMode): Tables {
     image: new Table(indexes.image, indexed),
     layerUpload: new Table(indexes.layerUpload, indexed),
     alert: new Table(indexes.alert, indexed),
+    backupTarget: new Table(indexes.backupTarget, indexed),
+    backupSchedule: new Table(indexes.backupSchedule, indexed),
+    backupRun: new Table(indexes.backupRun, indexed),
     ingress: new Table(indexes.ingress, indexed),
     certificate: new Table(indexes.certificate, indexed),
     grant: new Table(indexes.grant, indexed),
@@ -148,6 +153,18 @@ export abstract class BaseView implements IndexedView {
   }
   layerUploads(): Iterable<LayerUpload> {
     return this.all("layerUpload");
+  }
+  backupTarget(name: string): BackupTarget | undefined {
+    return this.get("backupTarget", name);
+  }
+  backupTargets(): Iterable<BackupTarget> {
+    return this.all("backupTarget");
+  }
+  backupSchedule(id: string): BackupSchedule | undefined {
+    return this.get("backupSchedule", id);
+  }
+  backupRuns(): Iterable<BackupRun> {
+    return this.all("backupRun");
   }
   alerts(): Iterable<Alert> {
     return this.all("alert");

@@ -43,6 +43,8 @@ export interface VolumesJob {
   readonly pause?: { readonly taskIds: readonly TaskId[]; readonly maxMs: number };
   /** If set, the job fails if a container that can write to a volume runs during the last pass and is not paused. */
   readonly isExclusive?: true;
+  /** Set if the job only shortens a later job. Its snapshots are never committed, so unreadable files are no error. */
+  readonly isWarmUp?: true;
 }
 
 /** Runs `sh -c command` in the task's container, and stores its output as `dumpFileName`. Fails unless it exits with 0. */
@@ -126,6 +128,8 @@ export interface JobPoll {
 export interface JobReport {
   readonly state: "running" | "complete" | "failed";
   readonly error?: string;
+  /** What a running job is waiting for, such as a repository lock. */
+  readonly message?: string;
   /** The progress of a running job, or the size of the data that a completed job has processed. */
   readonly bytes?: number;
   readonly totalBytes?: number;

@@ -63,3 +63,7 @@ export const clusterRepositoryPath = "cluster";
 export function getRepositoryPath(service: string, stack: string | undefined): string {
   return stack === undefined ? `services/${service}` : `stacks/${stack}`;
 }
+
+export function withoutCredentials(target: BackupTarget): BackupTarget {
+  return { ...target, credentials: {}, key: "" };
+}

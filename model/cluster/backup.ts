@@ -21,6 +21,8 @@ export interface RestoreResult {
   readonly SuspendedJobs: readonly string[];
   /** Present if ACME certificate orders are suspended until `skein swarm resume` is run. */
   readonly SuspendedOrders?: true;
+  /** Present if scheduled backups and pruning are suspended until `skein swarm resume` is run. */
+  readonly SuspendedBackups?: true;
   /** Whether restarting the manager requires the unlock key that was current when the backup was taken. */
   readonly Autolock: boolean;
   /**

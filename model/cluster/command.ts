@@ -1,4 +1,5 @@
 import type { AlertId, ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId } from "../../base/id.ts";
+import type { BackupCommand } from "../backup/command.ts";
 import type { SiteCertificate } from "../http/certificate.ts";
 import type { Ingress, IngressUpdate } from "../http/ingress.ts";
 import type { ImageCommand } from "../image/command.ts";
@@ -181,6 +182,7 @@ type CommandKind =
     }
   | { readonly kind: "resumeSchedules" }
   | ImageCommand
+  | BackupCommand
   | JoinCommand
   | SeedCommand
   | {

@@ -1,4 +1,6 @@
 import type { ConfigId, NetworkId, NodeId, SecretId, ServiceId, TaskId } from "../../base/id.ts";
+import type { BackupRun, BackupSchedule } from "../backup/run.ts";
+import type { BackupTarget } from "../backup/target.ts";
 import type { SiteCertificate } from "../http/certificate.ts";
 import type { Ingress } from "../http/ingress.ts";
 import type { LayerUpload, StoredImage } from "../image/image.ts";
@@ -27,6 +29,9 @@ export interface Rows {
   readonly volumeReport: VolumeReport;
   readonly image: StoredImage;
   readonly layerUpload: LayerUpload;
+  readonly backupTarget: BackupTarget;
+  readonly backupSchedule: BackupSchedule;
+  readonly backupRun: BackupRun;
   readonly grant: Grant;
   readonly alert: Alert;
   readonly ingress: Ingress;
@@ -75,6 +80,10 @@ export interface View {
   image(digest: string): StoredImage | undefined;
   images(): Iterable<StoredImage>;
   layerUploads(): Iterable<LayerUpload>;
+  backupTarget(name: string): BackupTarget | undefined;
+  backupTargets(): Iterable<BackupTarget>;
+  backupSchedule(id: string): BackupSchedule | undefined;
+  backupRuns(): Iterable<BackupRun>;
   grants(): Iterable<Grant>;
   alerts(): Iterable<Alert>;
   ingress(): Ingress | undefined;

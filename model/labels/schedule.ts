@@ -1,14 +1,17 @@
-import { Cron } from "croner";
+import { Cron as Croner } from "croner";
 import type { Instant } from "../../base/clock.ts";
 import { getErrorMessage, invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
 import type { Labels } from "../cluster/meta.ts";
 
-/** A job's schedule, parsed from its service labels. */
-export interface Schedule {
+export interface Cron {
   /** A cron expression with five fields, or a short form such as `@hourly`. */
   readonly expression: string;
   readonly timezone: string;
+}
+
+/** A job's schedule, parsed from its service labels. */
+export interface Schedule extends Cron {
   /** The policy for a run that is due while the previous run is still in progress. */
   readonly overlap: "skip" | "queue" | "replace";
   /** The policy for a run that was due while there was no leader. */
@@ -42,25 +45,28 @@ export function validateSchedule(labels: Labels, isJob: boolean): void {
   if (schedule === undefined) return;
   if (!isJob)
     throw invalid(`label ${scheduleLabel}: only services in mode replicated-job or global-job can have a schedule`);
+  validateCron(schedule, `label ${scheduleLabel}`, `label ${option.timezone}`);
+}
+
+/** Throws INVALID, with a message that starts with one of the subjects, if the schedule would never run. */
+export function validateCron(schedule: Cron, subject: string, timezoneSubject: string): void {
   if (!isTimezone(schedule.timezone))
-    throw invalid(`label ${option.timezone}: '${schedule.timezone}' is not a valid time zone`);
+    throw invalid(`${timezoneSubject}: '${schedule.timezone}' is not a valid time zone`);
   const { expression } = schedule;
   if (expression.length > limits.scheduleLengthMax) {
     throw invalid(
-      `label ${scheduleLabel}: a schedule can have at most ${limits.scheduleLengthMax} characters; use ranges or steps`,
+      `${subject}: a schedule can have at most ${limits.scheduleLengthMax} characters; use ranges or steps`,
     );
   }
   if (!expressionPattern.test(expression)) {
-    throw invalid(
-      `label ${scheduleLabel}: '${expression}' must have five fields or be one of @hourly, @daily, @weekly, …`,
-    );
+    throw invalid(`${subject}: '${expression}' must have five fields or be one of @hourly, @daily, @weekly, …`);
   }
-  if (hasNextRun(schedule)) return;
-  throw invalid(`label ${scheduleLabel}: '${expression}' does not match any date`);
+  if (hasNextRun(schedule, subject)) return;
+  throw invalid(`${subject}: '${expression}' does not match any date`);
 }
 
 /** Returns the first due time after `after`. The result depends only on the expression and the time zone. */
-export function getNextRun(schedule: Schedule, after: Instant): Instant | undefined {
+export function getNextRun(schedule: Cron, after: Instant): Instant | undefined {
   return createCron(schedule).nextRun(new Date(after))?.getTime();
 }
 
@@ -91,8 +97,8 @@ export const scheduleLabels: readonly string[] = [scheduleLabel, ...options];
 const expressionPattern = /^(\S+\s+\S+\s+\S+\s+\S+\s+\S+|@(hourly|daily|midnight|weekly|monthly|yearly|annually))$/i;
 
 /** The Cron object is paused and has no callback, so it only computes times. */
-function createCron({ expression, timezone }: Schedule): Cron {
-  return new Cron(withExplicitRanges(expression), { paused: true, mode: "5-part", timezone });
+function createCron({ expression, timezone }: Cron): Croner {
+  return new Croner(withExplicitRanges(expression), { paused: true, mode: "5-part", timezone });
 }
 
 /** The highest minute, hour, day of the month, month and day of the week. */
@@ -126,13 +132,11 @@ function parseEnumLabel<Word extends string>(
   return match;
 }
 
-function hasNextRun(schedule: Schedule): boolean {
+function hasNextRun(schedule: Cron, subject: string): boolean {
   try {
     return getNextRun(schedule, 0) !== undefined;
   } catch (error) {
-    throw invalid(
-      `label ${scheduleLabel}: '${schedule.expression}' is not a valid cron expression (${getErrorMessage(error)})`,
-    );
+    throw invalid(`${subject}: '${schedule.expression}' is not a valid cron expression (${getErrorMessage(error)})`);
   }
 }
 

@@ -1,6 +1,7 @@
 import { parseDurationMs } from "../../base/duration.ts";
 import { invalid } from "../../base/error.ts";
 import { limits, times } from "../../base/limit.ts";
+import { backupLabels } from "../backup/policy.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { rejectConflictingRoutes } from "../http/claims.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
@@ -161,6 +162,7 @@ const labelsValidatedElsewhere: readonly string[] = [
   ...affinityLabels,
   ...autoscaleLabels,
   followLabel,
+  ...backupLabels,
   ...scheduleLabels,
   volumeAffinityLabel,
 ];

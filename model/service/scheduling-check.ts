@@ -1,5 +1,6 @@
 import { invalid } from "../../base/error.ts";
 import { limits } from "../../base/limit.ts";
+import { parseBackupPolicy } from "../backup/policy.ts";
 import { isHttpLabel } from "../http/route.ts";
 import { validateAffinity } from "../labels/affinity.ts";
 import { validateAutoscale } from "../labels/autoscale.ts";
@@ -29,6 +30,7 @@ export function validateSchedulingSettings(
     throw invalid(`label ${routeLabel}: a job cannot have HTTP routes; use the mode replicated or global`);
   validateFollow(spec);
   validateVolumeAffinity(spec);
+  parseBackupPolicy(spec);
   validateAffinity(spec);
   validateMinAvailable(spec);
   validateAutoscale(spec);

@@ -1,7 +1,13 @@
 import { assertPresent } from "../../base/assert.ts";
 import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { RestoreRequest } from "../../manager/api/backend.ts";
-import { findPredecessor, isManager, listScheduledJobs, usesAcme } from "../../manager/control/cluster/restore.ts";
+import {
+  findPredecessor,
+  isManager,
+  listScheduledJobs,
+  usesAcme,
+  usesBackups,
+} from "../../manager/control/cluster/restore.ts";
 import { execute } from "../../manager/control/control.ts";
 import { Store } from "../../manager/io/store.ts";
 import { createDraft } from "../../manager/store/draft.ts";
@@ -119,6 +125,7 @@ function buildResult(
       .length,
     SuspendedJobs: listScheduledJobs(backup).map(({ spec }) => spec.Name),
     ...(usesAcme(backup) && { SuspendedOrders: true }),
+    ...(usesBackups(backup) && { SuspendedBackups: true }),
     Autolock: getActiveUnlockKeys(cluster).length > 0,
     IsKnownAddress: nodes.some(({ manager }) => manager?.address === address),
     OtherNodes: nodes.map((other) => ({

@@ -104,9 +104,9 @@ function restrictManager(caller: Caller, manager: ManagerBackend): ManagerBacken
     ...authorizingManager,
     ...restrictReads(caller, manager),
     recordNoOpUpdate: (service) => manager.recordNoOpUpdate(manager.view().service(service.id) ?? service),
-    explain: (service) => {
+    explain: (service, options) => {
       const redactNames = createNameRedactor(caller, manager.view());
-      const results = manager.explain(manager.view().service(service.id) ?? service);
+      const results = manager.explain(manager.view().service(service.id) ?? service, options);
       return results.map((nodeResult) => ({ ...nodeResult, reasons: nodeResult.reasons.map(redactNames) }));
     },
     watch: (signal) => filterChanges(caller, manager.watch(signal)),

@@ -1,6 +1,6 @@
 import { pipeline, Readable } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
-import { Decrypter, Encrypter } from "age-encryption";
+import { Decrypter, Encrypter, identityToRecipient } from "age-encryption";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { BackupHeader } from "../../../model/cluster/backup.ts";
 
@@ -36,6 +36,15 @@ export function createEncrypter(
     const gzip = pipeline(Readable.from(plaintext(), { highWaterMark: 1 }), createGzip({ level: 1 }), ignoreError);
     return await encrypter.encrypt(ReadableStream.from<Uint8Array>(gzip));
   };
+}
+
+/** Returns the public key for an age secret key. Throws BAD_REQUEST. */
+export async function getRecipient(key: string): Promise<string> {
+  try {
+    return await identityToRecipient(key);
+  } catch {
+    throw badRequest("invalid Key: the age secret key is damaged"); // The library's error may contain the key.
+  }
 }
 
 export interface OpenedBackup {

@@ -10,11 +10,17 @@ import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../
 import { readJson } from "../http/body.ts";
 import { backupContentType } from "../http/upload.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
+import { backupRunRoutes } from "./run-routes.ts";
+import { backupStatusRoutes } from "./status-routes.ts";
+import { backupTargetRoutes } from "./target-routes.ts";
 
 export function clusterBackupRoutes(): readonly ClusterRoute[] {
   return [
     { method: "GET", path: "/skein/v1/backup", streams: true, handle: backUp },
     { method: "POST", path: "/skein/v1/resume", handle: resume },
+    ...backupTargetRoutes(),
+    ...backupStatusRoutes(),
+    ...backupRunRoutes(),
   ];
 }
 

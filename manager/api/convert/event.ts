@@ -30,6 +30,9 @@ function describeChange({ change, before, by }: CommittedChange): EventDescripti
     case "task":
     case "audit":
     case "alert":
+    case "backupTarget":
+    case "backupSchedule":
+    case "backupRun":
     case "ingress":
     case "certificate":
     case "volume":

@@ -91,6 +91,8 @@ function rebuildResponse({ method, path }: ClusterRoute, { id, warnings }: Comma
   const reportedWarnings = warnings.length === 0 ? null : warnings;
   if (path === "/skein/v1/images") return json(200, { Untagged: [] });
   if (method === "DELETE") return empty(isSecretOrConfig || noun === "networks" ? 204 : 200);
+  if (/^\/skein\/.*\/:id\/(backup|verify|restore|recover)$/.test(path))
+    return json(200, { Runs: id?.split(",") ?? [], Warnings: warnings });
   if (path === "/networks/create") return json(201, { Id: id, Warning: warnings.join("; ") });
   if (path.endsWith("/create"))
     return json(201, isSecretOrConfig ? { ID: id } : { ID: id, Warnings: reportedWarnings });

@@ -11,6 +11,7 @@ import type { ManagerBackend, NodeBackend } from "../backend.ts";
 import { parseLenientBoolean } from "../http/query.ts";
 import { countRunning } from "../overview/task-problem.ts";
 import { listVisibleServices } from "../rows.ts";
+import { renderBackupMetrics } from "./backups.ts";
 import { renderRouteMetrics } from "./routes.ts";
 import { renderUsageMetrics } from "./usage.ts";
 
@@ -84,6 +85,7 @@ export class Metrics {
     const parts = await Promise.all([
       queriesNodes ? renderUsageMetrics(leader.manager) : "",
       renderRouteMetrics(leader.manager, queriesNodes),
+      renderBackupMetrics(leader.manager.view()),
     ]);
     return own + parts.join("");
   }

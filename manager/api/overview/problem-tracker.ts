@@ -22,8 +22,9 @@ export class ProblemTracker {
   #lastFullScanAt = 0;
 
   add({ change, before }: CommittedChange): void {
-    // A certificate row does not name its services.
-    if (change.table === "certificate") this.#lastFullScanAt = Number.NEGATIVE_INFINITY;
+    // A certificate row does not name its services, and a backup schedule may belong to the cluster.
+    if (change.table === "certificate" || change.table === "backupSchedule")
+      this.#lastFullScanAt = Number.NEGATIVE_INFINITY;
     if (change.table === "node") this.#hasNodeChanges = true;
     if (change.table === "service") this.#changedServices.add(change.row?.id ?? (change.id as ServiceId)); // The cast is safe because this is a service change.
     const row = change.row ?? before;

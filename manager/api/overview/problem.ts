@@ -8,6 +8,7 @@ import { isDownOrLocked, type Node, versionLabel } from "../../../model/node/nod
 import { findPreviousEntries } from "../../../model/node/rejoin.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
+import { findClusterBackupProblems, findServiceBackupProblems } from "../../backup/problems.ts";
 import { findCertificateProblems } from "./certificate-problem.ts";
 import { findFollowProblems } from "./follow-problem.ts";
 import { findJobProblems } from "./job-problem.ts";
@@ -38,6 +39,7 @@ export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
     ...findCertificateProblems(view, now),
     ...findProxyProblems(view),
     ...checkRestore(view),
+    ...[...view.backupTargets()].flatMap((target) => findClusterBackupProblems(view, target, now)),
   ];
 }
 
@@ -50,7 +52,7 @@ function checkRestore(view: View): readonly Problem[] {
   if (since === undefined) return [];
   const about = { kind: "swarm", id: "", name: "restore" } as const;
   const [title, cause] = [
-    "Scheduled jobs and certificate orders are suspended",
+    "Scheduled jobs, backups and certificate orders are suspended",
     "the cluster was restored from a backup",
   ];
   return [{ id: "restore", level: "warning", about, title, cause, since, command: "skein swarm resume" }];
@@ -128,6 +130,7 @@ export function findServiceProblems(view: View, service: Service, now: Instant):
     ...findWorkloadProblems(view, service, now),
     ...findFollowProblems(service),
     ...findSiteCertificateProblems(view, service, now),
+    ...findServiceBackupProblems(view, service, now),
   ];
 }
 

@@ -22,7 +22,7 @@ const twoManagersWarning =
 const nodeWarningsMax = 20;
 
 const suspendedSchedulesWarning =
-  'WARNING: Scheduled jobs and certificate orders are suspended, because the cluster was restored from a backup. Run "skein swarm resume".';
+  'WARNING: Scheduled jobs, backups and certificate orders are suspended, because the cluster was restored from a backup. Run "skein swarm resume".';
 
 async function getClusterInfo(manager: ReadBackend): Promise<ApiResponse> {
   const view = manager.view();

@@ -34,6 +34,9 @@ export class FakeManager implements ManagerBackend {
     alert: new Map(),
     ingress: new Map(),
     certificate: new Map(),
+    backupTarget: new Map(),
+    backupSchedule: new Map(),
+    backupRun: new Map(),
     volume: new Map(),
     volumeReport: new Map(),
     image: new Map(),
@@ -106,6 +109,10 @@ export class FakeManager implements ManagerBackend {
       ingress: () => this.tables.ingress.get(ingressId),
       certificate: (id) => this.tables.certificate.get(id),
       certificates: () => this.tables.certificate.values(),
+      backupTarget: (name) => this.tables.backupTarget.get(name),
+      backupTargets: () => this.tables.backupTarget.values(),
+      backupSchedule: (id) => this.tables.backupSchedule.get(id),
+      backupRuns: () => this.tables.backupRun.values(),
       auditBatches: () => audit.values(),
       keyedChange: (id) => keyedChange.get(id),
     };
@@ -157,6 +164,8 @@ export class FakeManager implements ManagerBackend {
     const tasks = [...this.view().tasksOfNode(node)];
     return tasks.map(({ serviceId }) => ({ serviceId, tasks: 1, moves: new Map(), reasons: ["no room"] }));
   }
+
+  listSnapshots: ManagerBackend["listSnapshots"] = () => Promise.resolve([]);
 
   readonly questions = new Map<string, NodeClient>();
 

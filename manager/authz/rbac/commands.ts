@@ -1,5 +1,6 @@
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type ServiceId } from "../../../base/id.ts";
+import { backupLabels } from "../../../model/backup/policy.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
@@ -9,6 +10,7 @@ import { getIngressSecretNames } from "../../../model/http/ingress.ts";
 import { parseAffinity, stackLabel } from "../../../model/labels/affinity.ts";
 import { parseFollowInterval } from "../../../model/labels/follow.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
 import { getRollbackTarget } from "../../../model/service/revision.ts";
@@ -48,6 +50,18 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
       if (!coversStack(caller, command.stack))
         throw permissionError(caller, "permission to change images of other stacks");
       break;
+    case "backUpService":
+    case "verifyBackup":
+    case "restoreService":
+    case "recoverService":
+      requireOwnData(caller, requireService(rows, command.id).spec, all);
+      break;
+    case "cancelBackupRun": {
+      const run = [...rows.visible.backupRuns()].find(({ id }) => id === command.id);
+      if (run === undefined) throw notFoundError("backup run", command.id);
+      if (run.service === undefined) throw permissionError(caller, "the admin role");
+      break;
+    }
     case "createNetwork":
       requireOverlay(caller, command.spec);
       requireOwnStack(caller, "network", command.spec, all);
@@ -97,6 +111,19 @@ function authorizeSpec(caller: Caller, command: SpecCommand, rows: Views): void 
   if (before === undefined) requireOwnStack(caller, "service", spec, rows.all);
   else requireOwnLabels(caller, "service", spec); // An update cannot rename a service, so only its labels need checking.
   authorizeSpecContents(caller, spec, { ...rows, ...(before !== undefined && { before: before.spec }) });
+  if (backupLabels.some((label) => spec.Labels[label] !== before?.spec.Labels[label]))
+    requireOwnData(caller, spec, rows.all);
+}
+
+/** An admin may have given a service another stack's volume, which the caller must not back up or replace. */
+function requireOwnData(caller: Caller, { Labels, TaskTemplate }: ServiceSpec, all: View): void {
+  if (caller.stacks === undefined || caller.privileged === true) return;
+  const stacks = listStacks(all);
+  const foreign = getNodeVolumeSources(TaskTemplate).find(
+    (source) => !isOwnVolume(Labels[stackLabel] ?? "", source, stacks),
+  );
+  if (foreign !== undefined)
+    throw permissionError(caller, `permission to back up or restore volume ${foreign}, which is not in its stack`);
 }
 
 function getResultingSpec(command: SpecCommand, before: Service | undefined): ServiceSpec | undefined {

@@ -1,3 +1,4 @@
+import { withoutCredentials } from "../../../model/backup/target.ts";
 import type { Grant, Permissions } from "../../../model/cluster/access.ts";
 import type { Alert } from "../../../model/cluster/alert.ts";
 import type { AuditBatch } from "../../../model/cluster/audit.ts";
@@ -45,6 +46,11 @@ export function isVisible<Table extends TableName>(permissions: Permissions, tab
       return toVisibleImage(permissions, row as StoredImage) !== undefined;
     case "layerUpload":
       return coversStack(permissions, (row as LayerUpload).stack);
+    case "backupRun":
+      return isOfOwnStack(permissions, { [stackLabel]: (row as Rows["backupRun"]).service?.stack ?? "" });
+    case "backupSchedule":
+      return isOfOwnStack(permissions, { [stackLabel]: (row as Rows["backupSchedule"]).stack ?? "" });
+    case "backupTarget":
     case "grant":
     case "alert":
     case "audit":
@@ -124,6 +130,12 @@ export class VisibleView implements View {
   *layerUploads(): Generator<LayerUpload> {
     for (const row of this.#all.layerUploads()) if (isVisible(this.#permissions, "layerUpload", row)) yield row;
   }
+  backupTarget: View["backupTarget"] = (name) => toArray(this.#all.backupTarget(name)).map(withoutCredentials)[0];
+  backupTargets: View["backupTargets"] = () => [...this.#all.backupTargets()].map(withoutCredentials);
+  backupSchedule: View["backupSchedule"] = (id) =>
+    toArray(this.#all.backupSchedule(id)).find((row) => isVisible(this.#permissions, "backupSchedule", row));
+  backupRuns: View["backupRuns"] = () =>
+    [...this.#all.backupRuns()].filter((row) => isVisible(this.#permissions, "backupRun", row));
   *alerts(): Generator<Alert> {
     if (this.#permissions.role === "admin") yield* this.#all.alerts();
   }

@@ -9,6 +9,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { NodeSpec } from "../../../model/node/node.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges, findChangedFields } from "../../../model/service/spec-change.ts";
+import { auditedBackupCommands, describeTargetChanges } from "../backup/audit.ts";
 import { describeIngressUpdate } from "../ingress/settings.ts";
 
 /**
@@ -33,6 +34,7 @@ const auditedCommands = {
   noteBackup: { table: "cluster", cliCommand: "swarm backup" },
   restoreBackup: { table: "node", cliCommand: "swarm restore" },
   resumeSchedules: { table: "cluster", cliCommand: "swarm resume" },
+  ...auditedBackupCommands,
   createSecret: { table: "secret", cliCommand: "secret create" },
   updateSecret: { table: "secret", cliCommand: "secret update" },
   removeSecret: { table: "secret", cliCommand: "secret rm" },
@@ -90,6 +92,7 @@ function getName(table: TableName, row: Rows[TableName]): string {
   // The casts are safe because callers pass a row of that table.
   if (table === "node") return getHostname(row as Rows["node"]) || row.id;
   if (table === "volume") return (row as Rows["volume"]).name;
+  if (table === "backupTarget" || table === "backupRun") return row.id;
   if (table === "grant") return (row as Grant).name;
   if (table === "alert") return getHost(row as Alert);
   return (row as Rows["service" | "network" | "secret" | "config" | "cluster"]).spec.Name;
@@ -146,6 +149,12 @@ export function describeCommandChanges(
       return [`failed managers demoted: ${command.lost.length}`];
     case "noteBackup":
       return command.recipients.map((recipient) => `recipient ${recipient}`);
+    case "addBackupTarget":
+    case "updateBackupTarget":
+      return describeTargetChanges(before as Rows["backupTarget"] | undefined, command);
+    case "restoreService":
+    case "recoverService":
+      return [`replica ${command.slot}`, `backup ${command.backup.id} from ${command.target}`];
     case "restoreBackup":
       return [`backup of ${command.backupCreatedAt}`];
     case "updateCluster":

@@ -5,6 +5,7 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import type { Draft } from "../../store/draft.ts";
+import { auditedBackupCommands } from "../backup/audit.ts";
 import { done } from "../check.ts";
 import type { Context } from "../context.ts";
 import {
@@ -27,7 +28,9 @@ export function recordChange(
 ): void {
   if (command.by === undefined || !isAudited(command) || (draft.empty && command.kind !== "noteBackup")) return;
   const table = getTable(command);
-  const id = result.id ?? getTargetId(command) ?? draft.cluster()?.id ?? "";
+  // The result of a backup command lists the runs that it started, not the object that it works on.
+  const createdId = command.kind in auditedBackupCommands ? undefined : result.id;
+  const id = createdId ?? getTargetId(command) ?? draft.cluster()?.id ?? "";
   const description = describeForAudit(draft, command, {
     before: draft.before(table, id),
     after: draft.get(table, id),
@@ -113,6 +116,7 @@ function getTargetRow(draft: Draft, command: AuditedCommand): Rows[TableName] | 
 }
 
 function getTargetId(command: AuditedCommand): string | undefined {
+  if (command.kind === "restoreService" || command.kind === "recoverService") return command.id;
   if ("nodeId" in command) return command.nodeId;
   return "id" in command ? command.id : undefined;
 }

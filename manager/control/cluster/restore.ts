@@ -5,6 +5,7 @@ import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
+import { dropUnfinishedRuns } from "../backup/runs.ts";
 import { done, getCluster } from "../check.ts";
 import type { Context } from "../context.ts";
 import { joinNode, takeOver } from "./node.ts";
@@ -24,7 +25,8 @@ export function adoptBackup(
   joinNode(draft, { ...node, labels }, context);
   const lost = backupNodes.filter(isManager).map(({ id }) => id);
   takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
-  if (listScheduledJobs(draft).length > 0 || usesAcme(draft))
+  dropUnfinishedRuns(draft, context.now);
+  if (listScheduledJobs(draft).length > 0 || usesAcme(draft) || usesBackups(draft))
     draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
   return { ...done, id: node.nodeId };
 }
@@ -34,6 +36,11 @@ export function usesAcme(view: View): boolean {
   const hasAutoRoute = ({ spec }: Service): boolean =>
     getServiceSettings(spec).routes.some(({ tls }) => tls.kind === "auto");
   return view.ingress()?.acmeAccount !== undefined || [...view.services()].some(hasAutoRoute);
+}
+
+/** A restored copy of a cluster must not write or remove backups while the original may still run. */
+export function usesBackups(view: View): boolean {
+  return [...view.backupTargets()].length > 0;
 }
 
 export function resumeSchedules(draft: Draft): CommandResult {

@@ -30,6 +30,7 @@ import { parseConstraints } from "../../../scheduler/constraint.ts";
 import type { Draft } from "../../store/draft.ts";
 import { getNetworks, nameKey } from "../../store/index.ts";
 import { resolveSpec } from "../../store/references.ts";
+import { rejectUnknownTarget } from "../backup/targets.ts";
 import { done, isInSequence, notImplemented, precondition, requireInSequence, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
 import { getVolumeWarnings } from "../volume.ts";
@@ -214,6 +215,7 @@ export function getRollbackStatus({ spec }: Service, message: string, now: Insta
 /** Validates a spec against the cluster state and returns it in stored form, with network IDs. */
 export function validateAndResolveSpec(draft: Draft, spec: ServiceSpec, service: Service | undefined): ServiceSpec {
   validateSchedulingSettings(spec, parseConstraints);
+  rejectUnknownTarget(draft, spec, service);
   const resolved = resolveSpec(draft, spec, service);
   rejectExclusiveNetworkConflicts(draft, resolved);
   rejectBridgePortsOnOlderNodes(draft, resolved);

@@ -10,6 +10,7 @@ import type { Observation } from "../../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { proxyStatusTopic } from "../../../model/http/node-status.ts";
+import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import type { ChannelRequest } from "../../../model/node/channel.ts";
 import type { NodeFit } from "../../../model/node/fit.ts";
 import type { Node } from "../../../model/node/node.ts";
@@ -22,14 +23,18 @@ import type { RaftNode } from "../../../raft/io/types.ts";
 import { startCertificateLoop } from "../../acme/io/start.ts";
 import type {
   CommittedChange,
+  ExplainOptions,
   LogRecord,
   LogsRequest,
   ManagerBackend,
   NodeClient,
+  SnapshotRequest,
   SwarmEvent,
 } from "../../api/backend.ts";
 import { createEngine } from "../../api/engine/engine.ts";
 import { Assigner } from "../../assign/assigner.ts";
+import { listSnapshots } from "../../backup/io/repository.ts";
+import { startBackupLoop } from "../../backup/io/start.ts";
 import type { Signer, SignerOptions } from "../../ca/io/signer.ts";
 import { createJoinToken, secretBytes } from "../../ca/join-token.ts";
 import { formatUnlockKey, unlockKeyBytes } from "../../ca/unlock-key.ts";
@@ -129,6 +134,7 @@ export class Leader implements ManagerBackend {
         this.#startAlerts();
         this.#startCertificates();
         this.#images.start();
+        this.#startBackups();
       },
     });
     this.loop = loop;
@@ -285,8 +291,14 @@ export class Leader implements ManagerBackend {
     return service === undefined ? [] : previewMoves(this.view(), service, this.#options.clock.now());
   }
 
-  explain(service: Service): readonly NodeFit[] {
-    return explainService(this.view(), service);
+  explain(service: Service, { ignoresVolumes = false }: ExplainOptions = {}): readonly NodeFit[] {
+    if (!ignoresVolumes) return explainService(this.view(), service);
+    const Labels = { ...service.spec.Labels, [volumeAffinityLabel]: "off" };
+    return explainService(this.view(), { ...service, spec: { ...service.spec, Labels } });
+  }
+
+  listSnapshots(request: SnapshotRequest, signal: AbortSignal): ReturnType<ManagerBackend["listSnapshots"]> {
+    return listSnapshots(this, request, signal);
   }
 
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[] {
@@ -384,6 +396,22 @@ export class Leader implements ManagerBackend {
       queryProxy: (node, signal) =>
         this.questionsOf(node)?.ask(proxyStatusTopic, undefined, signal) ??
         Promise.reject(new SkeinError("UNAVAILABLE", { reason: "the node is not connected" })),
+      onCommit: (listener) => store.onCommit(listener),
+      onFatal,
+      signal: this.#shutdown.signal,
+    });
+  }
+
+  #startBackups(): void {
+    const { self, store, log, onFatal } = this.#options;
+    startBackupLoop({
+      self,
+      view: () => store.state,
+      now: () => this.loop.now(),
+      log,
+      submit: (command, signal) => this.submit(command, signal),
+      questionsOf: (node) => this.questionsOf(node),
+      snapshot: () => this.snapshot(),
       onCommit: (listener) => store.onCommit(listener),
       onFatal,
       signal: this.#shutdown.signal,

@@ -134,6 +134,11 @@ export class LeaderLoop {
     this.#leases.renew(node, this.#options.clock.monotonic() + firstSessionMs);
   }
 
+  /** The time that a planning cycle would use now. */
+  now(): Instant {
+    return this.#time.now();
+  }
+
   /** False until all entries from previous leaders are applied. Until then, the state may be stale. */
   get isCaughtUp(): boolean {
     return this.#isCaughtUp;

@@ -1,0 +1,100 @@
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { times } from "../../../base/limit.ts";
+import type { BackupSummary } from "../../../model/backup/api.ts";
+import { backupListTopic } from "../../../model/backup/job.ts";
+import { backupLabel } from "../../../model/backup/policy.ts";
+import { getSubject } from "../../../model/backup/run.ts";
+import { findBackups, getFilterTags, type StoredBackup } from "../../../model/backup/stored-backup.ts";
+import type { BackupTarget } from "../../../model/backup/target.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { findLastNode, getNodeName } from "../../backup/replica.ts";
+import type { ManagerBackend } from "../backend.ts";
+
+/* Reads the backups in a target's repositories on behalf of a request. */
+
+export function findTarget(view: View, name: string): BackupTarget {
+  const target = view.backupTarget(name);
+  if (target === undefined) throw new SkeinError("NOT_FOUND", { kind: "backup target", name });
+  return target;
+}
+
+/** Returns the requested target, or the target in the service's labels. */
+export function selectTarget(view: View, { spec }: Service, requested: string | undefined): BackupTarget {
+  const name = requested ?? spec.Labels[backupLabel.to];
+  if (name !== undefined) return findTarget(view, name);
+  const reason = `service ${spec.Name} has no label ${backupLabel.to}: set the label, or specify a target`;
+  throw new SkeinError("PRECONDITION", { reason });
+}
+
+export function supportsBackups(manager: ManagerBackend, nodeId: NodeId): boolean {
+  return manager.questionsOf(nodeId)?.knows(backupListTopic) === true;
+}
+
+/** Returns a connected manager, preferably the leader. Managers already store every credential. */
+export function findManagerNode(manager: ManagerBackend): NodeId {
+  const states = [...manager.managerStates()].sort(([, left], [, right]) => Number(right.leader) - Number(left.leader));
+  const nodeId = states.map(([id]) => id).find((id) => supportsBackups(manager, id));
+  if (nodeId !== undefined) return nodeId;
+  throw new SkeinError("UNAVAILABLE", { reason: "no manager is ready to run restic: retry in a moment" });
+}
+
+interface BackupSource {
+  readonly target: BackupTarget;
+  /** Absent for the cluster state. */
+  readonly service?: Service;
+  /** The node that reads the repository. The default is the node with the service's data, or else a manager. */
+  readonly nodeId?: NodeId;
+  readonly slot?: number;
+}
+
+/** Returns the complete backups, newest first. */
+export async function listBackups(
+  manager: ManagerBackend,
+  { target, service, nodeId: requested, slot = 1 }: BackupSource,
+  signal: AbortSignal,
+): Promise<readonly StoredBackup[]> {
+  const preferred = requested ?? (service && findLastNode(manager.view(), { service, slot }));
+  const nodeId = preferred !== undefined && supportsBackups(manager, preferred) ? preferred : findManagerNode(manager);
+  const name = service?.spec.Name;
+  const query = {
+    target: target.id,
+    path: getSubject(target.id, service).repository,
+    tags: getFilterTags(name),
+    nodeId,
+  };
+  try {
+    return findBackups(await manager.listSnapshots(query, signal), name);
+  } catch (error) {
+    if (signal.aborted) throw error;
+    const subject = `backup target ${target.id} on node ${getNodeName(manager.view(), nodeId)}`;
+    // Status 503 would make clients retry as if the cluster had no leader.
+    throw new SkeinError("UNKNOWN", { reason: `failed to read ${subject}: ${getErrorMessage(error)}` });
+  }
+}
+
+export function toBackupSummary(backup: StoredBackup, { target, service }: BackupSource): BackupSummary {
+  const { id, slot, time, mode, image, parts } = backup;
+  return {
+    ID: id,
+    ...(service && { Service: service.spec.Name }),
+    Slot: slot,
+    Target: target.id,
+    Repository: `${target.url}/${getSubject(target.id, service).repository}`,
+    CreatedAt: new Date(time).toISOString(),
+    ...(mode && { Mode: mode }),
+    ...(image !== undefined && { Image: image }),
+    Snapshots: parts.map(({ snapshot, volume }) => ({
+      ID: snapshot.id,
+      ...(volume !== undefined && { Volume: volume }),
+    })),
+  };
+}
+
+/** Applies the request timeout to the commit of a route that is exempt from it. */
+export function submitInTime(manager: ManagerBackend, command: Command, signal: AbortSignal): Promise<CommandResult> {
+  return withTimeout(times.requestMs, signal, (within) => manager.submit(command, within));
+}

@@ -1,0 +1,169 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { RunRequest, RunResponse } from "../../../model/backup/api.ts";
+import { parseRunRequest } from "../../../model/backup/parse.ts";
+import { listSlots, requireBackupPolicy, selectSlots } from "../../../model/backup/policy.ts";
+import { findNewest, isInFuture, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
+import type { Node } from "../../../model/node/node.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isLive } from "../../../model/task/task.ts";
+import { getNodeName, type Replica } from "../../backup/replica.ts";
+import {
+  checkDestination,
+  findLostCopies,
+  findNodeObstacle,
+  findRestoreNode,
+  planRestoreJob,
+} from "../../backup/restore-plan.ts";
+import type { ManagerBackend } from "../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json } from "../call.ts";
+import { findByIdOrName } from "../find.ts";
+import { readJson } from "../http/body.ts";
+import { findNode, findService } from "../rows.ts";
+import { listBackups, selectTarget, submitInTime, supportsBackups, toBackupSummary } from "./repositories.ts";
+
+/** The routes that start runs. Routes that read a repository are exempt from the request timeout. */
+export function backupRunRoutes(): readonly ClusterRoute[] {
+  const path = "/skein/v1/services/:id";
+  return [
+    { method: "POST", path: "/skein/v1/backups/targets/:id/backup", handle: backUpCluster },
+    { method: "POST", path: `${path}/backup`, handle: backUpService },
+    { method: "POST", path: `${path}/verify`, streams: true, handle: verify },
+    { method: "POST", path: `${path}/restore`, streams: true, handle: (...args) => restore("restore", ...args) },
+    { method: "POST", path: `${path}/recover`, streams: true, handle: (...args) => restore("recover", ...args) },
+  ];
+}
+
+function toRunResponse({ id, warnings }: CommandResult): RunResponse {
+  return { Runs: id?.split(",") ?? [], Warnings: warnings };
+}
+
+async function backUpCluster(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
+  return json(200, toRunResponse(await manager.submit({ kind: "backUpCluster", id: params["id"] ?? "" }, signal)));
+}
+
+async function backUpService(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const { Slot: slot } = parseRunRequest(readRequest(call), ["Slot"]);
+  const { id } = findService(manager.view(), call.params["id"] ?? "");
+  const result = await manager.submit({ kind: "backUpService", id, ...(slot !== undefined && { slot }) }, call.signal);
+  return json(200, toRunResponse(result));
+}
+
+async function verify(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const request = parseRunRequest(readRequest(call), ["Slot", "Backup", "Target"]);
+  const service = findService(manager.view(), call.params["id"] ?? "");
+  const { verifyCommand } = requireBackupPolicy(service.spec);
+  const target = selectTarget(manager.view(), service, request.Target);
+  const slots = selectSlots(service.spec, request.Slot);
+  const stored = await listBackups(manager, { target, service, slot: slots[0] ?? 1 }, call.signal);
+  const now = manager.now();
+  const selected = slots.map((slot) => selectBackup(stored, { service, slot }, { request, now }));
+  const command = { kind: "verifyBackup", id: service.id, target: target.id, backups: [...new Set(selected)] } as const;
+  const result = await submitInTime(manager, command, call.signal);
+  const warnings =
+    verifyCommand === undefined ? ["without skein.backup.verify-command, only the restore is tested"] : [];
+  return json(200, toRunResponse({ ...result, warnings }));
+}
+
+async function restore(kind: "restore" | "recover", manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const fields = ["Slot", "Backup", "Target", "DryRun", ...(kind === "recover" ? (["Node"] as const) : [])] as const;
+  const request = parseRunRequest(readRequest(call), fields);
+  const service = findService(manager.view(), call.params["id"] ?? "");
+  const replica = { service, slot: selectSlot(service, request.Slot) };
+  const target = selectTarget(manager.view(), service, request.Target);
+  const nodeId = selectDestination(manager, replica, { kind, requested: request.Node });
+  const stored = await listBackups(manager, { target, service, nodeId }, call.signal);
+  const [view, now] = [manager.view(), manager.now()];
+  const backup = selectBackup(stored, replica, { request, now });
+  const input = { ...replica, kind, backup, nodeId };
+  const { job, warnings } = planRestoreJob(view, input, "");
+  const abandoned = checkDestination(view, input, job);
+  const Plan: RunResponse["Plan"] = {
+    Backup: toBackupSummary(backup, { target, service }),
+    AgeSeconds: Math.max(0, Math.round((now - backup.time) / 1_000)),
+    NodeID: nodeId,
+    Hostname: getNodeName(view, nodeId),
+    Volumes: job.volumes.map(({ name }) => name),
+    Abandons: [...new Set(abandoned.map(({ hostname }) => hostname))],
+  };
+  const command = { id: service.id, target: target.id, backup, slot: replica.slot, nodeId };
+  const result =
+    request.DryRun === true
+      ? { warnings }
+      : await submitInTime(manager, { ...command, kind: `${kind}Service` }, call.signal);
+  const Warnings = [...result.warnings, ...describeRisks(manager, replica, backup)];
+  return json(200, { ...toRunResponse(result), Plan, Warnings } satisfies RunResponse);
+}
+
+function readRequest(call: Call): unknown {
+  return call.body.length === 0 ? {} : readJson(call);
+}
+
+function selectSlot({ spec }: Service, requested: number | undefined): number {
+  if (spec.Mode.Replicated === undefined || !keepsVolumes(spec))
+    throw fail(`service ${spec.Name} is not a replicated service whose tasks stay with their named local volumes`);
+  const { length } = listSlots(spec);
+  if (length > 1 && requested === undefined)
+    throw fail(`service ${spec.Name} has ${length} replicas: specify the replica with --slot`);
+  return requested === undefined || requested === 1 ? 1 : (selectSlots(spec, requested)[0] ?? 1);
+}
+
+function selectBackup(
+  backups: readonly StoredBackup[],
+  { service, slot }: Replica,
+  { request, now }: { readonly request: RunRequest; readonly now: number },
+): StoredBackup {
+  if (request.Backup !== undefined)
+    return findByIdOrName(request.Backup, { kind: "backup", rows: backups, id: ({ id }) => id, name: () => undefined });
+  const newest = findNewest(backups, slot, now);
+  if (newest === undefined) throw fail(`the target has no complete backup of ${service.spec.Name}.${slot}`);
+  return newest;
+}
+
+/** Returns the node with the replica's data for a restore. Otherwise, returns the eligible node with the fewest tasks. */
+function selectDestination(
+  manager: ManagerBackend,
+  replica: Replica,
+  { kind, requested }: { readonly kind: "restore" | "recover"; readonly requested: string | undefined },
+): NodeId {
+  const view = manager.view();
+  if (kind === "recover") findLostCopies(view, replica);
+  const dataNodeId = kind === "restore" ? findRestoreNode(view, replica) : undefined;
+  if (dataNodeId !== undefined) return dataNodeId;
+  const unfit = new Map(
+    manager.explain(replica.service, { ignoresVolumes: true }).map(({ nodeId, reasons }) => [nodeId, reasons[0]]),
+  );
+  const findObstacle = (node: Node): string | undefined =>
+    findNodeObstacle(view, replica, node) ??
+    (supportsBackups(manager, node.id)
+      ? unfit.get(node.id)
+      : "it is not connected, or its skeind does not support backups");
+  const countTasks = ({ id }: Node): number => [...view.tasksOfNode(id)].filter(isLive).length;
+  const nodes = requested === undefined ? [...view.nodes()] : [findNode(view, requested)];
+  const [best] = nodes
+    .filter((node) => findObstacle(node) === undefined)
+    .sort((left, right) => countTasks(left) - countTasks(right) || left.id.localeCompare(right.id));
+  if (best !== undefined) return best.id;
+  const reasons = nodes.slice(0, 5).map((node) => `${getNodeName(view, node.id)}: ${findObstacle(node)}`);
+  throw fail(`no node can receive the data of service ${replica.service.spec.Name} (${reasons.join("; ")})`);
+}
+
+function describeRisks(manager: ManagerBackend, { service, slot }: Replica, backup: StoredBackup): readonly string[] {
+  const { Image } = service.spec.TaskTemplate.ContainerSpec;
+  const risks = [
+    isInFuture(backup.time, manager.now()) && "the backup's time is in the future, so its age is unknown",
+    backup.clusterId !== manager.view().cluster()?.id && "the backup was made by another cluster",
+    backup.slot !== slot && `the backup is from replica ${backup.slot}`,
+    backup.mode === "live" && "the backup was made while the task was running, so its files may be inconsistent",
+    backup.image !== undefined &&
+      backup.image !== toTagValue(Image) &&
+      `the backup was made with image ${backup.image}`,
+  ];
+  return risks.filter((risk) => risk !== false);
+}
+
+function fail(reason: string): SkeinError {
+  return new SkeinError("PRECONDITION", { reason });
+}

@@ -1,0 +1,168 @@
+import type { Instant } from "../../../base/clock.ts";
+import { SkeinError } from "../../../base/error.ts";
+import type { Problem } from "../../../model/api/live.ts";
+import type { BackupStatus, RunSummary } from "../../../model/backup/api.ts";
+import { backupLabel, getBackupPolicy } from "../../../model/backup/policy.ts";
+import { formatRetention } from "../../../model/backup/retention.ts";
+import {
+  type BackupRun,
+  type BackupSchedule,
+  getOldestTime,
+  getScheduleId,
+  type RunStep,
+} from "../../../model/backup/run.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { findClusterBackupProblems, findServiceBackupProblems } from "../../backup/problems.ts";
+import { isLost } from "../../backup/replica.ts";
+import type { ManagerBackend, ReadBackend } from "../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, json, readRoute } from "../call.ts";
+import { buildResponse } from "../convert/meta.ts";
+import { findByIdOrName } from "../find.ts";
+import { parseLenientBoolean } from "../http/query.ts";
+import { findService, listVisibleServices } from "../rows.ts";
+import { findTarget, listBackups, selectTarget, toBackupSummary } from "./repositories.ts";
+
+export function backupStatusRoutes(): readonly ClusterRoute[] {
+  return [
+    readRoute("/skein/v1/backups", listStatuses),
+    readRoute("/skein/v1/backups/runs", listRuns),
+    readRoute("/skein/v1/backups/runs/:id", inspectRun),
+    { method: "POST", path: "/skein/v1/backups/runs/:id/cancel", handle: cancelRun },
+    // Reading a repository can take longer than the request timeout.
+    { method: "GET", path: "/skein/v1/backups/snapshots", streams: true, handle: listSnapshots },
+  ];
+}
+
+async function listStatuses(rows: ReadBackend, { caller }: Call): Promise<ApiResponse> {
+  const [view, now] = [rows.view(), rows.now()];
+  const services = listVisibleServices(view).sort((left, right) => left.spec.Name.localeCompare(right.spec.Name));
+  const ofServices = services.flatMap((service) => {
+    const { Name, Labels } = service.spec;
+    const [target, policy] = [Labels[backupLabel.to], getBackupPolicy(service.spec)];
+    if (target === undefined) return [];
+    return buildResponse<BackupStatus>({
+      Service: Name,
+      Stack: Labels[stackLabel],
+      Target: target,
+      Mode: policy?.mode,
+      Schedule: policy?.schedule?.expression,
+      Keep: policy?.keep && formatRetention(policy.keep),
+      ...describeSchedule(view, view.backupSchedule(service.id), findServiceBackupProblems(view, service, now)),
+    });
+  });
+  const ofCluster = [...(caller.stacks === undefined ? view.backupTargets() : [])].flatMap((target) => {
+    if (target.clusterState === undefined) return [];
+    const schedule = view.backupSchedule(getScheduleId(undefined, target.id));
+    return buildResponse<BackupStatus>({
+      Service: undefined,
+      Stack: undefined,
+      Target: target.id,
+      Mode: undefined,
+      Schedule: target.clusterState.schedule,
+      Keep: target.clusterState.keep,
+      ...describeSchedule(view, schedule, findClusterBackupProblems(view, target, now)),
+    });
+  });
+  return json(200, [...ofServices, ...ofCluster]);
+}
+
+function describeSchedule(view: View, schedule: BackupSchedule | undefined, problems: readonly Problem[]) {
+  return {
+    NextRunAt: formatTime(schedule?.due.backup?.at),
+    LastGoodAt: formatTime(schedule && getOldestTime(schedule, "lastGoodAt")),
+    LastVerifiedAt: formatTime(schedule && getOldestTime(schedule, "lastVerifiedAt")),
+    Suspended: view.cluster()?.schedulesSuspendedAt !== undefined,
+    Problems: problems.map(({ title, cause }) => `${title}: ${cause}`),
+  };
+}
+
+async function listRuns(rows: ReadBackend, { query }: Call): Promise<ApiResponse> {
+  const view = rows.view();
+  const key = query.get("service");
+  const name = key === null ? undefined : findService(view, key).spec.Name;
+  const runs = [...view.backupRuns()].filter(({ service }) => name === undefined || service?.name === name);
+  return json(
+    200,
+    runs.sort((left, right) => right.number - left.number).map((run) => toRunSummary(view, run)),
+  );
+}
+
+async function inspectRun(rows: ReadBackend, { params }: Call): Promise<ApiResponse> {
+  return json(200, toRunSummary(rows.view(), findRun(rows.view(), params["id"] ?? "")));
+}
+
+async function cancelRun(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
+  const { id } = findRun(manager.view(), params["id"] ?? "");
+  return json(200, { Warnings: (await manager.submit({ kind: "cancelBackupRun", id }, signal)).warnings });
+}
+
+function findRun(view: View, key: string): BackupRun {
+  return findByIdOrName(key, {
+    kind: "backup run",
+    rows: view.backupRuns(),
+    id: ({ id }) => id,
+    name: () => undefined,
+  });
+}
+
+async function listSnapshots(manager: ManagerBackend, { query, caller, signal }: Call): Promise<ApiResponse> {
+  const view = manager.view();
+  const [key, targetName] = [query.get("service") ?? undefined, query.get("target") ?? undefined];
+  const isCluster = parseLenientBoolean(query, "cluster");
+  if (isCluster ? key !== undefined || targetName === undefined : key === undefined)
+    throw new SkeinError("BAD_REQUEST", { reason: "specify either service, or cluster=true and target" });
+  if (isCluster && caller.stacks !== undefined) {
+    const reason = `${caller.name} is limited to specific stacks: cluster state backups require a grant without --stack`;
+    throw new SkeinError("FORBIDDEN", { reason });
+  }
+  const service = key === undefined ? undefined : findService(view, key);
+  const source = service
+    ? { service, target: selectTarget(view, service, targetName) }
+    : { target: findTarget(view, targetName ?? "") };
+  const backups = await listBackups(manager, source, signal);
+  return json(
+    200,
+    backups.map((backup) => toBackupSummary(backup, source)),
+  );
+}
+
+const stepMessages: Readonly<Record<RunStep, string>> = {
+  warmUp: "copying the data while the task runs",
+  stopping: "waiting for the task to stop",
+  store: "copying the data",
+  commit: "marking the backup as complete",
+  list: "listing the backups",
+  forget: "removing old backups",
+  restore: "restoring into new volumes",
+  install: "replacing the data of the volumes",
+};
+
+function toRunSummary(view: View, run: BackupRun): RunSummary {
+  const { step, nodeId, waitingFor } = run;
+  const isStuck = step === "install" && nodeId !== undefined && isLost(view, nodeId);
+  return buildResponse<RunSummary>({
+    ID: run.id,
+    Kind: run.kind,
+    State: run.state,
+    Message: isStuck ? `waiting for node ${run.hostname}, which is down` : (waitingFor ?? (step && stepMessages[step])),
+    Error: run.error,
+    Service: run.service?.name,
+    Slot: run.slot,
+    Target: run.target,
+    Hostname: run.hostname,
+    Scheduled: run.isScheduled === true,
+    CreatedAt: new Date(run.meta.createdAt).toISOString(),
+    EndedAt: formatTime(run.endedAt),
+    Backup: run.backupId,
+    Bytes: run.bytes,
+    TotalBytes: run.totalBytes,
+    AddedBytes: run.addedBytes,
+    DowntimeMs: run.downtimeMs,
+    PreviousVolumes: run.previousVolumes,
+  });
+}
+
+function formatTime(time: Instant | undefined): string | undefined {
+  return time === undefined ? undefined : new Date(time).toISOString();
+}

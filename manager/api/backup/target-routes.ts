@@ -1,0 +1,87 @@
+import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import type { TargetSummary } from "../../../model/backup/api.ts";
+import type { TargetSettings } from "../../../model/backup/command.ts";
+import { applyTargetRequest, parseTargetName, parseTargetRequest } from "../../../model/backup/parse.ts";
+import { backupLabel } from "../../../model/backup/policy.ts";
+import { clusterRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
+import type { ManagerBackend, ReadBackend } from "../backend.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
+import { readJson } from "../http/body.ts";
+import { listVisibleServices } from "../rows.ts";
+import { findManagerNode, findTarget, submitInTime } from "./repositories.ts";
+
+const path = "/skein/v1/backups/targets";
+
+export function backupTargetRoutes(): readonly ClusterRoute[] {
+  return [
+    readRoute(path, listTargets),
+    // Checking a target can take longer than the request timeout.
+    { method: "POST", path, streams: true, handle: addTarget },
+    { method: "POST", path: `${path}/:id/update`, streams: true, handle: updateTarget },
+    { method: "DELETE", path: `${path}/:id`, handle: removeTarget },
+  ];
+}
+
+async function listTargets(rows: ReadBackend): Promise<ApiResponse> {
+  const view = rows.view();
+  const byTarget = Map.groupBy(listVisibleServices(view), ({ spec }) => spec.Labels[backupLabel.to]);
+  const targets = [...view.backupTargets()].map(
+    ({ id, url, clusterState, meta }): TargetSummary => ({
+      Name: id,
+      Kind: getTargetKind(url),
+      URL: url,
+      ...(clusterState && { ClusterSchedule: clusterState.schedule }),
+      ...(clusterState?.keep !== undefined && { ClusterKeep: clusterState.keep }),
+      Services: (byTarget.get(id) ?? []).map(({ spec }) => spec.Name).sort(),
+      CreatedAt: new Date(meta.createdAt).toISOString(),
+    }),
+  );
+  return json(
+    200,
+    targets.sort((left, right) => left.Name.localeCompare(right.Name)),
+  );
+}
+
+async function addTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const request = parseTargetRequest(readJson(call));
+  const id = parseTargetName(request);
+  const target = applyTargetRequest(request, undefined);
+  // Imported on first use, because the cryptography library would increase the memory usage of every idle node.
+  await (await import("./archive.ts")).getRecipient(target.key);
+  const isNew = manager.view().backupTarget(id) === undefined;
+  if (isNew && request.SkipCheck !== true) await checkTarget(manager, target, call.signal);
+  const { warnings } = await submitInTime(manager, { kind: "addBackupTarget", id, target }, call.signal);
+  return json(200, { Warnings: [...warnings, ...getWarnings(manager, target)] });
+}
+
+async function updateTarget(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
+  const request = parseTargetRequest(readJson(call));
+  const before = findTarget(manager.view(), call.params["id"] ?? "");
+  const target = applyTargetRequest(request, before);
+  if ((request.URL ?? request.Credentials) !== undefined && request.SkipCheck !== true)
+    await checkTarget(manager, target, call.signal);
+  const command = { kind: "updateBackupTarget", id: before.id, version: before.meta.version, target } as const;
+  return json(200, { Warnings: (await submitInTime(manager, command, call.signal)).warnings });
+}
+
+async function removeTarget(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
+  await manager.submit({ kind: "removeBackupTarget", id: params["id"] ?? "" }, signal);
+  return empty(200);
+}
+
+/** Finds a wrong address, wrong credentials, and a key that does not match the existing cluster state backups. */
+async function checkTarget(manager: ManagerBackend, target: TargetSettings, signal: AbortSignal): Promise<void> {
+  try {
+    const nodeId = findManagerNode(manager);
+    await manager.listSnapshots({ target, path: clusterRepositoryPath, tags: [], nodeId }, signal);
+  } catch (error) {
+    if (signal.aborted) throw error;
+    const reason = `failed to read the backup target: ${getErrorMessage(error)}; to add it anyway, use --skip-check`;
+    throw new SkeinError("BAD_REQUEST", { reason });
+  }
+}
+
+function getWarnings(manager: ManagerBackend, { url }: TargetSettings): readonly string[] {
+  if (getTargetKind(url) !== "directory" || [...manager.view().nodes()].length === 1) return [];
+  return [`each node writes to its own ${url}: mount shared storage there, or a lost node takes its backups with it`];
+}

@@ -1,0 +1,89 @@
+import type { Instant } from "../../base/clock.ts";
+import type { NodeId } from "../../base/id.ts";
+import type { BackupJob } from "../../model/backup/job.ts";
+import type { BackupPolicy } from "../../model/backup/policy.ts";
+import { type BackupDescription, formatTags } from "../../model/backup/stored-backup.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { volumeId } from "../../model/cluster/volume.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { isLive, isRunning } from "../../model/task/task.ts";
+import { findUsers, getNodeName, listTasks, listVolumes, locateReplica, type Replica } from "./replica.ts";
+
+/** The reason why a run cannot start now. */
+export interface Obstacle {
+  readonly obstacle: string;
+  /** True if the obstacle disappears without user action. */
+  readonly isBrief?: boolean;
+}
+
+/** Returns the node that has the replica's data, if that node is ready. */
+export function findDataNode(view: View, replica: Replica): NodeId | Obstacle {
+  const location = locateReplica(view, replica);
+  if (location.kind === "wait") return { obstacle: location.reason, isBrief: location.isBrief === true };
+  if (location.kind === "anywhere") return { obstacle: "the replica has no volume data yet" };
+  const { nodeId } = location;
+  const state = view.node(nodeId)?.status.state;
+  if (state === "ready") return nodeId;
+  return {
+    obstacle: `node ${getNodeName(view, nodeId)} is ${state === "down" ? "down" : "not ready"}`,
+    isBrief: state === "unknown",
+  };
+}
+
+interface BackupInput extends Replica {
+  readonly policy: BackupPolicy;
+  readonly nodeId: NodeId;
+  readonly runId: string;
+  readonly now: Instant;
+}
+
+/** Returns the job that stores the replica's data. In the mode `stop`, that is the first pass, while the task runs. */
+export function planBackupJob(view: View, input: BackupInput): BackupJob | Obstacle {
+  const { service, slot, policy, nodeId, runId, now } = input;
+  const { mode, command } = policy;
+  const tasks = listTasks(view, input).filter(isLive);
+  const running = tasks.find((task) => isRunning(task) && task.nodeId === nodeId);
+  const description: BackupDescription = {
+    id: runId,
+    clusterId: view.cluster()?.id ?? "",
+    service: service.spec.Name,
+    slot,
+    time: now,
+    mode,
+    image: (running?.spec ?? service.spec.TaskTemplate).ContainerSpec.Image,
+  };
+  if (command !== undefined) {
+    if (running === undefined) return { obstacle: "no task is running, so the dump command cannot run" };
+    return { kind: "dump", taskId: running.id, command, tags: formatTags(description, { partCount: 1 }) };
+  }
+  const selected = listVolumes(view, input, nodeId).filter(({ source }) => policy.sources.includes(source));
+  const missing = selected.find(({ name }) => view.volume(volumeId(nodeId, name)) === undefined);
+  if (missing !== undefined || selected.length < policy.sources.length)
+    return { obstacle: `volume ${missing?.name ?? policy.sources.join(", ")} does not exist yet` };
+  const volumes = selected.map(({ name, path }) => {
+    return { name, tags: formatTags(description, { partCount: selected.length, volume: name, path }) };
+  });
+  if (mode === "live") return { kind: "volumes", volumes };
+  if (mode === "stop") return { kind: "volumes", volumes, isWarmUp: true };
+  // A container that starts during the backup would not be paused.
+  if (tasks.some((task) => task.desiredState === "running" && task.status.state === "starting"))
+    return { obstacle: "the task is still starting", isBrief: true };
+  const taskIds = findWriters(view, input, volumes).map(({ id }) => id);
+  const pause = taskIds.length > 0 && { pause: { taskIds, maxMs: policy.maxDowntimeMs } };
+  return { kind: "volumes", volumes, isExclusive: true, ...pause };
+}
+
+/** Returns the running tasks that can write to the volumes. A backup never pauses the tasks of another stack. */
+function findWriters(view: View, { service, nodeId }: BackupInput, volumes: readonly { readonly name: string }[]) {
+  const stack = service.spec.Labels[stackLabel];
+  const names = volumes.map(({ name }) => name);
+  return findUsers(view, nodeId, names).filter(
+    ({ status, serviceLabels, spec }) =>
+      status.state === "running" &&
+      serviceLabels[stackLabel] === stack &&
+      spec.ContainerSpec.Mounts?.some(
+        ({ Type, Source = "", ReadOnly }) =>
+          Type === "volume" && ReadOnly !== true && (names.includes(Source) || Source.includes("{{")),
+      ) === true,
+  );
+}

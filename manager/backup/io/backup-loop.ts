@@ -1,0 +1,77 @@
+import { never } from "../../../base/clock.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { asId } from "../../../base/id.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import type { BackupRun } from "../../../model/backup/run.ts";
+import { advanceBackups } from "../../control/backup/advance.ts";
+import { createDraft } from "../../store/draft.ts";
+import type { BackupPort } from "./port.ts";
+import { superviseStep } from "./supervise-step.ts";
+
+/** Timers use the monotonic clock, so a long timer would miss a jump of the wall clock. */
+const sleepMsMax = 60_000;
+/** The delay after a failed commit, for example while the disk is full. */
+const commitRetryMs = 5_000;
+
+/** Advances schedules and runs on the leader, and polls the nodes. All state that a successor needs is in the rows. */
+export class BackupLoop {
+  readonly #port: BackupPort;
+  readonly #pass = new CoalescedJob(() => this.#runPass());
+  /** The steps that are being supervised, by `getStepKey`. */
+  readonly #steps = new Map<string, AbortController>();
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(port: BackupPort) {
+    this.#port = port;
+    port.signal.addEventListener("abort", () => this.#stop(), { once: true });
+  }
+
+  wake(): void {
+    void this.#pass.request();
+  }
+
+  async #runPass(): Promise<void> {
+    const { self: leaderId, view, now, submit, log, signal } = this.#port;
+    let wakeAt = never;
+    try {
+      // A trial run shows whether anything can advance, so that an idle pass costs no planning cycle.
+      const draft = createDraft(view());
+      wakeAt = advanceBackups(draft, { now: now(), mint: () => asId("trial"), leaderId });
+      if (!draft.empty) await submit({ kind: "advanceBackups", leaderId }, signal);
+    } catch (error) {
+      if (!signal.aborted) log("failed to advance backups; retrying", { error: getErrorMessage(error) });
+      wakeAt = now() + commitRetryMs;
+    }
+    if (signal.aborted) return;
+    this.#superviseSteps();
+    clearTimeout(this.#timer);
+    if (wakeAt !== never)
+      this.#timer = setTimeout(() => this.wake(), Math.min(Math.max(wakeAt - now(), 1), sleepMsMax));
+  }
+
+  #superviseSteps(): void {
+    const runs = this.#port.view().find("backupRun", "state", "unfinished");
+    const active = runs.filter(({ step }) => step !== undefined && step !== "stopping");
+    const current = new Map(active.map((run) => [getStepKey(run), run]));
+    for (const [key, controller] of this.#steps) {
+      if (current.has(key)) continue;
+      controller.abort();
+      this.#steps.delete(key);
+    }
+    for (const [key, run] of current) {
+      if (this.#steps.has(key)) continue;
+      const controller = new AbortController();
+      this.#steps.set(key, controller);
+      void superviseStep({ ...this.#port, signal: controller.signal }, run);
+    }
+  }
+
+  #stop(): void {
+    clearTimeout(this.#timer);
+    for (const controller of this.#steps.values()) controller.abort();
+  }
+}
+
+function getStepKey({ id, job, nodeId }: BackupRun): string {
+  return `${job?.id ?? id} ${nodeId}`;
+}

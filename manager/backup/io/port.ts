@@ -1,0 +1,15 @@
+import type { Instant } from "../../../base/clock.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { ManagerBackend } from "../../api/backend.ts";
+import type { IndexedView } from "../../store/reads.ts";
+
+/** The leader's functions that backups depend on. */
+export interface BackupPort extends Pick<ManagerBackend, "submit" | "questionsOf" | "snapshot"> {
+  readonly self: NodeId;
+  readonly view: () => IndexedView;
+  /** The clock of the planning cycle, which can differ from the wall clock. */
+  readonly now: () => Instant;
+  readonly log: (message: string, details: Readonly<Record<string, string>>) => void;
+  /** Aborts when leadership is lost. */
+  readonly signal: AbortSignal;
+}

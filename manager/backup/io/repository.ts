@@ -1,0 +1,32 @@
+import { createHmac } from "node:crypto";
+import { SkeinError } from "../../../base/error.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { backupListTopic, type Snapshot, type SnapshotQuery } from "../../../model/backup/job.ts";
+import { parseSnapshotList } from "../../../model/backup/parse.ts";
+import type { BackupTarget, RepositoryAccess } from "../../../model/backup/target.ts";
+import type { ManagerBackend, SnapshotRequest } from "../../api/backend.ts";
+
+type Location = Pick<BackupTarget, "url" | "key" | "credentials">;
+
+/** Returns the access to one repository. It does not reveal the target's key or the passwords of other repositories. */
+export function getRepositoryAccess({ url, key, credentials }: Location, path: string): RepositoryAccess {
+  return { targetUrl: url, path, password: createHmac("sha256", key).update(path).digest("hex"), credentials };
+}
+
+/** Longer than the node's own timeout, so that the user sees restic's error. */
+const listTimeoutMs = 60_000;
+
+/** Lists a repository through a node. Throws UNAVAILABLE. */
+export async function listSnapshots(
+  manager: Pick<ManagerBackend, "view" | "questionsOf">,
+  { target, path, tags, nodeId }: SnapshotRequest,
+  signal: AbortSignal,
+): Promise<readonly Snapshot[]> {
+  const location = typeof target === "string" ? manager.view().backupTarget(target) : target;
+  const client = manager.questionsOf(nodeId);
+  if (location === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the backup target was removed" });
+  if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the node is not connected" });
+  const query: SnapshotQuery = { repository: getRepositoryAccess(location, path), tags };
+  const reply = await withTimeout(listTimeoutMs, signal, (within) => client.ask(backupListTopic, query, within));
+  return parseSnapshotList(reply);
+}

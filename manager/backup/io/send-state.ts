@@ -1,0 +1,29 @@
+import { assertPresent } from "../../../base/assert.ts";
+import { version } from "../../../base/version.ts";
+import { backupStateTopic, type StateChunk } from "../../../model/backup/job.ts";
+import type { NodeClient } from "../../api/backend.ts";
+import type { BackupPort } from "./port.ts";
+
+/** Sends the file that `skein swarm backup` would write to the node, encrypted to the target's key. */
+export async function sendClusterState(
+  { view, now, snapshot, signal }: BackupPort,
+  client: NodeClient,
+  { jobId, key }: { readonly jobId: string; readonly key: string },
+): Promise<void> {
+  // Imported on first use, because the cryptography library would increase the memory usage of every leader.
+  const { backupFormat, createEncrypter, getRecipient } = await import("../../api/backup/archive.ts");
+  const encrypt = createEncrypter([await getRecipient(key)]);
+  const { index, chunks } = snapshot();
+  const { id: clusterId } = assertPresent(view().cluster(), "the cluster");
+  const createdAt = new Date(now()).toISOString();
+  const file = await encrypt({ format: backupFormat, clusterId, index, createdAt, skeinVersion: version }, chunks);
+  let offset = 0;
+  const send = async (bytes: Uint8Array, isLast: boolean): Promise<void> => {
+    const chunk: StateChunk = { id: jobId, offset, data: Buffer.from(bytes).toString("base64"), isLast };
+    await client.ask(backupStateTopic, chunk, signal);
+    offset += bytes.length;
+  };
+  // age produces chunks of 64 KiB, which are small enough not to delay the session's heartbeats.
+  for await (const bytes of file) await send(bytes, false);
+  await send(new Uint8Array(), true);
+}

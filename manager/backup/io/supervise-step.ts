@@ -1,0 +1,118 @@
+import { assertPresent } from "../../../base/assert.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { BackupCommand } from "../../../model/backup/command.ts";
+import { backupJobTopic, type JobPoll, type JobReport } from "../../../model/backup/job.ts";
+import { parseJobReport } from "../../../model/backup/parse.ts";
+import type { BackupRun } from "../../../model/backup/run.ts";
+import { getFilterTags } from "../../../model/backup/stored-backup.ts";
+import type { BackupTarget, RepositoryAccess } from "../../../model/backup/target.ts";
+import type { NodeClient } from "../../api/backend.ts";
+import type { BackupPort } from "./port.ts";
+import { getRepositoryAccess, listSnapshots } from "./repository.ts";
+import { sendClusterState } from "./send-state.ts";
+
+/** Also the interval at which the progress of a manual run is stored. */
+const pollWaitMs = 2_000;
+const pollDelayMs = 250;
+const retryMs = 2_000;
+/** A session has no topics until the node's first message arrives, so a missing topic must persist to count. */
+const unsupportedPollsMax = 20;
+
+/**
+ * Polls the node for the result of the run's current step, and submits it. Continues across the node's sessions until
+ * the signal aborts, which happens when the step has ended. Never rejects.
+ */
+export async function superviseStep(port: BackupPort, run: BackupRun): Promise<void> {
+  const { signal, log } = port;
+  const poller = new StepPoller(port, run);
+  while (!signal.aborted) {
+    let delayMs = pollDelayMs;
+    try {
+      const command = await poller.poll();
+      if (command !== undefined) await port.submit(command, signal);
+    } catch (error) {
+      if (!signal.aborted) log("failed to poll a backup job; retrying", { run: run.id, error: getErrorMessage(error) });
+      delayMs = retryMs;
+    }
+    await wait(delayMs, signal).catch(() => undefined);
+  }
+}
+
+class StepPoller {
+  readonly #port: BackupPort;
+  readonly #run: BackupRun;
+  readonly #nodeId: NodeId;
+  #unsupportedPolls = 0;
+  /** The session over which the cluster state was sent. A restarted node needs it again. */
+  #stateReceiver: NodeClient | undefined;
+
+  constructor(port: BackupPort, run: BackupRun) {
+    this.#port = port;
+    this.#run = run;
+    this.#nodeId = assertPresent(run.nodeId, "the node of a running backup run");
+  }
+
+  /** Returns the command that records the node's reply, or undefined if there is nothing to record. */
+  async poll(): Promise<BackupCommand | undefined> {
+    const { hostname, step } = this.#run;
+    const client = this.#port.questionsOf(this.#nodeId);
+    const isSupported = client?.knows(backupJobTopic) === true;
+    this.#unsupportedPolls = client === undefined || isSupported ? 0 : this.#unsupportedPolls + 1;
+    // Only the node can tell whether an installation has left the volumes in a usable state.
+    const canFail = step !== "install";
+    if (this.#unsupportedPolls > unsupportedPollsMax && canFail)
+      return this.#toFailure(`node ${hostname} does not support backups: upgrade skeind on that node`);
+    if (!isSupported) return undefined;
+    try {
+      return await this.#ask(client);
+    } catch (error) {
+      // A closed session has no topics. The job continues on the node, and the next session reports its result.
+      if (!client.knows(backupJobTopic)) return undefined;
+      if (!canFail || this.#port.signal.aborted) throw error;
+      return this.#toFailure(getErrorMessage(error));
+    }
+  }
+
+  async #ask(client: NodeClient): Promise<BackupCommand | undefined> {
+    const { id, job, service, target, repository: path } = this.#run;
+    const { signal } = this.#port;
+    if (job === undefined) {
+      const query = { target, path, tags: getFilterTags(service?.name), nodeId: this.#nodeId };
+      return { kind: "reportSnapshots", id, result: { snapshots: await listSnapshots(this.#port, query, signal) } };
+    }
+    if (job.spec.kind === "state" && this.#stateReceiver !== client) {
+      // The run is about to start again on this leader's node.
+      if (this.#nodeId !== this.#port.self) return undefined;
+      await sendClusterState(this.#port, client, { jobId: job.id, key: this.#getTarget().key });
+      this.#stateReceiver = client;
+    }
+    const poll: JobPoll = { id: job.id, repository: this.#getAccess(), waitMs: pollWaitMs };
+    const report = parseJobReport(await client.ask(backupJobTopic, poll, signal));
+    return this.#isWorthStoring(report) ? { kind: "reportBackupJob", id, jobId: job.id, report } : undefined;
+  }
+
+  /** No client waits for a scheduled run, so its progress is not worth a Raft entry. */
+  #isWorthStoring({ state, message }: JobReport): boolean {
+    const { id, isScheduled } = this.#run;
+    return (
+      state !== "running" || isScheduled !== true || message !== this.#port.view().get("backupRun", id)?.waitingFor
+    );
+  }
+
+  #toFailure(error: string): BackupCommand {
+    const { id, job } = this.#run;
+    return job === undefined
+      ? { kind: "reportSnapshots", id, result: { error } }
+      : { kind: "reportBackupJob", id, jobId: job.id, report: { state: "failed", error } };
+  }
+
+  #getTarget(): BackupTarget {
+    return assertPresent(this.#port.view().backupTarget(this.#run.target), "the target of an unfinished backup run");
+  }
+
+  #getAccess(): RepositoryAccess {
+    return getRepositoryAccess(this.#getTarget(), this.#run.repository);
+  }
+}

@@ -1,0 +1,100 @@
+import type { Instant } from "../../base/clock.ts";
+import { getErrorMessage } from "../../base/error.ts";
+import type { Problem } from "../../model/api/live.ts";
+import {
+  type BackupPolicy,
+  backupLabel,
+  getBackupPolicy,
+  getStaleTime,
+  parseBackupPolicy,
+} from "../../model/backup/policy.ts";
+import { type BackupSchedule, getScheduleId, type SlotStatus } from "../../model/backup/run.ts";
+import { isInFuture } from "../../model/backup/stored-backup.ts";
+import type { BackupTarget } from "../../model/backup/target.ts";
+import type { View } from "../../model/cluster/view.ts";
+import type { Service } from "../../model/service/service.ts";
+
+interface Subject {
+  readonly about: Problem["about"];
+  /** The name of the subject in titles. */
+  readonly name: string;
+  readonly policy: Pick<BackupPolicy, "schedule" | "maxAgeMs">;
+  /** The arguments that select the subject in `skein backup run`. */
+  readonly selector: string;
+}
+
+/** Reports failed runs, and a last good backup that is too old. */
+export function findServiceBackupProblems(view: View, service: Service, now: Instant): readonly Problem[] {
+  const { id, spec, meta } = service;
+  if (spec.Labels[backupLabel.to] === undefined) return [];
+  const { Name: name } = spec;
+  const about = { kind: "service", id, name } as const;
+  const policy = getBackupPolicy(spec);
+  if (policy === undefined || view.backupTarget(policy.target) === undefined) {
+    const [title, cause] = [`Service ${name} is not backed up`, describeInvalidPolicy(service)];
+    const command = `skein service inspect ${name}`;
+    return [{ id: `backup-policy/${id}`, level: "error", about, title, cause, since: meta.updatedAt, command }];
+  }
+  return checkSchedule(view, view.backupSchedule(id), { about, name, policy, selector: name }, now);
+}
+
+export function findClusterBackupProblems(view: View, target: BackupTarget, now: Instant): readonly Problem[] {
+  const { id, clusterState } = target;
+  if (clusterState === undefined) return [];
+  const subject: Subject = {
+    about: { kind: "swarm", id: "", name: "backups" },
+    name: `the cluster state to ${id}`,
+    policy: { schedule: { expression: clusterState.schedule, timezone: "UTC" } },
+    selector: `--cluster --target ${id}`,
+  };
+  return checkSchedule(view, view.backupSchedule(getScheduleId(undefined, id)), subject, now);
+}
+
+function describeInvalidPolicy({ spec }: Service): string {
+  try {
+    return `backup target ${parseBackupPolicy(spec)?.target} does not exist`;
+  } catch (error) {
+    return getErrorMessage(error);
+  }
+}
+
+function checkSchedule(view: View, row: BackupSchedule | undefined, subject: Subject, now: Instant) {
+  const slots = Object.entries(row?.slots ?? {});
+  // A separate problem reports that schedules are suspended.
+  const isSuspended = view.cluster()?.schedulesSuspendedAt !== undefined;
+  return slots.flatMap(([slot, status]) => {
+    const ofSlot = { ...subject, name: slots.length > 1 ? `${subject.name}.${slot}` : subject.name };
+    const id = `${row?.id}/${slot}`;
+    return [...checkFailures(id, status, ofSlot), ...(isSuspended ? [] : checkAge(id, status, ofSlot, now))];
+  });
+}
+
+function checkFailures(id: string, { failures = {} }: SlotStatus, { about, name, selector }: Subject): Problem[] {
+  const kinds = [
+    ["backup", "error", `The last backup of ${name} failed`, "run"],
+    ["verify", "error", `The backup of ${name} failed verification`, "verify"],
+    ["prune", "warning", `Old backups of ${name} could not be removed`, "run"],
+  ] as const;
+  return kinds.flatMap(([kind, level, title, verb]) => {
+    const failure = failures[kind];
+    if (failure === undefined) return [];
+    const command = `skein backup ${verb} ${selector}`;
+    return [{ id: `${kind}-failed/${id}`, level, about, title, cause: failure.error, since: failure.at, command }];
+  });
+}
+
+function checkAge(id: string, status: SlotStatus, subject: Subject, now: Instant): Problem[] {
+  const { about, name, policy, selector } = subject;
+  const { since, lastGoodAt } = status;
+  // The age of a backup from the future is unknown, and trusting its time would silence this alert.
+  const isMisdated = lastGoodAt !== undefined && isInFuture(lastGoodAt, now);
+  const staleAt = getStaleTime(policy, lastGoodAt ?? since);
+  if (staleAt === undefined || (now < staleAt && !isMisdated)) return [];
+  const time = new Date(lastGoodAt ?? since).toISOString().replace(/\.\d+/, "");
+  const cause =
+    lastGoodAt === undefined
+      ? `no backup has succeeded since ${time}`
+      : `the last good backup is from ${time}${isMisdated ? ", which is in the future: check the clock" : ""}`;
+  const [title, command] = [`There is no recent backup of ${name}`, `skein backup run ${selector}`];
+  return [{ id: `backup-age/${id}`, level: "error", about, title, cause, since: Math.min(staleAt, now), command }];
+}

@@ -1,0 +1,74 @@
+import type { NodeId } from "../../base/id.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { volumeId } from "../../model/cluster/volume.ts";
+import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { Service } from "../../model/service/service.ts";
+import { isAssigned, isLive, isTerminal, type Task } from "../../model/task/task.ts";
+import { expandVolumeName, findMountingTasks, getNextTask, getTemplateNode } from "../volume/copies.ts";
+import { type VolumeLocation, VolumeLocator } from "../volume/locator.ts";
+
+/** One slot of a service. */
+export interface Replica {
+  readonly service: Service;
+  readonly slot: number;
+}
+
+export interface ReplicaVolume {
+  /** The mount's source, which may be a template. */
+  readonly source: string;
+  readonly name: string;
+  /** The mount path in the container. */
+  readonly path: string;
+}
+
+/** Returns the local volumes that the replica mounts on that node. */
+export function listVolumes(view: View, { service, slot }: Replica, nodeId: NodeId): readonly ReplicaVolume[] {
+  const { TaskTemplate } = service.spec;
+  const node = getTemplateNode(nodeId, view.node(nodeId));
+  return getNodeVolumeSources(TaskTemplate).flatMap((source) => {
+    const name = expandVolumeName(source, getNextTask(service, slot), node);
+    const path = TaskTemplate.ContainerSpec.Mounts?.find(({ Source }) => Source === source)?.Target ?? "";
+    return name === undefined ? [] : [{ source, name, path }];
+  });
+}
+
+export function listTasks(view: View, { service, slot }: Replica): readonly Task[] {
+  return [...view.tasksOfService(service.id)].filter((task) => task.slot === slot);
+}
+
+/** Returns the node on which the replica runs or last ran. */
+export function findLastNode(view: View, replica: Replica): NodeId | undefined {
+  const tasks = listTasks(view, replica).toSorted((left, right) => right.meta.createdAt - left.meta.createdAt);
+  const live = tasks.find(isLive);
+  const home = (live ?? tasks[0])?.movedTo ?? live?.nodeId ?? live?.homeId ?? replica.service.homes?.[replica.slot];
+  const ran = tasks.find(({ status }) => status.runningAt !== undefined);
+  return home ?? ran?.movedTo ?? ran?.nodeId;
+}
+
+/** Returns where the replica's data is. */
+export function locateReplica(view: View, replica: Replica): VolumeLocation {
+  const { service, slot } = replica;
+  return new VolumeLocator(view, service, service.spec.TaskTemplate).locate(slot, findLastNode(view, replica));
+}
+
+/** Returns the tasks of all services that may be using one of the volumes on that node. */
+export function findUsers(view: View, nodeId: NodeId, names: readonly string[]): readonly Task[] {
+  const copies = names.flatMap((name) => view.volume(volumeId(nodeId, name)) ?? []);
+  return [...new Set(copies.flatMap((copy) => findMountingTasks(view, copy)))];
+}
+
+/** Whether the node has confirmed that none of the replica's containers is running or can still start. */
+export function hasStopped(view: View, replica: Replica, nodeId: NodeId): boolean {
+  return listTasks(view, replica).every((task) => task.nodeId !== nodeId || !isAssigned(task) || isTerminal(task));
+}
+
+/** Whether the node is down or was removed. A node whose state is unknown after a leader change is not lost. */
+export function isLost(view: View, nodeId: NodeId): boolean {
+  return (view.node(nodeId)?.status.state ?? "down") === "down";
+}
+
+export function getNodeName(view: View, nodeId: NodeId): string {
+  const node = view.node(nodeId);
+  return (node && getHostname(node)) || nodeId;
+}

@@ -1,0 +1,183 @@
+import { SkeinError } from "../../base/error.ts";
+import type { NodeId } from "../../base/id.ts";
+import type { RestoreJob } from "../../model/backup/job.ts";
+import { backupLabel, getBackupPolicy } from "../../model/backup/policy.ts";
+import { type BackupPart, type StoredBackup, toTagValue } from "../../model/backup/stored-backup.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
+import type { Node } from "../../model/node/node.ts";
+import { isLive } from "../../model/task/task.ts";
+import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
+import { getAvailability } from "../volume/copies.ts";
+import {
+  findLastNode,
+  findUsers,
+  getNodeName,
+  isLost,
+  listVolumes,
+  locateReplica,
+  type Replica,
+  type ReplicaVolume,
+} from "./replica.ts";
+
+/* Decides where a backup is restored, and into which volumes. Every function throws PRECONDITION with the fix. */
+
+export interface RestoreInput extends Replica {
+  readonly kind: "restore" | "recover" | "verify";
+  readonly backup: StoredBackup;
+  readonly nodeId: NodeId;
+}
+
+/** Returns the job that loads the backup into staging volumes, and warnings about volumes that do not match. */
+export function planRestoreJob(
+  view: View,
+  input: RestoreInput,
+  runId: string,
+): { readonly job: RestoreJob; readonly warnings: readonly string[] } {
+  const { kind, service, backup, nodeId } = input;
+  const policy = getBackupPolicy(service.spec);
+  const mounted = listVolumes(view, input, nodeId);
+  const dump = backup.parts.find(({ volume }) => volume === undefined)?.snapshot;
+  const command = policy?.restoreCommand;
+  if (dump !== undefined && command === undefined && (kind !== "verify" || policy?.verifyCommand !== undefined))
+    throw fail(`backup ${backup.id} is a dump: set the label ${backupLabel.restoreCommand} to a command that loads it`);
+  const parts = matchParts(mounted, backup);
+  if (dump === undefined && parts.size === 0) {
+    const names = backup.parts.map(({ volume }) => volume).join(", ");
+    throw fail(`service ${service.spec.Name} mounts none of the volumes in backup ${backup.id} (${names})`);
+  }
+  const isRestored = (volume: ReplicaVolume): boolean =>
+    dump === undefined ? parts.has(volume) : policy?.sources.includes(volume.source) === true;
+  // A restore leaves the other volumes alone. On another node or in a scratch container, they do not exist.
+  const volumes = (kind === "restore" ? mounted.filter(isRestored) : mounted).map((volume) => {
+    const snapshot = parts.get(volume)?.snapshot;
+    return { name: volume.name, stagingName: `${volume.name}.restore-${runId}`, ...(snapshot && { snapshot }) };
+  });
+  const checkCommand = kind === "verify" ? policy?.verifyCommand : undefined;
+  const effect = kind === "restore" ? "keeps its current data" : "starts empty";
+  const unused = backup.parts.filter((part) => part.volume !== undefined && ![...parts.values()].includes(part));
+  return {
+    job: {
+      kind: "restore",
+      volumes,
+      ...(dump && { dump: { snapshot: dump, ...(command !== undefined && { command }) } }),
+      ...(checkCommand !== undefined && { checkCommand }),
+    },
+    warnings: [
+      ...mounted
+        .filter((volume) => !isRestored(volume))
+        .map(({ name }) => `volume ${name} is not in the backup and ${effect}`),
+      ...unused.map(({ volume }) => `volume ${volume} is not restored, because the service no longer mounts it`),
+    ],
+  };
+}
+
+/** Matches by name, and otherwise by mount path, because a templated name can differ between nodes. */
+function matchParts(mounted: readonly ReplicaVolume[], { parts }: StoredBackup): Map<ReplicaVolume, BackupPart> {
+  const names = mounted.map(({ name }) => toTagValue(name));
+  const renamed = parts.filter(({ volume }) => volume !== undefined && !names.includes(volume));
+  return new Map(
+    mounted.flatMap((volume) => {
+      const part =
+        parts.find((candidate) => candidate.volume === toTagValue(volume.name)) ??
+        renamed.find(({ path }) => path === toTagValue(volume.path));
+      return part === undefined ? [] : [[volume, part] as const];
+    }),
+  );
+}
+
+/** Returns the node that has the replica's data, or undefined if the replica has no data yet. */
+export function findRestoreNode(view: View, replica: Replica): NodeId | undefined {
+  const location = locateReplica(view, replica);
+  const { Name } = replica.service.spec;
+  if (location.kind === "anywhere") return findLiveNode(view, replica);
+  if (location.kind === "wait" && location.isBrief === true) throw fail(`${location.reason}: retry in a moment`);
+  if (location.kind === "node" && !isLost(view, location.nodeId)) return location.nodeId;
+  const cause = location.kind === "node" ? `node ${getNodeName(view, location.nodeId)} is down` : location.reason;
+  const fix = `to start it on another node, run "skein service recover ${Name} --from-backup"`;
+  throw fail(`the data of service ${Name} is unavailable (${cause}): ${fix}`);
+}
+
+function findLiveNode(view: View, replica: Replica): NodeId | undefined {
+  const nodeId = findLastNode(view, replica);
+  return nodeId === undefined || isLost(view, nodeId) ? undefined : nodeId;
+}
+
+/** Returns the copies that a recovery abandons. Throws if the replica's data is, or may be, still available. */
+export function findLostCopies(view: View, replica: Replica): readonly Volume[] {
+  const { Name } = replica.service.spec;
+  const location = locateReplica(view, replica);
+  if (location.kind === "wait" && location.isBrief === true) throw fail(`${location.reason}: retry in a moment`);
+  const lastNodeId = location.kind === "node" ? location.nodeId : findLastNode(view, replica);
+  const copies = listOwnCopies(view, replica, lastNodeId).filter(holdsData);
+  const isReachable = (copy: Volume): boolean =>
+    !isLost(view, copy.nodeId) && getAvailability(view, copy) !== "missing";
+  const nodeId = copies.find(isReachable)?.nodeId ?? (location.kind === "node" ? location.nodeId : undefined);
+  if (nodeId === undefined || isLost(view, nodeId)) return copies;
+  const subject = `the data of service ${Name} is on node ${getNodeName(view, nodeId)}`;
+  if (view.node(nodeId)?.status.state !== "ready")
+    throw fail(`${subject}, which is not marked as down yet: retry later`);
+  throw fail(`${subject}, which is available: to replace the data, run "skein backup restore ${Name}"`);
+}
+
+/** Replicas that mount the same volume name each have a separate copy, on the node where they last ran. */
+function listOwnCopies(view: View, replica: Replica, lastNodeId: NodeId | undefined): readonly Volume[] {
+  const nodeId = lastNodeId ?? ("node" as NodeId); // A placeholder for templates, which then match no copy.
+  const isAlone = (replica.service.spec.Mode.Replicated?.Replicas ?? 1) <= 1;
+  const namesOfNextSlot = listVolumes(view, { ...replica, slot: replica.slot + 1 }, nodeId).map(({ name }) => name);
+  return listVolumes(view, replica, nodeId).flatMap(({ name }) =>
+    [...view.volumesNamed(name)].filter(
+      (copy) =>
+        isAlone ||
+        !namesOfNextSlot.includes(name) ||
+        copy.nodeId === nodeId ||
+        copy.formerNodeIds?.includes(nodeId) === true,
+    ),
+  );
+}
+
+/** Returns why the node cannot receive the data of a replica that has no available data. */
+export function findNodeObstacle(view: View, replica: Replica, node: Node): string | undefined {
+  // A run must survive the moment after a leader change in which the state of every node is unknown.
+  if (node.status.state === "down") return "it is down";
+  if (node.spec.Availability !== "active") return `its availability is ${node.spec.Availability}`;
+  if (!satisfiesConstraints(getConstraints(replica.service.spec.TaskTemplate), node))
+    return "the service's constraints exclude it";
+  const taken = listVolumes(view, replica, node.id).find(({ name }) => {
+    const copy = view.volume(volumeId(node.id, name));
+    return copy?.content === "data" && holdsData(copy) && getAvailability(view, copy) === "available";
+  });
+  return taken && `it has other data in volume ${taken.name}`;
+}
+
+/** Throws if the volumes cannot be replaced, because a task outside the replica uses them. */
+function requireSoleUser(view: View, replica: Replica, nodeId: NodeId, job: RestoreJob): void {
+  for (const { name } of job.volumes) {
+    const other = findUsers(view, nodeId, [name]).find(
+      (task) => isLive(task) && (task.serviceId !== replica.service.id || task.slot !== replica.slot),
+    );
+    if (other === undefined) continue;
+    const fix = `stop that service first with "skein service stop ${other.serviceName}"`;
+    throw fail(`volume ${name} is also used by task ${other.serviceName}.${other.slot}: ${fix}`);
+  }
+}
+
+/** Checks that the node can receive the backup now. Returns the copies that become stale. */
+export function checkDestination(view: View, input: Omit<RestoreInput, "backup">, job: RestoreJob): readonly Volume[] {
+  const { kind, nodeId } = input;
+  const lostCopies = kind === "recover" ? findLostCopies(view, input) : [];
+  const dataNodeId = kind === "recover" ? undefined : findRestoreNode(view, input);
+  if (dataNodeId !== undefined && dataNodeId !== nodeId)
+    throw fail(
+      `the data of service ${input.service.spec.Name} has moved to ${getNodeName(view, dataNodeId)}: try again`,
+    );
+  const node = view.node(nodeId);
+  const obstacle = node === undefined ? "it was removed" : dataNodeId ? undefined : findNodeObstacle(view, input, node);
+  if (obstacle !== undefined) throw fail(`node ${getNodeName(view, nodeId)} cannot receive the data: ${obstacle}`);
+  requireSoleUser(view, input, nodeId, job);
+  return lostCopies;
+}
+
+function fail(reason: string): SkeinError {
+  return new SkeinError("PRECONDITION", { reason });
+}

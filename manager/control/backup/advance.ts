@@ -1,0 +1,112 @@
+import { type Instant, never } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
+import { backupLabel, defaultRunTimeoutMs, getBackupPolicy } from "../../../model/backup/policy.ts";
+import { type BackupRun, replacesData } from "../../../model/backup/run.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { hasStopped, isLost } from "../../backup/replica.ts";
+import type { Draft } from "../../store/draft.ts";
+import { getDowntimeError, getDowntimeLimit, isHeld } from "./hold.ts";
+import { cancelledError, finishRun, listUnfinished } from "./runs.ts";
+import { advanceSchedules } from "./schedules.ts";
+import {
+  type AdvanceContext,
+  findBlockingRun,
+  findReplica,
+  isNodeBusy,
+  isObsolete,
+  type StartedRun,
+  selectNode,
+  startRun,
+} from "./start-run.ts";
+import { continueAfterStop, failOnError } from "./steps.ts";
+
+/** How long a queued run waits for its node or task, for example during a deploy or a reboot. */
+export const blockedMsMax = 10 * 60_000;
+
+/** Makes every change that depends only on the cluster state and the time. Returns when to call it again. */
+export function advanceBackups(draft: Draft, context: AdvanceContext): Instant {
+  const wakeTimes = [advanceSchedules(draft, context)];
+  // Running runs go first, because a run that ends may unblock a queued run.
+  for (const run of listUnfinished(draft)) {
+    const { state, nodeId } = run;
+    if (state !== "running" || nodeId === undefined) continue;
+    failOnError(draft, run, context, (nested) => wakeTimes.push(superviseRun(nested, { ...run, nodeId }, context)));
+  }
+  for (const run of listUnfinished(draft)) {
+    if (run.state === "queued")
+      failOnError(draft, run, context, (nested) => wakeTimes.push(tryStart(nested, run, context)));
+  }
+  return wakeTimes.reduce((earliest, time) => Math.min(earliest, time));
+}
+
+function tryStart(draft: Draft, run: BackupRun, context: AdvanceContext): Instant {
+  const { now, leaderId } = context;
+  const error = findFatalError(draft, run);
+  if (error !== undefined) return end(draft, run, now, error);
+  const blocking = findBlockingRun(draft, run);
+  if (blocking !== undefined) return wait(draft, run, `${blocking.kind} ${blocking.id} has not ended yet`);
+  const node = selectNode(draft, run, leaderId);
+  if (typeof node === "string" && isNodeBusy(draft, run, node)) return wait(draft, run, "the node runs other backups");
+  const blocked = typeof node === "string" ? startRun(draft, run, node, context) : node;
+  if (blocked === undefined) return never;
+  const blockedSince = Math.min(run.blockedSince ?? now, now);
+  if (now >= blockedSince + blockedMsMax) return end(draft, run, now, blocked.obstacle);
+  update(draft, { ...run, waitingFor: blocked.obstacle, blockedSince });
+  return blockedSince + blockedMsMax;
+}
+
+function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): Instant {
+  const { now, leaderId } = context;
+  const { nodeId, step, startedAt = now } = run;
+  if (step === "install") return superviseInstall(draft, run, now);
+  const error = findFatalError(draft, run);
+  if (error !== undefined) return end(draft, run, now, error);
+  if (run.service === undefined && nodeId !== leaderId && (step === "store" || isLost(draft, nodeId))) {
+    startRun(draft, run, leaderId, context);
+    return never;
+  }
+  if (isLost(draft, nodeId)) return end(draft, run, now, `node ${run.hostname} went down`);
+  const replica = findReplica(draft, run);
+  const timeoutMs = (replica && getBackupPolicy(replica.service.spec))?.timeoutMs ?? defaultRunTimeoutMs;
+  // After the clock was set back, the deadlines would be too far away.
+  if (now < (run.heldAt ?? startedAt)) return end(draft, run, now, "the leader's clock was set back during the run");
+  if (now >= startedAt + timeoutMs)
+    return end(draft, run, now, `the run did not end within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout})`);
+  if (run.heldAt === undefined || replica === undefined) return startedAt + timeoutMs;
+  const resumeAt = run.heldAt + getDowntimeLimit(replica);
+  if (now >= resumeAt || !isHeld(replica, run)) return end(draft, run, now, getDowntimeError(replica));
+  if (step === "stopping" && hasStopped(draft, replica, nodeId)) continueAfterStop(draft, run, replica);
+  return Math.min(resumeAt, startedAt + timeoutMs);
+}
+
+/**
+ * While the node exchanges the data of the volumes, only the node can confirm that they are complete. The task
+ * therefore stays stopped until the node reports. No downtime is added, because the task can run only on that node.
+ */
+function superviseInstall(draft: Draft, run: StartedRun, now: Instant): Instant {
+  if (draft.node(run.nodeId) === undefined) return end(draft, run, now, `node ${run.hostname} was removed`);
+  if (run.kind === "recover" && isLost(draft, run.nodeId))
+    return end(draft, run, now, `node ${run.hostname} went down`);
+  return never;
+}
+
+function findFatalError(draft: Draft, run: BackupRun): string | undefined {
+  if (isObsolete(draft, run)) return cancelledError;
+  if (replacesData(run) && findReplica(draft, run) === undefined) return "the service was removed";
+  return draft.backupTarget(run.target) === undefined ? `backup target ${run.target} does not exist` : undefined;
+}
+
+function end(draft: Draft, run: BackupRun, now: Instant, error: string): Instant {
+  finishRun(draft, run, { now, error });
+  return never;
+}
+
+function wait(draft: Draft, run: BackupRun, waitingFor: string): Instant {
+  update(draft, { ...omit(run, ["blockedSince"]), waitingFor });
+  return never;
+}
+
+function update(draft: Draft, run: BackupRun): void {
+  if (!isSame(run, draft.get("backupRun", run.id))) draft.put("backupRun", run);
+}

@@ -1,0 +1,29 @@
+import type { BackupCommand } from "../../../model/backup/command.ts";
+import type { BackupTarget } from "../../../model/backup/target.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+
+export const auditedBackupCommands = {
+  addBackupTarget: { table: "backupTarget", cliCommand: "backup target add" },
+  updateBackupTarget: { table: "backupTarget", cliCommand: "backup target update" },
+  removeBackupTarget: { table: "backupTarget", cliCommand: "backup target rm" },
+  backUpCluster: { table: "backupTarget", cliCommand: "backup run --cluster" },
+  backUpService: { table: "service", cliCommand: "backup run" },
+  verifyBackup: { table: "service", cliCommand: "backup verify" },
+  restoreService: { table: "service", cliCommand: "backup restore" },
+  recoverService: { table: "service", cliCommand: "service recover" },
+  cancelBackupRun: { table: "backupRun", cliCommand: "backup cancel" },
+} as const;
+
+/** Credentials are mentioned without their values. */
+export function describeTargetChanges(
+  before: BackupTarget | undefined,
+  { target }: BackupCommand & { kind: "addBackupTarget" | "updateBackupTarget" },
+): readonly string[] {
+  const { url, credentials, clusterState } = target;
+  const schedule = clusterState === undefined ? "off" : `${clusterState.schedule}, keep ${clusterState.keep ?? "all"}`;
+  return [
+    ...(before?.url === url ? [] : [`url ${url}`]),
+    ...(before === undefined || isSame(before.credentials, credentials) ? [] : ["credentials"]),
+    ...(isSame(before?.clusterState, clusterState) ? [] : [`cluster state ${schedule}`]),
+  ];
+}

@@ -1,0 +1,66 @@
+import type { Instant } from "../../../base/clock.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
+import type { NodeId } from "../../../base/id.ts";
+import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../model/backup/policy.ts";
+import type { BackupRun } from "../../../model/backup/run.ts";
+import { findHold } from "../../../model/service/hold.ts";
+import type { Task } from "../../../model/task/task.ts";
+import type { Obstacle } from "../../backup/backup-job.ts";
+import { findUsers, isLost, type Replica } from "../../backup/replica.ts";
+import type { Draft } from "../../store/draft.ts";
+import { holdSlot } from "../service/hold.ts";
+import { switchVolumes } from "../volume-move/switch.ts";
+
+/** Stops the replica's task. At `until`, the planner starts the task again, whatever has happened to the run. */
+export function holdReplica(
+  draft: Draft,
+  { service, slot }: Replica,
+  { run, until }: { readonly run: BackupRun; readonly until?: Instant },
+): void {
+  const reason = `${run.kind === "recover" ? "recovery" : run.kind} ${run.id}`;
+  holdSlot(draft, service.id, { owner: run.id, slot, reason, ...(until !== undefined && { until }) });
+}
+
+export function isHeld({ service, slot }: Replica, run: BackupRun): boolean {
+  return findHold(service, slot)?.owner === run.id;
+}
+
+/** Returns an obstacle if something else, such as a move, keeps the task stopped. */
+export function findOtherHold({ service, slot }: Replica): Obstacle | undefined {
+  const hold = findHold(service, slot);
+  return hold && { obstacle: `the task is stopped for ${hold.reason}`, isBrief: true };
+}
+
+/** Makes the volumes on the run's node the replica's data. No task mounts the abandoned copies again. */
+export function switchReplica(
+  draft: Draft,
+  { service, slot }: Replica,
+  { run, names, now }: { run: BackupRun & { nodeId: NodeId }; names: readonly string[]; now: Instant },
+): void {
+  const { nodeId: to, abandoned = [] } = run;
+  // Without `from`, the copies of other replicas that are not running at the moment would be abandoned, too.
+  for (const from of new Set([to, ...abandoned]))
+    switchVolumes(draft, { serviceId: service.id, slot, names, to, from, now });
+  for (const nodeId of abandoned.filter((id) => isLost(draft, id)))
+    abandonTasks(draft, findUsers(draft, nodeId, names), now);
+}
+
+/**
+ * The user has declared the node lost, so nothing may wait for these tasks, not even with `skein.on-lost=fence`. If the
+ * node returns, it stops them, including the tasks of other services that share the abandoned volumes.
+ */
+function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void {
+  for (const task of tasks) {
+    const message = "the volume was recovered on another node";
+    draft.put("task", { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } });
+  }
+}
+
+export function getDowntimeLimit({ service }: Replica): number {
+  return getBackupPolicy(service.spec)?.maxDowntimeMs ?? defaultMaxDowntimeMs;
+}
+
+export function getDowntimeError(replica: Replica): string {
+  const limit = formatWaitTime(getDowntimeLimit(replica));
+  return `the task was started again, because it may be stopped for at most ${limit} (${backupLabel.maxDowntime})`;
+}

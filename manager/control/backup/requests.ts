@@ -1,0 +1,108 @@
+import { SkeinError } from "../../../base/error.ts";
+import type { BackupCommand } from "../../../model/backup/command.ts";
+import { listSlots, requireBackupPolicy, selectSlots } from "../../../model/backup/policy.ts";
+import { type BackupRun, getSubject, isUnfinished, replacesData } from "../../../model/backup/run.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import { findDataNode, planBackupJob } from "../../backup/backup-job.ts";
+import { isLost } from "../../backup/replica.ts";
+import { checkDestination, planRestoreJob } from "../../backup/restore-plan.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, precondition, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+import { findOtherHold } from "./hold.ts";
+import { cancelledError, findDuplicate, finishRun, listUnfinished, type NewRun, queueRun } from "./runs.ts";
+import { requireTarget } from "./targets.ts";
+
+/* The commands that start and cancel runs. The result's ID lists the IDs of the new runs, separated by commas. */
+
+export function backUpCluster(draft: Draft, target: string, context: Context): CommandResult {
+  requireTarget(draft, target);
+  return queueRuns(draft, [{ ...getSubject(target, undefined), kind: "backup", slot: 0 }], context);
+}
+
+export function backUpService(
+  draft: Draft,
+  command: BackupCommand & { kind: "backUpService" },
+  context: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", command.id);
+  const policy = requireBackupPolicy(service.spec);
+  requireTarget(draft, policy.target);
+  const runs = selectSlots(service.spec, command.slot).map((slot): NewRun => {
+    const node = findDataNode(draft, { service, slot });
+    const input = { service, slot, policy, runId: "", now: context.now };
+    const job = typeof node === "string" ? planBackupJob(draft, { ...input, nodeId: node }) : node;
+    // A user who waits for the result should not wait for the timeout of a queued run.
+    if ("obstacle" in job && job.isBrief !== true)
+      throw precondition(`cannot back up ${service.spec.Name}.${slot}: ${job.obstacle}`);
+    return { ...getSubject(policy.target, service), kind: "backup", slot };
+  });
+  return queueRuns(draft, runs, context);
+}
+
+export function verifyBackups(
+  draft: Draft,
+  { id, target, backups }: BackupCommand & { kind: "verifyBackup" },
+  context: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", id);
+  requireBackupPolicy(service.spec);
+  requireTarget(draft, target);
+  const runs = backups.map((backup): NewRun => {
+    selectSlots(service.spec, backup.slot);
+    return { ...getSubject(target, service), kind: "verify", slot: backup.slot, backup };
+  });
+  return queueRuns(draft, runs, context);
+}
+
+export function restoreService(
+  draft: Draft,
+  command: BackupCommand & { kind: "restoreService" | "recoverService" },
+  context: Context,
+): CommandResult {
+  const { id, target, backup, slot, nodeId } = command;
+  const service = requireRow(draft, "service", id);
+  const kind = command.kind === "restoreService" ? "restore" : "recover";
+  requireTarget(draft, target);
+  // A service that is scaled to zero can be restored before its first task starts.
+  if (slot !== 1 || listSlots(service.spec).length > 0) selectSlots(service.spec, slot);
+  for (const other of listUnfinished(draft)) {
+    if (other.service?.id !== id || other.slot !== slot || !replacesData(other)) continue;
+    if (kind !== "recover" || other.nodeId === undefined || !isLost(draft, other.nodeId)) throw conflictError(other);
+    finishRun(draft, other, { ...context, error: `node ${other.hostname} went down` });
+  }
+  const input = { kind, service: requireRow(draft, "service", id), slot, backup, nodeId } as const;
+  const hold = listUnfinished(draft).some((run) => run.service?.id === id) ? undefined : findOtherHold(input);
+  if (hold !== undefined) throw precondition(`cannot ${kind} service ${service.spec.Name}: ${hold.obstacle}`);
+  const { job, warnings } = planRestoreJob(draft, input, "");
+  checkDestination(draft, input, job);
+  return { ...queueRuns(draft, [{ ...getSubject(target, service), kind, slot, backup, nodeId }], context), warnings };
+}
+
+export function cancelRun(draft: Draft, id: string, { now }: Context): CommandResult {
+  const run = draft.get("backupRun", id);
+  if (run === undefined) throw new SkeinError("NOT_FOUND", { kind: "backup run", name: id });
+  if (!isUnfinished(run)) throw precondition(`${run.kind} ${id} has already ended`);
+  if (run.step === "install") {
+    const fix = `if that node is lost, run "skein service recover ${run.service?.name} --from-backup"`;
+    throw precondition(`${run.kind} ${id} cannot be cancelled while ${run.hostname} replaces the data; ${fix}`);
+  }
+  finishRun(draft, run, { now, error: cancelledError });
+  return done;
+}
+
+function queueRuns(draft: Draft, runs: readonly NewRun[], context: Context): CommandResult {
+  const ids = runs.map((run) => {
+    const duplicate = findDuplicate(draft, run);
+    if (duplicate !== undefined) throw conflictError(duplicate);
+    return queueRun(draft, run, context).id;
+  });
+  return { id: ids.join(","), warnings: [] };
+}
+
+function conflictError({ kind, id, service }: BackupRun): SkeinError {
+  const subject = service === undefined ? "the cluster state" : `service ${service.name}`;
+  return new SkeinError("CONFLICT", {
+    reason: `${kind} ${id} of ${subject} is in progress: wait for it, or cancel it`,
+  });
+}

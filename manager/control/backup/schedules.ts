@@ -1,0 +1,85 @@
+import { type Instant, never } from "../../../base/clock.ts";
+import { getBackupPolicy, listSlots } from "../../../model/backup/policy.ts";
+import { type BackupSchedule, getScheduleId, getSubject } from "../../../model/backup/run.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import { type Cron, getNextRun } from "../../../model/labels/schedule.ts";
+import { isStopped } from "../../../model/labels/stopped.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import type { Draft } from "../../store/draft.ts";
+import { findDuplicate, queueRun, type RunContext } from "./runs.ts";
+
+/** A service with backup labels, or the cluster state on one target. */
+interface Subject {
+  readonly target: string;
+  readonly service?: Service;
+  readonly slots: readonly number[];
+  readonly backup: Cron | undefined;
+  readonly verify?: Cron | undefined;
+}
+
+/** Keeps a schedule row for every subject, and queues the runs that are due. Returns the next due time. */
+export function advanceSchedules(draft: Draft, context: RunContext): Instant {
+  const subjects = new Map(listSubjects(draft).map((each) => [getScheduleId(each.service?.id, each.target), each]));
+  for (const { id } of [...draft.all("backupSchedule")]) if (!subjects.has(id)) draft.drop("backupSchedule", id);
+  let wakeAt = never;
+  for (const [id, subject] of subjects) {
+    const schedule = advanceSchedule(draft, id, subject, context);
+    if (!isSame(schedule, draft.backupSchedule(id))) draft.put("backupSchedule", schedule);
+    // A due time in the past belongs to a suspended schedule, which a commit resumes.
+    for (const { at } of Object.values(schedule.due)) if (at > context.now) wakeAt = Math.min(wakeAt, at);
+  }
+  return wakeAt;
+}
+
+function listSubjects(draft: Draft): readonly Subject[] {
+  const ofServices = draft.find("service", "trait", "backedUp").flatMap((service): readonly Subject[] => {
+    const policy = getBackupPolicy(service.spec);
+    if (policy === undefined) return [];
+    const { target, schedule: backup, verify } = policy;
+    return [{ target, service, slots: listSlots(service.spec), backup, verify }];
+  });
+  const ofCluster = [...draft.backupTargets()].flatMap(({ id, clusterState }): readonly Subject[] => {
+    if (clusterState === undefined) return [];
+    return [{ target: id, slots: [0], backup: { expression: clusterState.schedule, timezone: "UTC" } }];
+  });
+  return [...ofServices, ...ofCluster];
+}
+
+function advanceSchedule(draft: Draft, id: string, subject: Subject, context: RunContext): BackupSchedule {
+  const { target, service } = subject;
+  const { now } = context;
+  const stored = draft.backupSchedule(id);
+  // Backups on a previous target say nothing about the new target.
+  const known = stored?.target === target ? stored.slots : {};
+  const slots = Object.fromEntries(subject.slots.map((slot) => [slot, known[slot] ?? { since: now }]));
+  const isSuspended = draft.cluster()?.schedulesSuspendedAt !== undefined || (service && isStopped(service.spec));
+  const due = (["backup", "verify"] as const).flatMap((kind) => {
+    const schedule = subject[kind];
+    if (schedule === undefined) return [];
+    const cron = `${schedule.expression} ${schedule.timezone}`;
+    const before = stored?.due[kind]?.cron === cron ? stored.due[kind].at : never;
+    if (before <= now && isSuspended === true) return [[kind, { cron, at: before }] as const];
+    // However many runs were missed, one run catches up.
+    if (before <= now) queueScheduledRuns(draft, { ...subject, kind, known }, context);
+    // The due time is always recomputed, so a time from before the clock was set back cannot delay the backups.
+    const at = getNextRun(schedule, now);
+    return at === undefined ? [] : [[kind, { cron, at }] as const];
+  });
+  const stack = getSubject(target, service).service?.stack;
+  const meta = stored?.meta ?? newMeta(now);
+  return { id, meta, target, ...(stack !== undefined && { stack }), due: Object.fromEntries(due), slots };
+}
+
+function queueScheduledRuns(
+  draft: Draft,
+  { target, service, slots, kind, known }: Subject & { kind: "backup" | "verify"; known: BackupSchedule["slots"] },
+  context: RunContext,
+): void {
+  for (const slot of slots) {
+    // The age alert already covers a replica that has no backup to verify.
+    if (kind === "verify" && known[slot]?.lastGoodAt === undefined) continue;
+    const run = { ...getSubject(target, service), kind, slot, isScheduled: true } as const;
+    if (findDuplicate(draft, run) === undefined) queueRun(draft, run, context);
+  }
+}

@@ -1,0 +1,215 @@
+import type { Instant } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
+import { SkeinError } from "../../../base/error.ts";
+import type { NodeId } from "../../../base/id.ts";
+import type { BackupCommand } from "../../../model/backup/command.ts";
+import type { BackupJob, InstallJob, JobReport, RestoreJob, Snapshot } from "../../../model/backup/job.ts";
+import { getBackupPolicy } from "../../../model/backup/policy.ts";
+import { parseRetention, type Retention } from "../../../model/backup/retention.ts";
+import type { BackupRun } from "../../../model/backup/run.ts";
+import { findBackups, findNewest, selectExpiredSnapshots } from "../../../model/backup/stored-backup.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import { findDataNode } from "../../backup/backup-job.ts";
+import { listVolumes, type Replica } from "../../backup/replica.ts";
+import { checkDestination } from "../../backup/restore-plan.ts";
+import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
+import { getDowntimeError, getDowntimeLimit, holdReplica, isHeld, switchReplica } from "./hold.ts";
+import { assignJob, findDuplicate, finishRun, listUnfinished, queueRun, type RunContext, releaseRun } from "./runs.ts";
+import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
+
+/* Moves a run to its next step when the current step has ended. */
+
+/** Runs `change`. If it throws SkeinError, its writes are discarded and the run fails with that message. */
+export function failOnError(draft: Draft, run: BackupRun, { now }: RunContext, change: (draft: Draft) => void): void {
+  const nested = createDraft(draft);
+  try {
+    change(nested);
+    mergeDraft(draft, nested);
+  } catch (error) {
+    if (!(error instanceof SkeinError)) throw error;
+    finishRun(draft, run, { now, error: error.message.replace(/^rpc error: code = \w+ desc = /, "") });
+  }
+}
+
+export function applyJobReport(
+  draft: Draft,
+  { id, jobId, report }: BackupCommand & { kind: "reportBackupJob" },
+  context: RunContext,
+): void {
+  const stored = draft.get("backupRun", id);
+  if (stored?.job?.id !== jobId || stored.nodeId === undefined || stored.step === "stopping") return;
+  const { spec } = stored.job;
+  const run = { ...withProgress(stored, report), nodeId: stored.nodeId };
+  if (report.state === "failed") finishRun(draft, run, { ...context, error: report.error ?? "the job failed" });
+  else if (report.state === "complete")
+    failOnError(draft, run, context, (nested) => completeJob(nested, run, { spec, report }, context));
+  else if (!isSame(run, stored)) draft.put("backupRun", run);
+}
+
+function withProgress(
+  run: BackupRun,
+  { bytes, totalBytes, addedBytes, pausedMs, message, state }: JobReport,
+): BackupRun {
+  const isTransfer = run.step === "warmUp" || run.step === "store" || run.step === "restore";
+  return {
+    ...omit(run, ["waitingFor"]),
+    ...(state === "running" && message !== undefined && { waitingFor: message }),
+    ...(isTransfer && bytes !== undefined && { bytes }),
+    ...(isTransfer && totalBytes !== undefined && { totalBytes }),
+    ...(isTransfer &&
+      state === "complete" &&
+      addedBytes !== undefined && { addedBytes: (run.addedBytes ?? 0) + addedBytes }),
+    ...(pausedMs !== undefined && { downtimeMs: pausedMs }),
+  };
+}
+
+interface JobResult {
+  readonly spec: BackupJob;
+  readonly report: JobReport;
+}
+
+function completeJob(draft: Draft, run: StartedRun, result: JobResult, context: RunContext): void {
+  const { spec, report } = result;
+  const { now } = context;
+  if (run.step === "warmUp") stopTask(draft, run, now);
+  else if (run.step === "store") commitSnapshots(draft, run, result, now);
+  else if (spec.kind === "restore" && run.kind !== "verify") {
+    requireRestorable(draft, run, spec);
+    stopTask(draft, run, now);
+  } else if (spec.kind === "install") {
+    const replica = findReplica(draft, run);
+    const names = spec.volumes.map(({ name }) => name);
+    if (replica !== undefined) switchReplica(draft, replica, { run, names, now });
+    const previousVolumes = spec.volumes
+      .map(({ previousName }) => previousName)
+      .filter((name) => report.previousVolumes?.includes(name) === true);
+    finishRun(draft, { ...run, previousVolumes }, context);
+  } else {
+    finishRun(draft, run, context);
+    if (spec.kind === "commit") queuePruning(draft, run, context);
+  }
+}
+
+function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
+  const replica = requireReplica(draft, run);
+  if (run.kind === "backup") {
+    const node = findDataNode(draft, replica);
+    if (typeof node === "string" && node !== run.nodeId)
+      throw fail("the volumes moved to another node during the backup");
+  }
+  holdReplica(draft, replica, { run, until: now + getDowntimeLimit(replica) });
+  draft.put("backupRun", { ...run, step: "stopping", heldAt: now });
+}
+
+/** Starts the job for which the task was stopped. */
+export function continueAfterStop(draft: Draft, run: StartedRun, replica: Replica): void {
+  const previous = run.job?.spec;
+  if (previous?.kind === "volumes")
+    assignJob(draft, run, "store", { kind: "volumes", volumes: previous.volumes, isExclusive: true });
+  if (previous?.kind !== "restore") return;
+  const abandoned = requireRestorable(draft, run, previous);
+  const job: InstallJob = {
+    kind: "install",
+    volumes: previous.volumes.map(({ name, stagingName }) => {
+      return { name, stagingName, previousName: `${name}.before-${run.id}` };
+    }),
+    ...(run.service?.stack !== undefined && { stack: run.service.stack }),
+  };
+  holdReplica(draft, replica, { run });
+  assignJob(draft, { ...run, abandoned }, "install", job);
+}
+
+/** Checks that the staged data still fits the service and the node. Returns the nodes whose copies it replaces. */
+function requireRestorable(draft: Draft, run: StartedRun, job: RestoreJob): readonly NodeId[] {
+  const replica = requireReplica(draft, run);
+  const mounted = listVolumes(draft, replica, run.nodeId).map(({ name }) => name);
+  const removed = job.volumes.find(({ name }) => !mounted.includes(name));
+  if (removed !== undefined) throw fail(`the service no longer mounts volume ${removed.name}`);
+  const kind = run.kind === "recover" ? "recover" : "restore";
+  const copies = checkDestination(draft, { ...replica, kind, nodeId: run.nodeId }, job);
+  return [...new Set(copies.map(({ nodeId }) => nodeId))];
+}
+
+/** The snapshots are good only if they are all there, and if a stopped task was still stopped when they were done. */
+function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobResult, now: Instant): void {
+  const snapshotIds = [...new Set(report.snapshotIds)];
+  const expected = spec.kind === "volumes" ? spec.volumes.length : 1;
+  if (snapshotIds.length !== expected) throw fail(`the node reported ${snapshotIds.length} of ${expected} snapshots`);
+  const replica = run.heldAt === undefined ? undefined : requireReplica(draft, run);
+  if (replica !== undefined && !isHeld(replica, run)) throw fail(getDowntimeError(replica));
+  assignJob(draft, { ...releaseRun(draft, run, now), nodeId: run.nodeId }, "commit", { kind: "commit", snapshotIds });
+}
+
+/** A restored copy of a cluster must not remove backups while the original may still run. */
+function queuePruning(draft: Draft, { target, repository, service, nodeId }: StartedRun, context: RunContext): void {
+  const run = {
+    kind: "prune",
+    target,
+    repository,
+    ...(service && { service }),
+    slot: 0,
+    nodeId,
+    isScheduled: true,
+  } as const;
+  if (draft.cluster()?.schedulesSuspendedAt === undefined && findDuplicate(draft, run) === undefined)
+    queueRun(draft, run, context);
+}
+
+export function applySnapshotList(
+  draft: Draft,
+  { id, result }: BackupCommand & { kind: "reportSnapshots" },
+  context: RunContext,
+): void {
+  const stored = draft.get("backupRun", id);
+  if (stored?.step !== "list" || stored.nodeId === undefined) return;
+  const run = { ...stored, nodeId: stored.nodeId };
+  failOnError(draft, run, context, (nested) => {
+    if ("error" in result) throw fail(result.error);
+    if (run.kind === "prune") forgetExpired(nested, run, result.snapshots, context.now);
+    else verifyNewest(nested, run, result.snapshots, context.now);
+  });
+}
+
+/** Bounds the size of the run's row. The next pruning removes the rest. */
+const forgottenSnapshotsMax = 500;
+
+function forgetExpired(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
+  const snapshotIds = selectExpiredSnapshots(snapshots, {
+    clusterId: draft.cluster()?.id ?? "",
+    service: run.service?.name,
+    keep: getRetention(draft, run),
+    inUse: new Set(listUnfinished(draft).map(({ id, backupId }) => backupId ?? id)),
+    now,
+  }).slice(0, forgottenSnapshotsMax);
+  if (snapshotIds.length > 0) assignJob(draft, run, "forget", { kind: "forget", snapshotIds });
+  else {
+    // A pruning without any work is not worth a place in the history, but it clears an earlier failure.
+    finishRun(draft, run, { now });
+    draft.drop("backupRun", run.id);
+  }
+}
+
+function getRetention(draft: Draft, run: BackupRun): Retention | undefined {
+  if (run.service === undefined) {
+    const keep = draft.backupTarget(run.target)?.clusterState?.keep;
+    return keep === undefined ? undefined : parseRetention(keep, "ClusterKeep");
+  }
+  const policy = getBackupPolicy(requireReplica(draft, run).service.spec);
+  return policy?.target === run.target ? policy.keep : undefined;
+}
+
+function verifyNewest(draft: Draft, run: StartedRun, snapshots: readonly Snapshot[], now: Instant): void {
+  const backup = findNewest(findBackups(snapshots, run.service?.name), run.slot, now);
+  if (backup === undefined) throw fail(`target ${run.target} has no backup of the service`);
+  startRestoreJob(draft, { ...run, backup, backupId: backup.id }, requireReplica(draft, run));
+}
+
+function requireReplica(draft: Draft, run: BackupRun): Replica {
+  const replica = findReplica(draft, run);
+  if (replica === undefined) throw fail("the service was removed");
+  return replica;
+}
+
+function fail(reason: string): SkeinError {
+  return new SkeinError("PRECONDITION", { reason });
+}

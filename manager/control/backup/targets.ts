@@ -1,0 +1,81 @@
+import { invalid, SkeinError } from "../../../base/error.ts";
+import type { BackupCommand } from "../../../model/backup/command.ts";
+import { backupLabel } from "../../../model/backup/policy.ts";
+import type { BackupTarget } from "../../../model/backup/target.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import { newMeta } from "../../../model/cluster/meta.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, precondition } from "../check.ts";
+import type { Context } from "../context.ts";
+import { listUnfinished } from "./runs.ts";
+
+const targetsMax = 20;
+
+export function addTarget(
+  draft: Draft,
+  { id, target }: BackupCommand & { kind: "addBackupTarget" },
+  { now }: Context,
+): CommandResult {
+  if (draft.backupTarget(id) !== undefined) throw new SkeinError("EXISTS", { kind: "backup target", name: id });
+  if ([...draft.backupTargets()].length >= targetsMax)
+    throw invalid(`the limit of ${targetsMax} backup targets has been reached: remove a target first`);
+  rejectSharedUrl(draft, id, target.url);
+  draft.put("backupTarget", { ...target, id, meta: newMeta(now) });
+  return { id, warnings: [] };
+}
+
+export function updateTarget(
+  draft: Draft,
+  { id, version, target }: BackupCommand & { kind: "updateBackupTarget" },
+): CommandResult {
+  const { meta, url } = requireTarget(draft, id);
+  if (meta.version !== version || draft.touched("backupTarget", id)) throw new SkeinError("OUT_OF_SEQUENCE", {});
+  if (url !== target.url) {
+    rejectSharedUrl(draft, id, target.url);
+    rejectUnfinishedRuns(draft, id);
+  }
+  draft.put("backupTarget", { ...target, id, meta });
+  return url === target.url ? done : { warnings: ["existing backups are not copied to the new URL"] };
+}
+
+/** Deletes no backups. */
+export function removeTarget(draft: Draft, id: string): CommandResult {
+  requireTarget(draft, id);
+  const user = draft.find("service", "trait", "backedUp").find(({ spec }) => spec.Labels[backupLabel.to] === id);
+  if (user !== undefined)
+    throw precondition(
+      `backup target ${id} is in use by service ${user.spec.Name}: change its ${backupLabel.to} label`,
+    );
+  rejectUnfinishedRuns(draft, id);
+  draft.drop("backupTarget", id);
+  return done;
+}
+
+export function requireTarget(draft: Draft, name: string): BackupTarget {
+  const target = draft.backupTarget(name);
+  if (target === undefined) throw new SkeinError("NOT_FOUND", { kind: "backup target", name });
+  return target;
+}
+
+/** A typo in a target's name must fail the deploy. Otherwise, the service would run without backups. */
+export function rejectUnknownTarget(draft: Draft, { Labels }: ServiceSpec, service: Service | undefined): void {
+  const name = Labels[backupLabel.to];
+  if (name === undefined || name === service?.spec.Labels[backupLabel.to] || draft.backupTarget(name)) return;
+  const fix = `an admin can create it with "skein backup target add ${name} URL"`;
+  throw invalid(`label ${backupLabel.to}: backup target ${name} does not exist; ${fix}`);
+}
+
+/** Runs are serialized by target, so two targets must not share their repositories. */
+function rejectSharedUrl(draft: Draft, id: string, url: string): void {
+  const other = [...draft.backupTargets()].find((target) => target.id !== id && target.url === url);
+  if (other !== undefined)
+    throw new SkeinError("CONFLICT", { reason: `backup target ${other.id} already has this URL` });
+}
+
+function rejectUnfinishedRuns(draft: Draft, id: string): void {
+  const run = listUnfinished(draft).find(({ target }) => target === id);
+  if (run !== undefined)
+    throw precondition(`backup target ${id} is in use by ${run.kind} ${run.id}: wait for it to end, or cancel it`);
+}

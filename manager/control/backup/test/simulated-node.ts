@@ -1,0 +1,122 @@
+import { assert, assertPresent } from "../../../../base/assert.ts";
+import { type BackupJobItem, completeTag, type JobReport, type Snapshot } from "../../../../model/backup/job.ts";
+
+export interface SimulatedSnapshot extends Snapshot {
+  readonly data: number;
+}
+
+/** The snapshots of all repositories. */
+export class SimulatedTarget {
+  snapshots: SimulatedSnapshot[] = [];
+  #count = 0;
+
+  store(tags: readonly string[], data: number): string {
+    this.#count += 1;
+    const id = this.#count.toString(16).padStart(8, "0");
+    this.snapshots.push({ id, tags, data });
+    return id;
+  }
+
+  read({ id }: Snapshot): number {
+    return assertPresent(
+      this.snapshots.find((snapshot) => snapshot.id === id),
+      `snapshot ${id}`,
+    ).data;
+  }
+}
+
+/**
+ * A node whose volumes each hold a transaction counter. A job handles one volume in each step, so that faults and writes
+ * can happen in the middle. The node does not check that a task is stopped, so that the tests check the leader.
+ */
+export class SimulatedNode {
+  readonly volumes = new Map<string, number>();
+  /** The volumes of the running containers, by task. */
+  readonly containers = new Map<string, readonly string[]>();
+  /** Fails the jobs of this kind. */
+  failing: string | undefined;
+  readonly #target: SimulatedTarget;
+  readonly #progress = new Map<string, { steps: string[]; report?: JobReport }>();
+  #isPaused = false;
+
+  constructor(target: SimulatedTarget) {
+    this.#target = target;
+  }
+
+  write(): void {
+    for (const name of this.#isPaused ? [] : [...this.containers.values()].flat())
+      this.volumes.set(name, (this.volumes.get(name) ?? 0) + 1);
+  }
+
+  /** Only final reports survive a restart of skeind. */
+  restart(): void {
+    this.#isPaused = false;
+    for (const [id, { report }] of this.#progress) if (report === undefined) this.#progress.delete(id);
+  }
+
+  /** Cancels the jobs and removes the staging volumes that are no longer assigned. Returns true if a volume was removed. */
+  cleanUp(items: readonly BackupJobItem[]): boolean {
+    if (items.length === 0) this.#isPaused = false;
+    const unused = [...this.volumes.keys()].filter(
+      (name) => name.includes(".restore-") && !items.some(({ runId }) => name.endsWith(`-${runId}`)),
+    );
+    for (const name of unused) this.volumes.delete(name);
+    return unused.length > 0;
+  }
+
+  getReport(id: string): JobReport | undefined {
+    return this.#progress.get(id)?.report;
+  }
+
+  work({ id, job }: BackupJobItem): void {
+    const progress = this.#progress.get(id) ?? { steps: [] };
+    this.#progress.set(id, progress);
+    if (this.failing === job.kind) {
+      progress.report = { state: "failed", error: "no space left on device" };
+      return;
+    }
+    progress.steps.push(this.#runStep(job, progress.steps.length));
+    if (progress.steps.length < ("volumes" in job ? job.volumes.length : 1)) return;
+    this.#isPaused = false;
+    const results = progress.steps.filter((result) => result !== "");
+    progress.report = { state: "complete", [job.kind === "install" ? "previousVolumes" : "snapshotIds"]: results };
+  }
+
+  #runStep(job: BackupJobItem["job"], step: number): string {
+    const target = this.#target;
+    switch (job.kind) {
+      case "volumes": {
+        const { name, tags } = assertPresent(job.volumes[step], "a volume");
+        this.#isPaused = job.pause !== undefined;
+        return target.store(tags, assertPresent(this.volumes.get(name), name));
+      }
+      case "dump":
+      case "state":
+        return target.store(job.tags, [...this.volumes.values()][0] ?? 0);
+      case "commit":
+        target.snapshots = target.snapshots.map((snapshot) =>
+          job.snapshotIds.includes(snapshot.id) ? { ...snapshot, tags: [...snapshot.tags, completeTag] } : snapshot,
+        );
+        return "";
+      case "forget":
+        target.snapshots = target.snapshots.filter(({ id }) => !job.snapshotIds.includes(id));
+        return "";
+      case "restore": {
+        const { stagingName, snapshot = job.dump?.snapshot } = assertPresent(job.volumes[step], "a volume");
+        this.volumes.set(stagingName, snapshot === undefined ? 0 : target.read(snapshot));
+        return "";
+      }
+      case "install":
+        return this.#install(assertPresent(job.volumes[step], "a volume"));
+    }
+  }
+
+  #install({ name, stagingName, previousName }: { name: string; stagingName: string; previousName: string }): string {
+    assert(![...this.containers.values()].flat().includes(name), `no container uses ${name} during the installation`);
+    const [current, staged] = [this.volumes.get(name), this.volumes.get(stagingName)];
+    if (staged !== undefined && current !== undefined) this.volumes.set(previousName, current);
+    if (staged !== undefined) this.volumes.set(name, staged);
+    this.volumes.delete(stagingName);
+    return this.volumes.has(previousName) ? previousName : "";
+  }
+}

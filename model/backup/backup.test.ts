@@ -1,0 +1,127 @@
+import { describe, expect, test } from "vitest";
+import { serviceSpec } from "../../manager/plan/scenario/spec.ts";
+import type { TargetRequest } from "./api.ts";
+import { completeTag, type Snapshot } from "./job.ts";
+import { applyTargetRequest, parseJobReport, parseSnapshotList } from "./parse.ts";
+import { parseBackupPolicy } from "./policy.ts";
+import { parseRetention, selectRetained } from "./retention.ts";
+import { findBackups, findNewest, formatTags, selectExpiredSnapshots } from "./stored-backup.ts";
+
+describe("labels", () => {
+  const parse = (...options: readonly string[]) =>
+    parseBackupPolicy(serviceSpec("db", ["volume=shop_data:/data", "skein.backup.to=offsite", ...options]));
+
+  test("pauses by default, and dumps when there is a command", () => {
+    expect([parse()?.mode, parse("skein.backup.command=pg_dumpall")?.mode]).toEqual(["pause", "command"]);
+  });
+
+  test("accepts a volume name without the stack's prefix", () => {
+    const options = ["volume+=cache:/c", "label=com.docker.stack.namespace=shop", "skein.backup.volumes=data"];
+    expect(parse(...options)?.sources).toEqual(["shop_data"]);
+  });
+
+  test.each([
+    ["skein.backup.to=../x", "label skein.backup.to"],
+    ["skein.backup.schedule=often", "label skein.backup.schedule"],
+    ["skein.backup.verify=0 0 31 2 *", "label skein.backup.verify"],
+    ["skein.backup.timezone=UTC", "requires the label skein.backup.schedule"],
+    ["skein.backup.keep=7", "label skein.backup.keep"],
+    ["skein.backup.keep=0d", "label skein.backup.keep"],
+    ["skein.backup.keep=1d/2d", "uses a unit twice"],
+    ["skein.backup.mode=freeze", "label skein.backup.mode"],
+    ["skein.backup.mode=command", "requires the label skein.backup.command"],
+    ["skein.backup.command= ", "must be a shell command"],
+    ["skein.backup.volumes=logs", "not one of the local volumes shop_data"],
+    ["skein.backup.max-downtime=0", "at least 1s"],
+    ["skein.backup.timeout=9999h", "at most 168h"],
+    ["skein.volume-affinity=off", "cannot be combined"],
+    ["label=com.docker.stack.namespace=../cluster", "the stack name"],
+    ["label=skein.backup.to", undefined],
+    ["global", "only replicated services"],
+  ])("handles %s", (option, message) => {
+    if (message === undefined) expect(() => parse(option, "skein.backup.keep=1d")).toThrow("requires the label");
+    else expect(() => parse(option)).toThrow(message);
+  });
+});
+
+describe("targets", () => {
+  const Key = `AGE-SECRET-KEY-1${"Q".repeat(58)}`;
+  const Credentials = { AccessKeyId: "id", SecretAccessKey: "hunter2" };
+  const s3 = { Key, URL: "s3:https://s3.example.com/bucket/", Credentials };
+
+  test.each<[TargetRequest, string]>([
+    [{ URL: "s3:https://id:hunter2@s3.example.com/b" }, "invalid URL"],
+    [{ URL: "sftp:-oProxyCommand=x@host:/b" }, "invalid URL"],
+    [{ URL: "rclone:remote:b" }, "invalid URL"],
+    [{ URL: "/mnt/../etc" }, "invalid URL"],
+    [{ URL: "/" }, "invalid URL"],
+    [{ URL: "/mnt" }, "Credentials.AccessKeyId applies only to S3"],
+    [{ URL: "sftp:me@nas:/b", Credentials: {} }, "Credentials.SshKey is required"],
+    [{ Credentials: { AccessKeyId: "id" } }, "Credentials.SecretAccessKey is required"],
+    [{ Key: "hunter2" }, "invalid Key"],
+    [{ ClusterKeep: "7d" }, "requires ClusterSchedule"],
+    [{ ClusterSchedule: "never" }, "ClusterSchedule"],
+  ])("rejects %j without repeating a secret", (change, message) => {
+    const apply = () => applyTargetRequest({ ...s3, ...change }, undefined);
+    expect(apply).toThrow(message);
+    expect(apply).not.toThrow("hunter2");
+  });
+
+  test("changes only the fields that an update contains", () => {
+    const before = applyTargetRequest({ ...s3, ClusterSchedule: "@daily", ClusterKeep: "7d" }, undefined);
+    expect(applyTargetRequest({ Credentials: { SecretAccessKey: "new" }, ClusterSchedule: "" }, before)).toEqual({
+      url: "s3:https://s3.example.com/bucket",
+      key: Key,
+      credentials: { accessKeyId: "id", secretAccessKey: "new" },
+    });
+    expect(() => applyTargetRequest({ Key }, before)).toThrow("cannot be changed");
+  });
+});
+
+test("rejects a snapshot ID from a node that restic could read as an option", () => {
+  expect(() => parseJobReport({ state: "complete", snapshotIds: ["--help"] })).toThrow("not a snapshot ID");
+  expect(() => parseSnapshotList({ snapshots: [{ id: "latest" }] })).toThrow("not a snapshot ID");
+});
+
+test("retains the newest backup of each period that has a backup", () => {
+  const days = ["2025-12-31", "2026-01-15", "2026-01-31", "2026-03-01", "2026-03-02T01:00Z", "2026-03-02T02:00Z"];
+  const backups = days.map((day) => ({ day, time: Date.parse(day) }));
+  const retain = (policy: string) => [...selectRetained(backups, parseRetention(policy, ""))].map(({ day }) => day);
+  expect(retain("2l")).toEqual([days[5], days[4]]);
+  expect(retain("3d")).toEqual([days[5], days[3], days[2]]);
+  expect(retain("2w")).toEqual([days[5], days[3]]);
+  expect(retain("2m/2y")).toEqual([days[5], days[2], days[0]]);
+});
+
+describe("snapshots", () => {
+  const now = Date.parse("2026-03-02");
+  const snapshot = (name: string, time: number, more: { clusterId?: string; isCommitted?: boolean } = {}): Snapshot => {
+    const [id = "", volume = ""] = name.split("/");
+    const description = { id, clusterId: more.clusterId ?? "c", service: "db", slot: 1, time };
+    const tags = formatTags(description, { partCount: 2, volume, path: "/a,b" });
+    return { id: name, tags: more.isCommitted === false ? tags : [...tags, completeTag] };
+  };
+  const pair = (id: string, time: number, more = {}) => ["x", "y"].map((name) => snapshot(`${id}/${name}`, time, more));
+  const snapshots = [
+    ...pair("old", now - 2),
+    ...pair("new", now - 1),
+    ...pair("foreign", now - 3, { clusterId: "other" }),
+    ...pair("future", now + 86_400_000),
+    snapshot("half/x", now),
+    snapshot("half/y", now, { isCommitted: false }),
+    { id: "manual", tags: [] },
+  ];
+
+  test("lists only backups whose snapshots are all committed", () => {
+    const backups = findBackups(snapshots, "db");
+    expect(backups.map(({ id }) => id)).toEqual(["future", "new", "old", "foreign"]);
+    expect(findNewest(backups, 1, now)?.id).toBe("new");
+    expect(snapshots.flatMap(({ tags }) => tags).join("")).not.toContain(",");
+  });
+
+  test("removes expired and partial backups, and nothing that this cluster did not write", () => {
+    const options = { clusterId: "c", service: "db", keep: parseRetention("1l", ""), inUse: new Set<string>(), now };
+    expect(selectExpiredSnapshots(snapshots, options)).toEqual(["old/x", "old/y", "half/x", "half/y"]);
+    expect(selectExpiredSnapshots(snapshots, { ...options, keep: undefined })).toEqual(["half/x", "half/y"]);
+  });
+});

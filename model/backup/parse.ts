@@ -1,0 +1,188 @@
+import { SkeinError } from "../../base/error.ts";
+import { toPrintable } from "../../base/printable.ts";
+import { validateCron } from "../labels/schedule.ts";
+import {
+  boundedString,
+  choice,
+  count,
+  type Field,
+  flag,
+  keepZero,
+  list,
+  objectSchema,
+  readDocument,
+  text,
+} from "../parse/schema.ts";
+import type { RunRequest, TargetRequest } from "./api.ts";
+import type { TargetSettings } from "./command.ts";
+import type { JobReport, Snapshot } from "./job.ts";
+import { isPlainName } from "./policy.ts";
+import { parseRetention } from "./retention.ts";
+import { type ClusterStatePolicy, getTargetKind, type TargetCredentials, type TargetKind } from "./target.ts";
+
+/* Parses the requests of users and the replies of nodes. No error contains a URL, a key or a credential. */
+
+const setting = boundedString(1_000);
+const credential = keepZero(boundedString(32 * 1024));
+
+const targetRequest = objectSchema<TargetRequest>(
+  {
+    Name: setting,
+    URL: setting,
+    Key: setting,
+    Credentials: objectSchema<NonNullable<TargetRequest["Credentials"]>>(
+      {
+        AccessKeyId: credential,
+        SecretAccessKey: credential,
+        Region: credential,
+        CaCertificate: credential,
+        SshKey: credential,
+        KnownHosts: credential,
+      },
+      { defaults: {} },
+    ),
+    ClusterSchedule: keepZero(setting),
+    ClusterKeep: keepZero(setting),
+    SkipCheck: flag,
+  },
+  { defaults: {} },
+);
+
+export function parseTargetRequest(json: unknown): TargetRequest {
+  return readDocument(targetRequest, json);
+}
+
+/** Returns the name of a new target. Throws BAD_REQUEST. */
+export function parseTargetName({ Name = "" }: TargetRequest): string {
+  if (isPlainName(Name)) return Name;
+  throw badRequest('invalid Name: use 1 to 63 letters, digits, "_", "." and "-", and start with a letter or digit');
+}
+
+/** Returns the settings that result from applying the request to a new or an existing target. */
+export function applyTargetRequest(request: TargetRequest, before: TargetSettings | undefined): TargetSettings {
+  if (before !== undefined && (request.Name ?? request.Key) !== undefined)
+    throw badRequest("the Name and Key of a backup target cannot be changed: add another target");
+  const url = request.URL === undefined && before !== undefined ? before.url : parseUrl(request.URL ?? "");
+  const key = before?.key ?? request.Key ?? "";
+  if (!/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/.test(key))
+    throw badRequest("invalid Key: specify an age secret key, which starts with AGE-SECRET-KEY-1");
+  const kind = getTargetKind(url);
+  const kept = before !== undefined && getTargetKind(before.url) === kind ? before.credentials : {};
+  const clusterState = parseClusterState(request, before?.clusterState);
+  return { url, key, credentials: parseCredentials(request, kind, kept), ...(clusterState && { clusterState }) };
+}
+
+const host = String.raw`(?:[a-zA-Z0-9][\w.-]*|\[[0-9a-fA-F:]+\])`;
+const user = String.raw`\w[\w.-]*`;
+const segments = String.raw`[\w.+=-]+(?:/[\w.+=-]+)*`;
+const urlPatterns: readonly RegExp[] = [
+  `s3:(?:https?://)?${host}(?::\\d{1,5})?/${segments}`,
+  `sftp://${user}@${host}(?::\\d{1,5})?//?${segments}`,
+  `sftp:${user}@[a-zA-Z0-9][\\w.-]*:/?${segments}`,
+  `/${segments}`,
+].map((pattern) => new RegExp(`^${pattern}$`));
+
+function parseUrl(input: string): string {
+  const url = input.replace(/\/$/, "");
+  if (urlPatterns.some((pattern) => pattern.test(url)) && !/[/:]\.\.?(\/|$)/.test(url)) return url;
+  const forms = "s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH or /DIRECTORY";
+  throw badRequest(`invalid URL: use ${forms}, without a password, spaces or ".."`);
+}
+
+const credentialRules = [
+  { name: "AccessKeyId", field: "accessKeyId", kind: "s3", isRequired: true, pattern: /^[!-~]+$/ },
+  { name: "SecretAccessKey", field: "secretAccessKey", kind: "s3", isRequired: true, pattern: /^[ -~]+$/ },
+  { name: "Region", field: "region", kind: "s3", isRequired: false, pattern: /^[\w-]+$/ },
+  { name: "CaCertificate", field: "caCertificate", kind: "s3", isRequired: false, pattern: /-BEGIN CERTIFICATE-/ },
+  { name: "SshKey", field: "sshKey", kind: "sftp", isRequired: true, pattern: /-BEGIN [A-Z ]{0,20}PRIVATE KEY-/ },
+  { name: "KnownHosts", field: "knownHosts", kind: "sftp", isRequired: true, pattern: /\S \S{1,64} \S/ },
+] as const;
+
+function parseCredentials({ Credentials = {} }: TargetRequest, kind: TargetKind, kept: TargetCredentials) {
+  const entries = credentialRules.flatMap((rule) => {
+    const value = Credentials[rule.name] ?? kept[rule.field] ?? "";
+    const subject = `Credentials.${rule.name}`;
+    if (value === "" && rule.kind === kind && rule.isRequired)
+      throw badRequest(`${subject} is required for an ${kind.toUpperCase()} target`);
+    if (value === "") return [];
+    if (rule.kind !== kind) throw badRequest(`${subject} applies only to ${rule.kind.toUpperCase()} targets`);
+    if (!rule.pattern.test(value) || value.includes("\0")) throw badRequest(`${subject} has an invalid format`);
+    return [[rule.field, value] as const];
+  });
+  return Object.fromEntries(entries) satisfies TargetCredentials;
+}
+
+function parseClusterState(request: TargetRequest, before?: ClusterStatePolicy): ClusterStatePolicy | undefined {
+  const schedule = (request.ClusterSchedule ?? before?.schedule ?? "").trim();
+  if (schedule === "") {
+    if (request.ClusterKeep) throw badRequest("ClusterKeep requires ClusterSchedule");
+    return undefined;
+  }
+  validateCron({ expression: schedule, timezone: "UTC" }, "ClusterSchedule", "");
+  const keep = request.ClusterKeep ?? before?.keep ?? "";
+  if (keep === "") return { schedule };
+  parseRetention(keep, "ClusterKeep");
+  return { schedule, keep };
+}
+
+const runRequest = objectSchema<RunRequest>(
+  { Slot: count, Backup: setting, Target: setting, Node: setting, DryRun: flag },
+  { defaults: {} },
+);
+
+/** Throws BAD_REQUEST if the request has a field that is not in `accepted`. */
+export function parseRunRequest(json: unknown, accepted: readonly (keyof RunRequest)[]): RunRequest {
+  const request = readDocument(runRequest, json);
+  const unexpected = Object.keys(request).find((field) => !accepted.some((name) => name === field));
+  if (unexpected !== undefined) throw badRequest(`${unexpected} does not apply to this operation: remove it`);
+  return request;
+}
+
+function truncated(maxLength: number): Field<string> {
+  return { ...text, read: (value, path) => toPrintable((text.read(value, path) ?? "").slice(0, maxLength)) };
+}
+
+/** Snapshot IDs become arguments of restic, on any node that later restores them. */
+const snapshotId: Field<string> = {
+  ...text,
+  read(value, path) {
+    if (typeof value === "string" && /^[0-9a-f]{8,64}$/.test(value)) return value;
+    throw badRequest(`${path} is not a snapshot ID`);
+  },
+};
+
+const jobReport = objectSchema<JobReport>(
+  {
+    state: choice("running", "complete", "failed"),
+    error: truncated(1_000),
+    message: truncated(300),
+    bytes: count,
+    totalBytes: count,
+    addedBytes: keepZero(count),
+    pausedMs: keepZero(count),
+    snapshotIds: list(snapshotId, 1_000),
+    previousVolumes: list(truncated(255), 1_000),
+  },
+  { defaults: { state: "failed" } },
+);
+
+export function parseJobReport(json: unknown): JobReport {
+  return readDocument(jobReport, json);
+}
+
+const snapshot = objectSchema<Snapshot>(
+  { id: snapshotId, tags: list(truncated(1_000), 100) },
+  { defaults: { id: "", tags: [] } },
+);
+const snapshotList = objectSchema<{ readonly snapshots: readonly Snapshot[] }>(
+  { snapshots: list(snapshot, 50_000) },
+  { defaults: { snapshots: [] } },
+);
+
+export function parseSnapshotList(json: unknown): readonly Snapshot[] {
+  return readDocument(snapshotList, json).snapshots.filter(({ id }) => id !== "");
+}
+
+function badRequest(reason: string): SkeinError {
+  return new SkeinError("BAD_REQUEST", { reason });
+}

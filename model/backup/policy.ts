@@ -1,0 +1,213 @@
+import type { Instant } from "../../base/clock.ts";
+import { parseDurationMs } from "../../base/duration.ts";
+import { invalid, SkeinError } from "../../base/error.ts";
+import type { Labels } from "../cluster/meta.ts";
+import { stackLabel } from "../labels/affinity.ts";
+import { type Cron, getNextRun, validateCron } from "../labels/schedule.ts";
+import { getNodeVolumeSources, keepsVolumes, volumeAffinityLabel } from "../labels/volume-affinity.ts";
+import { getMode } from "../service/service.ts";
+import type { ServiceSpec } from "../service/spec.ts";
+import type { BackupMode } from "./api.ts";
+import { parseRetention, type Retention } from "./retention.ts";
+
+/** A service's backup settings, parsed from its labels. */
+export interface BackupPolicy {
+  readonly target: string;
+  readonly schedule?: Cron;
+  readonly keep?: Retention;
+  readonly mode: BackupMode;
+  readonly command?: string;
+  readonly restoreCommand?: string;
+  /** The mount sources that are backed up. */
+  readonly sources: readonly string[];
+  readonly maxDowntimeMs: number;
+  readonly timeoutMs: number;
+  readonly maxAgeMs?: number;
+  readonly verify?: Cron;
+  readonly verifyCommand?: string;
+}
+
+export const backupLabel = {
+  to: "skein.backup.to",
+  schedule: "skein.backup.schedule",
+  timezone: "skein.backup.timezone",
+  keep: "skein.backup.keep",
+  mode: "skein.backup.mode",
+  command: "skein.backup.command",
+  restoreCommand: "skein.backup.restore-command",
+  volumes: "skein.backup.volumes",
+  maxDowntime: "skein.backup.max-downtime",
+  timeout: "skein.backup.timeout",
+  maxAge: "skein.backup.max-age",
+  verify: "skein.backup.verify",
+  verifyCommand: "skein.backup.verify-command",
+} as const;
+export const backupLabels: readonly string[] = Object.values(backupLabel);
+
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
+export const defaultRunTimeoutMs = 12 * hourMs;
+export const defaultMaxDowntimeMs = 5 * minuteMs;
+/** Nodes use these durations for timers, which overflow after 24 days. */
+const durationMsMax = 7 * 24 * hourMs;
+/** Every replica has its own runs, which are stored in the cluster state. */
+const replicasMax = 100;
+const modes: readonly BackupMode[] = ["pause", "stop", "live", "command"];
+
+/** Whether the name can be a directory in a repository's path and a part of a shell command without quoting. */
+export function isPlainName(name: string): boolean {
+  return /^[a-zA-Z0-9][\w.-]{0,62}$/.test(name);
+}
+
+/** Returns undefined if the service has no backups. Throws INVALID with the name of the offending label. */
+export function parseBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
+  const { Labels: labels } = spec;
+  const target = labels[backupLabel.to];
+  if (target === undefined) {
+    const orphan = backupLabels.find((label) => label in labels);
+    if (orphan === undefined) return undefined;
+    throw invalid(`label ${orphan} requires the label ${backupLabel.to}`);
+  }
+  if (!isPlainName(target)) throw invalid(`label ${backupLabel.to}: "${target}" is not the name of a backup target`);
+  requireEligibleService(spec);
+  const [schedule, verify] = [parseCron(labels, backupLabel.schedule), parseCron(labels, backupLabel.verify)];
+  if (backupLabel.timezone in labels && (schedule ?? verify) === undefined)
+    throw invalid(`label ${backupLabel.timezone} requires the label ${backupLabel.schedule}`);
+  const keep = labels[backupLabel.keep];
+  const maxAgeMs = parseDuration(labels, backupLabel.maxAge, Number.POSITIVE_INFINITY);
+  return {
+    target,
+    ...parseCommands(labels),
+    sources: parseSources(spec),
+    maxDowntimeMs: parseDuration(labels, backupLabel.maxDowntime, durationMsMax) ?? defaultMaxDowntimeMs,
+    timeoutMs: parseDuration(labels, backupLabel.timeout, durationMsMax) ?? defaultRunTimeoutMs,
+    ...(schedule && { schedule }),
+    ...(verify && { verify }),
+    ...(keep !== undefined && { keep: parseRetention(keep, `label ${backupLabel.keep}`) }),
+    ...(maxAgeMs !== undefined && { maxAgeMs }),
+  };
+}
+
+const storedPolicies = new WeakMap<ServiceSpec, BackupPolicy | undefined>();
+
+/** Like `parseBackupPolicy`, but cached, and a stored spec with invalid labels has no policy. */
+export function getBackupPolicy(spec: ServiceSpec): BackupPolicy | undefined {
+  if (spec.Labels[backupLabel.to] === undefined) return undefined;
+  if (storedPolicies.has(spec)) return storedPolicies.get(spec);
+  try {
+    storedPolicies.set(spec, parseBackupPolicy(spec));
+  } catch {
+    storedPolicies.set(spec, undefined); // `findServiceBackupProblems` reports the error.
+  }
+  return storedPolicies.get(spec);
+}
+
+/** Throws PRECONDITION if the service has no backup labels, and INVALID if they are invalid. */
+export function requireBackupPolicy(spec: ServiceSpec): BackupPolicy {
+  const policy = parseBackupPolicy(spec);
+  if (policy !== undefined) return policy;
+  const fix = `set the label ${backupLabel.to} to the name of a backup target`;
+  throw new SkeinError("PRECONDITION", { reason: `service ${spec.Name} has no backups: ${fix}` });
+}
+
+/** Returns the requested slot, or all slots. Throws PRECONDITION if the service has no such replica. */
+export function selectSlots(spec: ServiceSpec, requested: number | undefined): readonly number[] {
+  const slots = listSlots(spec).filter((slot) => requested === undefined || slot === requested);
+  if (slots.length > 0) return slots;
+  const reason = `service ${spec.Name} has no ${requested === undefined ? "replicas" : `replica ${requested}`}`;
+  throw new SkeinError("PRECONDITION", { reason });
+}
+
+/** Returns the slot numbers of a service with a backup policy. */
+export function listSlots({ Mode }: ServiceSpec): readonly number[] {
+  const mode = getMode(Mode);
+  return Array.from({ length: mode.kind === "replicated" ? mode.replicas : 0 }, (_, index) => index + 1);
+}
+
+/**
+ * Returns the time at which a backup from `lastGoodAt` becomes too old. By default, that is an hour after the second
+ * scheduled run, so that a single slow or failed run does not count.
+ */
+export function getStaleTime(
+  { schedule, maxAgeMs }: Pick<BackupPolicy, "schedule" | "maxAgeMs">,
+  lastGoodAt: Instant,
+): Instant | undefined {
+  if (maxAgeMs !== undefined) return lastGoodAt + maxAgeMs;
+  const first = schedule && getNextRun(schedule, lastGoodAt);
+  const second = schedule && first !== undefined ? getNextRun(schedule, first) : undefined;
+  return second === undefined ? undefined : second + hourMs;
+}
+
+function requireEligibleService(spec: ServiceSpec): void {
+  const subject = `label ${backupLabel.to}`;
+  const mode = getMode(spec.Mode);
+  if (mode.kind !== "replicated") throw invalid(`${subject}: only replicated services can be backed up`);
+  if (mode.replicas > replicasMax)
+    throw invalid(`${subject}: a service with backups can have at most ${replicasMax} replicas`);
+  if (getNodeVolumeSources(spec.TaskTemplate).length === 0)
+    throw invalid(`${subject}: the service has no named local volume to back up`);
+  if (!keepsVolumes(spec)) throw invalid(`${subject} cannot be combined with ${volumeAffinityLabel}=off`);
+  const stack = spec.Labels[stackLabel];
+  if (stack !== undefined && !isPlainName(stack))
+    throw invalid(`${subject}: the stack name may contain only letters, digits, "_", "." and "-"`);
+}
+
+type Commands = Pick<BackupPolicy, "mode" | "command" | "restoreCommand" | "verifyCommand">;
+
+function parseCommands(labels: Labels): Commands {
+  const [command, restoreCommand, verifyCommand] = [
+    backupLabel.command,
+    backupLabel.restoreCommand,
+    backupLabel.verifyCommand,
+  ].map((label) => {
+    if (labels[label]?.trim() === "" || labels[label]?.includes("\0") === true)
+      throw invalid(`label ${label} must be a shell command`);
+    return labels[label];
+  });
+  const requested = labels[backupLabel.mode] ?? (command === undefined ? "pause" : "command");
+  const mode = modes.find((candidate) => candidate === requested);
+  if (mode === undefined) throw invalid(`label ${backupLabel.mode}: "${requested}" is not one of ${modes.join(", ")}`);
+  if (mode === "command" && command === undefined)
+    throw invalid(`label ${backupLabel.mode}: the mode command requires the label ${backupLabel.command}`);
+  if (mode !== "command" && command !== undefined)
+    throw invalid(`label ${backupLabel.command} cannot be combined with ${backupLabel.mode}=${mode}`);
+  if (backupLabel.maxDowntime in labels && mode !== "pause" && mode !== "stop")
+    throw invalid(`label ${backupLabel.maxDowntime} applies only to the modes pause and stop`);
+  if (command !== undefined && verifyCommand !== undefined && restoreCommand === undefined)
+    throw invalid(`label ${backupLabel.verifyCommand} requires ${backupLabel.restoreCommand}, which loads the dump`);
+  return {
+    mode,
+    ...(command !== undefined && { command }),
+    ...(restoreCommand !== undefined && { restoreCommand }),
+    ...(verifyCommand !== undefined && { verifyCommand }),
+  };
+}
+
+/** A volume may be named as in the compose file, without the stack's prefix. */
+function parseSources({ Labels: labels, TaskTemplate }: ServiceSpec): readonly string[] {
+  const sources = getNodeVolumeSources(TaskTemplate);
+  const names = labels[backupLabel.volumes]?.split(",").map((name) => name.trim());
+  const selected = names?.map((name) => {
+    const source = [name, `${labels[stackLabel]}_${name}`].find((candidate) => sources.includes(candidate));
+    if (source !== undefined) return source;
+    throw invalid(`label ${backupLabel.volumes}: "${name}" is not one of the local volumes ${sources.join(", ")}`);
+  });
+  return selected === undefined ? sources : [...new Set(selected)];
+}
+
+function parseCron(labels: Labels, label: string): Cron | undefined {
+  const expression = labels[label]?.trim();
+  if (expression === undefined) return undefined;
+  const cron = { expression, timezone: labels[backupLabel.timezone] ?? "UTC" };
+  validateCron(cron, `label ${label}`, `label ${backupLabel.timezone}`);
+  return cron;
+}
+
+function parseDuration(labels: Labels, label: string, maxMs: number): number | undefined {
+  if (labels[label] === undefined) return undefined;
+  const ms = parseDurationMs(labels[label]);
+  if (ms === undefined || ms < 1_000)
+    throw invalid(`label ${label}: "${labels[label]}" is not a duration of at least 1s, such as 5m or 36h`);
+  if (ms > maxMs) throw invalid(`label ${label} must be at most ${maxMs / hourMs}h`);
+  return Math.round(ms);
+}

@@ -1,0 +1,52 @@
+import type { Instant } from "../../base/clock.ts";
+import { invalid } from "../../base/error.ts";
+
+const dayMs = 86_400_000;
+
+/** Maps a backup to its period in UTC. For `l` (last), every backup is its own period. */
+const periods = {
+  l: (_time: Instant, position: number) => position,
+  h: (time: Instant) => Math.floor(time / 3_600_000),
+  d: (time: Instant) => Math.floor(time / dayMs),
+  // 1970-01-01 was a Thursday, and weeks start on Monday.
+  w: (time: Instant) => Math.floor((time / dayMs + 3) / 7),
+  m: (time: Instant) => new Date(time).getUTCFullYear() * 12 + new Date(time).getUTCMonth(),
+  y: (time: Instant) => new Date(time).getUTCFullYear(),
+} as const;
+
+type Unit = keyof typeof periods;
+export type Retention = readonly { readonly unit: Unit; readonly count: number }[];
+
+/** Parses a policy such as `7d/4w/6m`. Throws INVALID with a message that starts with `subject`. */
+export function parseRetention(text: string, subject: string): Retention {
+  const rules = text.split("/").map((part) => {
+    const [, count, unit] = /^([1-9]\d{0,3})([lhdwmy])$/.exec(part.trim()) ?? [];
+    if (count !== undefined) return { unit: unit as Unit, count: Number(count) }; // The pattern matches only units.
+    const units = "l (last), h (hourly), d (daily), w (weekly), m (monthly) and y (yearly)";
+    throw invalid(`${subject}: "${text}" is not a retention policy such as 7d/4w/6m; the units are ${units}`);
+  });
+  if (new Set(rules.map(({ unit }) => unit)).size < rules.length)
+    throw invalid(`${subject}: "${text}" uses a unit twice`);
+  return rules;
+}
+
+export function formatRetention(retention: Retention): string {
+  return retention.map(({ count, unit }) => `${count}${unit}`).join("/");
+}
+
+/**
+ * Returns the backups that the policy keeps: for each rule, the newest backup in each of the last periods that have a
+ * backup. Periods without a backup do not count, so neither an outage nor a clock jump makes old backups expire.
+ */
+export function selectRetained<Backup extends { readonly time: Instant }>(
+  backups: readonly Backup[],
+  retention: Retention,
+): ReadonlySet<Backup> {
+  const newestFirst = backups.toSorted((left, right) => right.time - left.time);
+  return new Set(
+    retention.flatMap(({ unit, count }) => {
+      const byPeriod = Map.groupBy(newestFirst, ({ time }, position) => periods[unit](time, position));
+      return [...byPeriod.values()].slice(0, count).flatMap((inPeriod) => inPeriod.slice(0, 1));
+    }),
+  );
+}

@@ -1,0 +1,151 @@
+import type { Instant } from "../../base/clock.ts";
+import type { BackupMode } from "./api.ts";
+import { completeTag, type Snapshot } from "./job.ts";
+import { type Retention, selectRetained } from "./retention.ts";
+
+/*
+ * Snapshot tags describe each backup, so that the repository alone determines which backups exist. After a disaster,
+ * the restored cluster state is usually older than the newest backups.
+ */
+
+export interface BackupDescription {
+  /** The ID of the run that made the backup. */
+  readonly id: string;
+  readonly clusterId: string;
+  /** Absent for the cluster state. */
+  readonly service?: string;
+  readonly slot: number;
+  /** When the backup started, by the leader's clock. */
+  readonly time: Instant;
+  readonly mode?: BackupMode;
+  readonly image?: string;
+}
+
+/** A backup whose snapshots are all present and committed. */
+export interface StoredBackup extends BackupDescription {
+  readonly parts: readonly BackupPart[];
+}
+
+export interface BackupPart {
+  readonly snapshot: Snapshot;
+  /** The volume's name and its mount path in the container. Absent for a dump and for the cluster state. */
+  readonly volume?: string;
+  readonly path?: string;
+}
+
+/** Returns the tags of one of the `partCount` snapshots of a backup. */
+export function formatTags(
+  { id, clusterId, service, slot, time, mode, image }: BackupDescription,
+  { partCount, volume, path }: Omit<BackupPart, "snapshot"> & { readonly partCount: number },
+): readonly string[] {
+  const values = { backup: id, cluster: clusterId, service, slot, mode, image, volume, path, parts: partCount };
+  return Object.entries({ ...values, time: new Date(time).toISOString() }).flatMap(([key, value]) =>
+    value === undefined ? [] : [formatTag(key, String(value))],
+  );
+}
+
+/** Returns the tags that select a service's snapshots. The repository of the cluster state needs no filter. */
+export function getFilterTags(service: string | undefined): readonly string[] {
+  return service === undefined ? [] : [formatTag("service", service)];
+}
+
+/** restic splits tags at commas, so unusual characters are replaced. The values are only compared and displayed. */
+function formatTag(key: string, value: string): string {
+  return `${key}=${toTagValue(value)}`;
+}
+
+export function toTagValue(value: string): string {
+  return value.replace(/[^\w.:/@+-]/g, "_").slice(0, 400);
+}
+
+function readTag({ tags }: Snapshot, key: string): string | undefined {
+  return tags.find((tag) => tag.startsWith(`${key}=`))?.slice(key.length + 1);
+}
+
+function isCommitted({ tags }: Snapshot): boolean {
+  return tags.includes(completeTag);
+}
+
+/** Returns the complete backups of a service (or of the cluster state), newest first. */
+export function findBackups(snapshots: readonly Snapshot[], service: string | undefined): readonly StoredBackup[] {
+  const committed = snapshots.filter((snapshot) => isCommitted(snapshot) && readTag(snapshot, "service") === service);
+  return [...Map.groupBy(committed, (snapshot) => readTag(snapshot, "backup")).values()]
+    .flatMap((group) => toBackup(group) ?? [])
+    .sort((left, right) => right.time - left.time);
+}
+
+const modes: readonly BackupMode[] = ["pause", "stop", "live", "command"];
+
+function toBackup(snapshots: readonly Snapshot[]): StoredBackup | undefined {
+  const [first] = snapshots;
+  if (first === undefined) return undefined;
+  const [id, service, image] = ["backup", "service", "image"].map((key) => readTag(first, key));
+  const [time, slot] = [Date.parse(readTag(first, "time") ?? ""), Number(readTag(first, "slot"))];
+  const mode = modes.find((candidate) => candidate === readTag(first, "mode"));
+  // An interrupted `restic tag` can leave two committed copies of a snapshot.
+  const byVolume = new Map(snapshots.map((snapshot) => [readTag(snapshot, "volume"), snapshot]));
+  const isComplete = byVolume.size === Number(readTag(first, "parts"));
+  if (id === undefined || Number.isNaN(time) || !Number.isSafeInteger(slot) || !isComplete) return undefined;
+  const parts = [...byVolume].map(([volume, snapshot]): BackupPart => {
+    return volume === undefined ? { snapshot } : { snapshot, volume, path: readTag(snapshot, "path") ?? "" };
+  });
+  const clusterId = readTag(first, "cluster") ?? "";
+  return {
+    id,
+    clusterId,
+    slot,
+    time,
+    parts,
+    ...(service && { service }),
+    ...(mode && { mode }),
+    ...(image && { image }),
+  };
+}
+
+/** A backup that is dated further ahead than this was made while the leader's clock was wrong. */
+const clockToleranceMs = 10 * 60_000;
+
+export function isInFuture(time: Instant, now: Instant): boolean {
+  return time > now + clockToleranceMs;
+}
+
+/** Returns a slot's newest backup. A backup from the future may be of any age, so it is the last resort. */
+export function findNewest(backups: readonly StoredBackup[], slot: number, now: Instant): StoredBackup | undefined {
+  const ofSlot = backups.filter((backup) => backup.slot === slot);
+  return ofSlot.find(({ time }) => !isInFuture(time, now)) ?? ofSlot[0];
+}
+
+interface PruneOptions {
+  readonly clusterId: string;
+  readonly service: string | undefined;
+  readonly keep: Retention | undefined;
+  /** The backups that unfinished runs read or write. */
+  readonly inUse: ReadonlySet<string>;
+  readonly now: Instant;
+}
+
+/**
+ * Returns the IDs of the snapshots that have expired or were never committed. Snapshots of other clusters are kept, so
+ * that the backups of a new, empty cluster cannot displace the backups of the cluster that it replaces.
+ */
+export function selectExpiredSnapshots(snapshots: readonly Snapshot[], options: PruneOptions): readonly string[] {
+  const { clusterId, service, keep, inUse, now } = options;
+  const own = snapshots.filter(
+    (snapshot) => readTag(snapshot, "cluster") === clusterId && readTag(snapshot, "service") === service,
+  );
+  const backups = findBackups(own, service);
+  const dated = backups.filter(({ time }) => !isInFuture(time, now));
+  const expired = [...Map.groupBy(dated, ({ slot }) => slot).values()].flatMap((ofSlot) => {
+    const retained = keep === undefined ? new Set(ofSlot) : selectRetained(ofSlot, keep);
+    return ofSlot.filter((backup) => !retained.has(backup));
+  });
+  const completeIds = new Set(backups.map(({ id }) => id));
+  const uncommittedIds = own.flatMap((snapshot) => (isCommitted(snapshot) ? [] : (readTag(snapshot, "backup") ?? [])));
+  const removedIds = new Set([...expired.map(({ id }) => id), ...uncommittedIds.filter((id) => !completeIds.has(id))]);
+  return own
+    .filter((snapshot) => {
+      const id = readTag(snapshot, "backup");
+      return id !== undefined && !inUse.has(id) && (removedIds.has(id) || !isCommitted(snapshot));
+    })
+    .map(({ id }) => id);
+}
