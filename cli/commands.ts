@@ -151,6 +151,16 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
       ]),
     },
   },
+  image: {
+    summary: "Manage images in the cluster",
+    commands: {
+      push: entry("Copy a local image into the cluster", async () => (await import("./image/push.ts")).push),
+      ls: entry("List the images in the cluster", async () => (await import("./image/list.ts")).list, ["list"]),
+      rm: entry("Remove one or more images from the cluster", async () => (await import("./image/remove.ts")).remove, [
+        "remove",
+      ]),
+    },
+  },
   network: {
     summary: "Manage networks",
     commands: {

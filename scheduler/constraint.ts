@@ -45,10 +45,21 @@ const constraintCache = new WeakMap<readonly string[], readonly Constraint[]>();
  * new tasks anyway, and must keep its current tasks.
  */
 export function satisfiesConstraints(constraints: readonly Constraint[], node: Node): boolean {
-  return (
-    getNodeQuarantineReason(node) !== undefined ||
-    constraints.every((constraint) => satisfiesConstraint(constraint, node))
-  );
+  return getNodeQuarantineReason(node) !== undefined || matchesConstraints(constraints, node);
+}
+
+/** The fields of a node that constraints can refer to. */
+export interface NodeAttributes {
+  readonly id: string;
+  readonly role: string;
+  readonly spec: { readonly Labels: Labels };
+  readonly status: { readonly address: string };
+  readonly description?: Pick<NonNullable<Node["description"]>, "hostname" | "os" | "architecture" | "engineLabels">;
+}
+
+/** Like `satisfiesConstraints`, for clients that have only the API's description of a node. */
+export function matchesConstraints(constraints: readonly Constraint[], node: NodeAttributes): boolean {
+  return constraints.every((constraint) => satisfiesConstraint(constraint, node));
 }
 
 const keyPattern = /^[a-z_][a-z0-9\-_.]+$/i;
@@ -71,7 +82,7 @@ function constraintError(reason: string): SkeinError {
   return new SkeinError("UNKNOWN", { reason });
 }
 
-function satisfiesConstraint(constraint: Constraint, node: Node): boolean {
+function satisfiesConstraint(constraint: Constraint, node: NodeAttributes): boolean {
   const { read, lowerValue, equal } = constraint;
   if (read === "address") return satisfiesAddressConstraint(constraint, node.status.address);
   if (read === undefined) return false;
@@ -79,7 +90,7 @@ function satisfiesConstraint(constraint: Constraint, node: Node): boolean {
 }
 
 /** Reads a node attribute. Returns "" if the node does not have it. */
-type AttributeReader = (node: Node) => string;
+type AttributeReader = (node: NodeAttributes) => string;
 
 /** Returns undefined for an unknown key. */
 export function getAttributeReader(key: string): AttributeReader | undefined {

@@ -30,6 +30,8 @@ interface SendOptions {
   readonly signal?: AbortSignal;
 }
 
+type StreamOptions = Pick<SendOptions, "headers"> & { readonly method?: "POST" };
+
 /** Daemon capabilities, read from the ping response. */
 interface DaemonCapabilities {
   /** The API path prefix, such as "/v1.41", or "" if the daemon reports no version. */
@@ -48,9 +50,9 @@ export interface Api {
    */
   poll<ResponseBody>(path: string, query: Query, signal: AbortSignal): Promise<ResponseBody>;
   post<ResponseBody>(path: string, options?: SendOptions): Promise<ResponseBody>;
-  delete(path: string, query?: Query): Promise<void>;
+  delete<ResponseBody = void>(path: string, query?: Query): Promise<ResponseBody>;
   /** Returns the response as a stream, which the caller must consume. */
-  stream(path: string, query: Query, signal: AbortSignal): Promise<IncomingMessage>;
+  stream(path: string, query: Query, signal: AbortSignal, options?: StreamOptions): Promise<IncomingMessage>;
   /** Opens a raw connection to the daemon. The caller implements HTTP and must send `headers` with each request. */
   connect(): Duplex;
   readonly headers: Readonly<Record<string, string>>;
@@ -127,10 +129,8 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
     },
     post: (path, options = {}) =>
       (options.upload === undefined ? requestWithRetry : requestOnce)("POST", path, options),
-    delete: async (path, query) => {
-      await requestWithRetry("DELETE", path, { query: query ?? {} });
-    },
-    stream: (path, query, signal) => send("GET", path, { query, signal }),
+    delete: (path, query) => requestWithRetry("DELETE", path, { query: query ?? {} }),
+    stream: (path, query, signal, options) => send(options?.method ?? "GET", path, { ...options, query, signal }),
     connect: () => openConnection(endpoint),
     headers: getAuthHeaders(endpoint),
   };

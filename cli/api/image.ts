@@ -8,6 +8,12 @@ interface Distribution {
   readonly Platforms?: readonly { readonly architecture?: string; readonly os?: string }[] | null;
 }
 
+export interface PinnedImage {
+  /** A name with a digest. */
+  readonly reference: string;
+  readonly platforms: NonNullable<Distribution["Platforms"]>;
+}
+
 export interface PinResult {
   readonly task: TaskSpec;
   /** Set if the digest could not be resolved. */
@@ -19,7 +25,12 @@ export async function pinImage(api: Api, task: TaskSpec, auth: string | undefine
   const image = withTag(task.ContainerSpec.Image);
   // Skip the registry lookup for an invalid image reference, so that the daemon rejects it with a clearer message.
   if (!isImageReference(image)) return { task };
-  const distribution = await inspectDistribution(api, image, auth);
+  const distribution = await inspectDistribution(
+    api,
+    image,
+    auth,
+    task.ContainerSpec.Labels?.["com.docker.stack.namespace"],
+  );
   if (distribution instanceof ApiError)
     return {
       task: withPinnedImage(task, image, []),
@@ -28,21 +39,29 @@ export async function pinImage(api: Api, task: TaskSpec, auth: string | undefine
   const digest = distribution?.Descriptor?.digest;
   if (digest === undefined)
     return { task: withPinnedImage(task, image, []), warning: `${formatUnpinnedWarning(image)}\n` };
-  const platforms = (distribution?.Platforms ?? []).map(({ architecture, os }) => ({
+  const reference = image.includes("@") ? image : `${image}@${digest}`;
+  return { task: withImage(task, { reference, platforms: distribution?.Platforms ?? [] }) };
+}
+
+/** Sets the task's image, and restricts the task to the image's platforms. */
+export function withImage(task: TaskSpec, image: PinnedImage): TaskSpec {
+  const platforms = image.platforms.map(({ architecture, os }) => ({
     ...(architecture === undefined || architecture === "arm" ? {} : { Architecture: architecture }),
     ...(os === undefined ? {} : { OS: os }),
   }));
-  return { task: withPinnedImage(task, image.includes("@") ? image : `${image}@${digest}`, platforms) };
+  return withPinnedImage(task, image.reference, platforms);
 }
 
+/** Each stack has its own tags in the cluster's image store. */
 async function inspectDistribution(
   api: Api,
   image: string,
   auth: string | undefined,
+  stack: string | undefined,
 ): Promise<Distribution | ApiError | undefined> {
   const headers = auth === undefined ? {} : { "x-registry-auth": auth };
   try {
-    return await api.get<Distribution>(`/distribution/${image}/json`, {}, headers);
+    return await api.get<Distribution>(`/distribution/${image}/json`, { stack }, headers);
   } catch (error) {
     if (error instanceof ApiError) return error;
     throw error;

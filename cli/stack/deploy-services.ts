@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Service, ServiceCreateResponse } from "../../model/api/responses.ts";
 import { type Api, ApiError } from "../api/client.ts";
 import { encodeFilters } from "../api/filters.ts";
-import { pinImage } from "../api/image.ts";
+import { type PinnedImage, pinImage, withImage } from "../api/image.ts";
 import type { ServiceSpec } from "../api/service-spec.ts";
 import type { Context } from "../command.ts";
 import type { RouteReference } from "../compose/convert/route-references.ts";
@@ -41,6 +41,8 @@ export interface Deployment {
     readonly detach?: boolean | undefined;
     readonly "resolve-image"?: string | undefined;
   };
+  /** The images that this deploy has built, by their normalized name. */
+  readonly builtImages?: ReadonlyMap<string, PinnedImage>;
   /** Returns the X-Registry-Auth header for an image. Set only with --with-registry-auth. */
   readonly getRegistryAuth?: (image: string) => Promise<string | undefined>;
 }
@@ -111,11 +113,11 @@ async function deployService(
   context: Context,
   before: Service | undefined,
   spec: ServiceSpec,
-  { stack, options, getRegistryAuth, progress: { hasWaited } }: Deployment,
+  { stack, options, builtImages, getRegistryAuth, progress: { hasWaited } }: Deployment,
 ): Promise<WaitTarget> {
   const auth = await getRegistryAuth?.(spec.TaskTemplate.ContainerSpec.Image);
   const resolve = options["resolve-image"] ?? "always";
-  const update = { stack, spec, auth, resolve, hasWaited };
+  const update = { stack, spec, auth, resolve, hasWaited, builtImages };
   if (before !== undefined) return updateService(context, before, update);
   try {
     return { id: await createService(context, update) };
@@ -162,6 +164,7 @@ interface ServiceUpdate {
   readonly spec: ServiceSpec;
   readonly auth: string | undefined;
   readonly resolve: string;
+  readonly builtImages: Deployment["builtImages"];
 }
 
 async function updateService(context: Context, before: Service, update: ServiceUpdate): Promise<WaitTarget> {
@@ -188,11 +191,17 @@ async function updateService(context: Context, before: Service, update: ServiceU
 export async function prepareSpec(
   context: Context,
   before: Service | undefined,
-  { spec, auth, resolve }: Pick<ServiceUpdate, "spec" | "auth" | "resolve">,
+  { spec, auth, resolve, builtImages }: Pick<ServiceUpdate, "spec" | "auth" | "resolve" | "builtImages">,
 ): Promise<ServiceSpec> {
-  if (before === undefined) return withImageTag(resolve === "never" ? spec : await pinSpecImage(context, spec, auth));
+  const built = builtImages?.get(withTag(spec.TaskTemplate.ContainerSpec.Image));
+  // A built image is always deployed by digest, because --resolve-image applies only to registries.
+  const pin = async (unpinned: ServiceSpec): Promise<ServiceSpec> =>
+    built === undefined
+      ? pinSpecImage(context, unpinned, auth)
+      : withPinnedTask(unpinned, withImage(unpinned.TaskTemplate, built));
+  if (before === undefined) return withImageTag(resolve === "never" && built === undefined ? spec : await pin(spec));
   const isSameImage = before.Spec.Labels[imageLabel] === spec.Labels[imageLabel];
-  const shouldResolve = resolve === "always" || (resolve === "changed" && !isSameImage);
+  const shouldResolve = built !== undefined || resolve === "always" || (resolve === "changed" && !isSameImage);
   const image = before.Spec.TaskTemplate.ContainerSpec.Image;
   const kept: ServiceSpec = {
     ...spec,
@@ -203,7 +212,7 @@ export async function prepareSpec(
       ContainerSpec: { ...spec.TaskTemplate.ContainerSpec, ...(isSameImage && !shouldResolve ? { Image: image } : {}) },
     },
   };
-  return withImageTag(shouldResolve ? await pinSpecImage(context, kept, auth) : kept);
+  return withImageTag(shouldResolve ? await pin(kept) : kept);
 }
 
 async function pinSpecImage(
@@ -213,6 +222,10 @@ async function pinSpecImage(
 ): Promise<ServiceSpec> {
   const { task, warning } = await pinImage(api, spec.TaskTemplate, auth);
   if (warning !== undefined) terminal.warn(`${warning}\n`);
+  return withPinnedTask(spec, task);
+}
+
+function withPinnedTask(spec: ServiceSpec, task: ServiceSpec["TaskTemplate"]): ServiceSpec {
   const requested = spec.TaskTemplate.Placement?.Platforms ?? [];
   // A platform in the compose file overrides the image's platforms.
   const placement = requested.length === 0 ? {} : { Placement: { ...task.Placement, Platforms: requested } };

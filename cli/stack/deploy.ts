@@ -1,8 +1,10 @@
 import type { Info } from "../../model/api/responses.ts";
 import type { Api } from "../api/client.ts";
 import { getRegistryAuthHeader } from "../api/registry-auth.ts";
+import type { BuildOptions, BuiltImages } from "../build/build-stack.ts";
 import { type Context, command } from "../command.ts";
 import { checkStack } from "../compose/convert/validate-stack.ts";
+import type { LoadResult } from "../compose/load/loader.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
 import { CliError } from "../error.ts";
 import { boolFlag, stringFlag } from "../flag.ts";
@@ -16,6 +18,7 @@ const flags = {
   ...waitFlags,
   ...composeFlags,
   "dry-run": boolFlag("Show what would be created, updated, restarted or removed without making changes"),
+  "no-build": boolFlag("Do not build images; use the images that were pushed earlier, or a registry"),
   prune: boolFlag("Remove services, networks, secrets and configs that are no longer referenced"),
   "resolve-image": stringFlag(
     'Query the registry to resolve image digests ("always", "changed", "never") (default "always")',
@@ -32,7 +35,7 @@ export const deploy = command({
     "By default, it reads compose.yaml (or compose.yml, docker-compose.yaml, docker-compose.yml) and its .override file from " +
     "the current directory. STACK defaults to the file's top-level name. Environment variables come from the shell and from the .env file next to the Compose " +
     "file. Deploying an unchanged file restarts only failed jobs. If the content of a secret or config has changed, the services that " +
-    "use it are updated.",
+    "use it are updated. Services with a build section are built with your own Docker, pushed into the cluster and deployed by digest.",
   examples: [
     ["skein stack deploy -c compose.yml shop", "Deploy a stack and wait for it to converge"],
     [
@@ -57,6 +60,13 @@ export const deploy = command({
       throw new CliError(`no services to deploy: use --profile to enable the profiles of ${disabled.join(", ")}`);
     }
     await requireManager(context.api, stack);
+    if (values["dry-run"] === true && (await isViewer(context.api)))
+      throw new CliError("--dry-run requires the deploy role, because the view role cannot read the values to compare");
+    const builds = await buildImages(context, loaded, {
+      stack,
+      isDryRun: values["dry-run"] === true,
+      skipsBuild: values["no-build"] === true,
+    });
     const getRegistryAuth = (image: string): Promise<string> => getRegistryAuthHeader(image, context.environment);
     const request = {
       stack,
@@ -64,6 +74,7 @@ export const deploy = command({
       disabled,
       plan,
       options: values,
+      builtImages: builds,
       ...(values["with-registry-auth"] && { getRegistryAuth }),
     };
     return values["dry-run"] === true ? printPreview(context, request) : deployStack(context, request);
@@ -102,9 +113,13 @@ async function requireManager(api: Api, stack: string): Promise<void> {
   }
 }
 
+/** Loads the build code only for files that need it, because it slows startup. */
+async function buildImages(context: Context, loaded: LoadResult, options: BuildOptions): Promise<BuiltImages> {
+  if (Object.values(loaded.compose.services ?? {}).every(({ build }) => build === undefined)) return new Map();
+  return (await import("../build/build-stack.ts")).buildStack(context, loaded, options);
+}
+
 async function printPreview(context: Context, request: StackRequest): Promise<number> {
-  if (await isViewer(context.api))
-    throw new CliError("--dry-run requires the deploy role, because the view role cannot read the values to compare");
   const { previewStack } = await import("./preview.ts");
   for (const { effect, kind, name, details } of await previewStack(context, request)) {
     context.terminal.printLine(

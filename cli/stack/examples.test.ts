@@ -101,7 +101,7 @@ describe.each(examples)(
       // The cast matches the output format of `stack config`.
       await makeExternal(parse((await run("config")).stdout) as Compose);
       stub.requests.length = 0;
-      const { exitCode, said: messages } = await run("deploy", "-d", "--resolve-image", "never", "test");
+      const { exitCode, said: messages } = await run("deploy", "-d", "--no-build", "--resolve-image", "never", "test");
       // Ignore warnings about the network that already exists in the stub, whose settings can differ from the file's.
       const fileWarnings = messages.filter((line) => !line.startsWith("network test_default differs"));
       expect({ exitCode, said: fileWarnings }).toEqual({

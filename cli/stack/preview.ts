@@ -46,7 +46,8 @@ export async function previewStack(context: Context, request: StackRequest): Pro
     );
     const before = existing.find(({ Spec }) => Spec.Name === spec.Name);
     const auth = await request.getRegistryAuth?.(spec.TaskTemplate.ContainerSpec.Image);
-    const sent = await prepareSpec(context, before, { spec, auth, resolve: options["resolve-image"] ?? "always" });
+    const resolve = options["resolve-image"] ?? "always";
+    const sent = await prepareSpec(context, before, { spec, auth, resolve, builtImages: request.builtImages });
     const change = diffService(before?.Spec, await withNetworkIds(api, sent));
     services.push({
       kind: "service",

@@ -1,7 +1,7 @@
 import { parse } from "yaml";
 import { type CodeBlock, splitCommands, tutorialPage } from "./code-blocks.ts";
 import { excludedBlocks, excludedCommands } from "./exclusions.ts";
-import { composeFiles, recipes } from "./recipes.ts";
+import { composeFiles, recipes, writeDockerfile } from "./recipes.ts";
 
 export interface Script {
   readonly before: readonly string[];
@@ -28,6 +28,7 @@ export function planBlock(block: CodeBlock): Plan {
     return { kind: "excluded", reason: "getting-started.long.ts runs the tutorial" };
   if (/^(dockerswarm_sd|relabel)_configs:/.test(text)) return { kind: "prometheus" };
   if (/^----$/m.test(text)) return { kind: "scenario" };
+  if (/^ +build:/m.test(text)) return { kind: "lab", script: buildSourceScript(text) };
   if (/^services:$/m.test(text)) return { kind: "in-process", script: buildComposeScript(text) };
   if (splitCommands(text).every((line) => /^(skeind |SKEIND_\w+=)/.test(line))) return { kind: "daemon settings" };
   return planShell(block);
@@ -98,6 +99,13 @@ function buildComposeScript(compose: string): Script {
   ];
   const commands = ["skein stack deploy --detach --resolve-image never -c compose.yml shop"];
   return { before, commands, after: ['test -n "$(docker service ls -q)"'], withoutSwarm: false, compose };
+}
+
+/** Returns a script that builds and deploys a compose file with a build section, which needs a real engine. */
+function buildSourceScript(compose: string): Script {
+  const before = [writeDockerfile, `echo ${btoa(compose)} | base64 --decode >build.yml`];
+  const commands = ["skein stack deploy -c build.yml shop"];
+  return { before, commands, after: ["skein image ls --stack shop | grep shop_web"], withoutSwarm: false };
 }
 
 /** A shell function that retries a command until it succeeds, for about a minute. */

@@ -33,6 +33,10 @@ const createVolumeWithData = (node: string, volume: string): string =>
 const waitForCopies = (volume: string, copies: number): string =>
   `retry sh -c 'test "$(skein volume ls | grep ^${volume} | grep -vc empty)" = ${copies}'`;
 
+/** Writes a Dockerfile, and keeps the other examples' files out of the build context. */
+export const writeDockerfile =
+  "printf 'FROM busybox\\nSTOPSIGNAL KILL\\nCMD [\"httpd\", \"-f\"]\\n' >Dockerfile && echo '*' >.dockerignore";
+
 const addRoute = (tls: string): string =>
   `docker service update --detach --no-resolve-image --label-add skein.http.host=shop.test --label-add skein.http.port=80 --label-add skein.http.tls=${tls}`;
 
@@ -78,6 +82,20 @@ export const recipes: readonly Recipe[] = [
   { matches: /^skein node promote w1 w2/, after: ["retry sh -c 'test $(skein node ls | grep -c Reachable) = 2'"] },
   { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(docker service ls -q)"'] },
   { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
+
+  // Images.
+  {
+    matches: /^(docker build|skein image push) /,
+    needsLab: true,
+    before: [writeDockerfile],
+    after: ["skein image ls | grep app:v2", waitUntilRunning("app")],
+  },
+  {
+    matches: /^skein image rm /,
+    needsLab: true,
+    before: [writeDockerfile, "docker build --tag app:v1 --label version=1 .", "skein image push app:v1"],
+    after: ['test -z "$(skein image ls | grep app:v1)"'],
+  },
 
   // HTTP routes. An example that changes the ACME directory or the DNS provider must have no route with `tls: auto`.
   { matches: /--label skein\.http\.host=/, after: ["grep ^https://shop.example.com output"] },

@@ -24,6 +24,7 @@ import { distinctPorts, getAddressLabels } from "../schema/port.ts";
 import type { FileObject } from "../schema/secret-config.ts";
 import { toSkeinLabels } from "../schema/skein-keys.ts";
 import { getAllVolumes } from "../schema/tmpfs.ts";
+import { getImageName } from "./build-rules.ts";
 import { toMounts } from "./mounts.ts";
 import { type RouteReference, renameRouteReferences } from "./route-references.ts";
 import { getObjectName, imageLabel, withStackLabel } from "./stack-plan.ts";
@@ -50,7 +51,7 @@ export function getRequestedFiles(stack: string, service: Service, compose: Comp
 export function toServiceSpec(stack: string, key: string, compose: Compose, references: References): ServiceSpec {
   const service = compose.services?.[key] ?? {};
   const deploy = service.deploy ?? {};
-  const { image = "" } = service;
+  const image = getImageName(stack, key, service);
   const skeinKeys = renameRouteReferences(service["x-skein"] ?? {}, (reference) => {
     const { kind } = reference;
     const name = getObjectName(stack, reference.name, compose[`${kind}s`]?.[reference.name]);
@@ -66,7 +67,7 @@ export function toServiceSpec(stack: string, key: string, compose: Compose, refe
       [imageLabel]: image,
     },
     TaskTemplate: {
-      ContainerSpec: toContainerSpec(stack, service, compose, references),
+      ContainerSpec: toContainerSpec(stack, { ...service, image }, compose, references),
       Resources: toResources(service, deploy),
       ...optionalField("RestartPolicy", toRestartPolicy(service, deploy)),
       Placement: toPlacement(deploy, service.platform),

@@ -7,6 +7,7 @@ import { distinctPorts } from "../schema/port.ts";
 import type { FileObject } from "../schema/secret-config.ts";
 import { getAllVolumes } from "../schema/tmpfs.ts";
 import { addError, attempt, fail, findLocation, type Path, type SourceLocation } from "../source-location.ts";
+import { getImageName, withoutBuildSecrets } from "./build-rules.ts";
 import { getRequestedFiles, toServiceSpec } from "./service-spec.ts";
 import { getObjectName, planStack, type StackPlan } from "./stack-plan.ts";
 import { checkRouteConflicts, checkRoutes } from "./validate-routes.ts";
@@ -34,7 +35,9 @@ interface Stack {
  * Validates the stack and returns its networks, secrets and configs. Throws a CliError that lists all errors with their
  * locations.
  */
-export function checkStack({ compose, diagnostics }: LoadResult, name: string, readData: ReadData): StackPlan {
+export function checkStack(loaded: LoadResult, name: string, readData: ReadData): StackPlan {
+  const { diagnostics } = loaded;
+  const compose = withoutBuildSecrets(loaded.compose);
   const stack: Stack = { name, compose, locate: (path, part) => findLocation(diagnostics.files, path, part) };
   const data = new Map<string, string>();
   const read = (path: string): string => {
@@ -79,8 +82,8 @@ function checkService(key: string, stack: Stack): void {
   const reportError: ReportError = (path, message, part) => addError(locate(path, part), message);
   const problem = getNameError(`${stack.name}_${key}`);
   if (problem !== undefined) reportError([], problem);
-  if ((service.image ?? "") === "")
-    reportError(["image"], "an image is required: build the image, push it to a registry and specify it here");
+  if (getImageName(stack.name, key, service) === "")
+    reportError(["image"], "an image is required: specify an image, or a build section for skein stack deploy");
   checkVolumes(service, stack, reportError);
   checkNetworks(service, stack, reportError);
   for (const kind of ["secrets", "configs"] as const) checkFileReferences(kind, service, stack, reportError);

@@ -152,7 +152,7 @@ describe("files referenced by a service", () => {
 
 describe("warnings", () => {
   test.each([
-    ["build: .", "compose.yml:4:5 services.web.build: ignored: stacks cannot build images"],
+    ["develop: {}", "compose.yml:4:5 services.web.develop: ignored: only docker compose supports watching files"],
     ["depends_on: { db: { required: false, restart: true } }", "services.web.depends_on: restart: true is ignored"],
     [
       "security_opt: ['seccomp:own.json']",

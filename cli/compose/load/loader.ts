@@ -1,6 +1,7 @@
 import { resolve } from "node:path/posix";
 import { CliError } from "../../error.ts";
 import { optionalField } from "../../text/strings.ts";
+import { withDefaultContext } from "../schema/build.ts";
 import type { Compose, Service } from "../schema/compose-file.ts";
 import {
   checkDependencies,
@@ -57,7 +58,7 @@ export function loadCompose(input: ComposeInput): LoadResult {
   const mergedProject = readProject(files.map(({ value, source }) => ({ value, source: { ...source, variables } })));
   throwIfErrors(diagnostics);
   const { services, disabled } = selectEnabledServices(
-    inlineEnvAndLabelFiles(mergedProject.services ?? {}),
+    withBuildContexts(inlineEnvAndLabelFiles(mergedProject.services ?? {})),
     input.profiles ?? [],
   );
   const resolvedServices = resolveCrossServiceSettings(services, disabled, diagnostics);
@@ -116,6 +117,14 @@ function inlineEnvAndLabelFiles(services: Services): Services {
     const labels = { ...label_file, ...rest.labels };
     return [name, { ...rest, ...omitEmptyMappings({ environment, labels }) }];
   });
+  return Object.fromEntries(entries);
+}
+
+function withBuildContexts(services: Services): Services {
+  const entries = Object.entries(services).map(([name, service]): [string, Service] => [
+    name,
+    service.build === undefined ? service : { ...service, build: withDefaultContext(service.build) },
+  ]);
   return Object.fromEntries(entries);
 }
 

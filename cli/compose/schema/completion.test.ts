@@ -15,5 +15,5 @@ test.each([
 
 test("does not suggest user-defined names or ignored keys", () => {
   expect(getCompletions(["services"], "key")).toEqual([]);
-  expect(getCompletions(["services", "web"], "key")).not.toContain("build");
+  expect(getCompletions(["services", "web"], "key")).not.toContain("develop");
 });

@@ -1,6 +1,7 @@
 import { isIP } from "node:net";
-import { cut } from "../../text/strings.ts";
 import { childLocation, fail, warn } from "../source-location.ts";
+import { build } from "./build.ts";
+import { extraHosts, ulimit } from "./container-values.ts";
 import { dependsOn } from "./depends-on.ts";
 import { environment, environmentFiles, labelFiles } from "./environment.ts";
 import { devices, gpuReservations, gpus, ipc, pid } from "./host-access.ts";
@@ -15,7 +16,6 @@ import {
   duration,
   external,
   fileMode,
-  integer,
   isExternal,
   listOf,
   mapOf,
@@ -147,28 +147,12 @@ const deploy = record({
   }),
 });
 
-const extraHosts: Parser<readonly string[]> = (value, location) => {
-  const entries = Array.isArray(value)
-    ? listOf(text)(value, location).map((line) => cut(line, line.includes("=") ? "=" : ":"))
-    : Object.entries(mapOf(stringOrList, /./)(value, location))
-        .flatMap(([key, addresses]) => addresses.map((address) => ({ key, value: address })))
-        .toSorted((left, right) => (left.key < right.key ? -1 : 1));
-  return entries.map(({ key, value: address = "" }) => {
-    if (key.trim() === "" || address.trim() === "") fail(location, `"${key}" has no address: expected name:address`);
-    return `${key}:${address.replace(/^\[(.+)\]$/, "$1")}`;
-  });
-};
-
-const ulimit: Parser<{ readonly soft: number; readonly hard: number }> = (value, location) => {
-  if (typeof value !== "object") return { soft: integer(value, location), hard: integer(value, location) };
-  const { soft, hard } = record({ soft: integer, hard: integer })(value, location);
-  return soft === undefined || hard === undefined ? fail(location, "both soft and hard are required") : { soft, hard };
-};
-
 const pullPolicy: Parser<string | undefined> = (value, location) => {
   const policy = text(value, location);
   if (["always", "missing", "if_not_present"].includes(policy)) return policy;
-  if (!/^(?:|never|build|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
+  // A service with a build section is built on every deploy, so this policy describes the default.
+  if (policy === "build") return undefined;
+  if (!/^(?:|never|refresh|daily|weekly|every_(?:\d+[wdhms])+)$/.test(policy)) {
     fail(location, `must be always or missing, not "${policy}"`);
   }
   const explanation = 'nodes resolve an image tag once per service version, or on every start with "always"';
@@ -196,6 +180,7 @@ const swapLimit: Parser<number> = (value, location) => (Number(value) === -1 ? -
 const longExtends = record({ service: text, file: text });
 
 const supportedKeys = {
+  build,
   cap_add: listOf(text),
   cap_drop: listOf(text),
   command: nullable(commandLine),

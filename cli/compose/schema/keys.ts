@@ -10,7 +10,6 @@ const anyNodeReason = "a stack's tasks can run on any node";
 const ignoredKeyReasons: Readonly<Record<string, string>> = {
   annotations: "not supported by services; use labels",
   attach: "use skein service logs to view task output",
-  build: "stacks cannot build images: build and push the image first, then specify it under image",
   cgroup_parent: "not supported by services",
   cgroupns_mode: "not supported by services",
   container_name: `${anyNodeReason}, so containers are named after their service, slot and task`,

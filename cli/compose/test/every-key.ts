@@ -50,6 +50,8 @@ interface DeployRequests {
   /** The requests sent to managers, in this order. */
   readonly plan?: StackPlan;
   readonly services: readonly ServiceSpec[];
+  /** The build sections, which decide which images are pushed. */
+  readonly builds?: readonly unknown[];
   readonly order: readonly (readonly string[])[];
 }
 
@@ -71,7 +73,8 @@ export function getDeployRequests(document: object): DeployRequests {
       const configs = requested.configs.map((use) => ({ ...use.reference, ConfigID: "id", ConfigName: use.source }));
       return toServiceSpec(name, key, compose, { secrets, configs });
     });
-    return { problems: "", warnings, plan, services, order: getStartOrder(compose.services ?? {}) };
+    const builds = Object.values(compose.services ?? {}).map(({ build }) => build);
+    return { problems: "", warnings, plan, services, builds, order: getStartOrder(compose.services ?? {}) };
   } catch (error) {
     return { problems: getErrorMessage(error), warnings: [], services: [], order: [] };
   }

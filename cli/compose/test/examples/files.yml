@@ -201,18 +201,16 @@ secrets and configs from variables:
     configs: { motd: { environment: MOTD } }
   means: { secrets: { token: { environment: TOKEN } }, configs: { motd: { environment: MOTD } } }
 
-an image that is built first:
+an image with a build section:
   compose: |
     services:
       app:
         build: { context: ., args: [A=1] }
         image: registry.example:5000/team/app:1.0
-  warnings: ["services.app.build: ignored"]
-  means: { services: { app: { image: registry.example:5000/team/app:1.0 } } }
+  means: { services: { app: { image: registry.example:5000/team/app:1.0, build: { args: { A: "1" } } } } }
 
-an image that is only built:
+a service without an image or a build section:
   compose: |
     services:
-      app: { build: . }
-  warnings: ["services.app.build: ignored"]
-  problem: "services.app.image: an image is required: build the image, push it to a registry and specify it here"
+      app: { hostname: app }
+  problem: "services.app.image: an image is required: specify an image, or a build section for skein stack deploy"

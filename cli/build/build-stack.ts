@@ -1,0 +1,136 @@
+import type { Node } from "../../model/api/responses.ts";
+import type { ImageSummary } from "../../model/image/api.ts";
+import { ApiError } from "../api/client.ts";
+import type { PinnedImage } from "../api/image.ts";
+import type { Context } from "../command.ts";
+import { type LoadResult, throwIfErrors } from "../compose/load/loader.ts";
+import type { Compose } from "../compose/schema/compose-file.ts";
+import { addError, formatLocation } from "../compose/source-location.ts";
+import { CliError } from "../error.ts";
+import { findLocalDocker, type LocalDocker, type LocalImage } from "../image/local/docker.ts";
+import { previewPush, pushChangedImage } from "../image/push-image.ts";
+import { withTag } from "../text/image.ts";
+import { toBuildCommand } from "./command-line.ts";
+import { checkBuild, choosePlatforms, findMissingSource, type ImageBuild, listBuilds, mergeBuilds } from "./plan.ts";
+
+export interface BuildOptions {
+  readonly stack: string;
+  /** Builds the images, but pushes nothing. */
+  readonly isDryRun: boolean;
+  readonly skipsBuild: boolean;
+}
+
+/** Images by their normalized name. */
+export type BuiltImages = ReadonlyMap<string, PinnedImage>;
+
+/** Builds a stack's images, and then pushes them. A failed build therefore changes nothing in the cluster. */
+export async function buildStack(context: Context, loaded: LoadResult, options: BuildOptions): Promise<BuiltImages> {
+  const { stack } = options;
+  const { compose } = loaded;
+  const stored = await listStoredImages(context, stack);
+  const builds = mergeBuilds(
+    listBuilds(loaded, stack).filter((build) => shouldBuild(context, build, { ...options, stored })),
+  );
+  for (const build of builds) checkBuild(build, compose);
+  throwIfErrors(loaded.diagnostics);
+  const images = new Map<string, PinnedImage>();
+  if (builds.length === 0 || stored instanceof ApiError) return images;
+  const [docker, nodes] = await Promise.all([findLocalDocker(context), context.api.get<readonly Node[]>("/nodes")]);
+  const built = new Map<string, readonly LocalImage[]>();
+  for (const build of builds) {
+    const platforms = choosePlatforms(build, { stack, compose, nodes });
+    built.set(build.name, await buildImage(context, build, { docker, platforms, compose }));
+  }
+  for (const [name, variants] of built) {
+    const request = { docker, name, stack, images: variants, stored };
+    const { reference, platforms } = await (options.isDryRun ? previewPush : pushChangedImage)(context, request);
+    images.set(name, {
+      reference,
+      platforms: platforms.map(({ OS: os, Architecture: architecture }) => ({ os, architecture })),
+    });
+  }
+  return images;
+}
+
+type StoredImages = readonly ImageSummary[] | ApiError;
+
+/** Returns the error if the daemon has no image store. An older build denies unknown routes to the deploy role. */
+async function listStoredImages({ api }: Context, stack: string): Promise<StoredImages> {
+  try {
+    return await api.get<readonly ImageSummary[]>("/skein/v1/images", { stack });
+  } catch (error) {
+    if (error instanceof ApiError && [403, 404].includes(error.status)) return error;
+    throw error;
+  }
+}
+
+/**
+ * Decides whether to build an image. A named image that cannot be built is deployed like any other image, because
+ * compose files are often copied to a server without their source. Records an error if no image is available.
+ */
+function shouldBuild(
+  { terminal }: Context,
+  { name, section, isNamed, locate }: ImageBuild,
+  { skipsBuild, stored }: BuildOptions & { readonly stored: StoredImages },
+): boolean {
+  if (skipsBuild) {
+    const isStored = !(stored instanceof ApiError) && stored.some(({ Tags }) => Tags.includes(name));
+    if (!isNamed && !isStored) addError(locate(), `the cluster has no image ${name}: deploy once without --no-build`);
+    return false;
+  }
+  const missingPath = findMissingSource(section);
+  const obstacle =
+    missingPath !== undefined
+      ? { cause: `${missingPath} does not exist`, fix: "correct the path, or use --no-build to keep the pushed image" }
+      : stored instanceof ApiError
+        ? { cause: `the cluster's image store is unavailable (${stored.reason})`, fix: "upgrade the managers" }
+        : undefined;
+  if (obstacle === undefined) return true;
+  const { cause, fix } = obstacle;
+  if (isNamed) terminal.warn(`warning: ${formatLocation(locate())} ${name} is deployed without a build: ${cause}\n`);
+  else addError(locate(), `cannot build ${name}, because ${cause}: ${fix}`);
+  return false;
+}
+
+interface BuildSettings {
+  readonly docker: LocalDocker;
+  readonly platforms: readonly string[];
+  readonly compose: Compose;
+}
+
+/** Builds each platform separately, because Docker's classic image store cannot hold a multi-platform image. */
+async function buildImage(
+  { terminal, environment }: Context,
+  { name, service, section }: ImageBuild,
+  { docker, platforms, compose }: BuildSettings,
+): Promise<readonly LocalImage[]> {
+  const images: LocalImage[] = [];
+  for (const platform of platforms.length > 0 ? platforms : [undefined]) {
+    const subject = platform === undefined ? name : `${name} for ${platform}`;
+    const tags = [name, ...(section.tags ?? [])].map((tag) =>
+      platforms.length > 1 ? withPlatformSuffix(tag, platform ?? "") : tag,
+    );
+    terminal.printLine(`Building ${subject}`);
+    const command = toBuildCommand(section, { tags, platform, secrets: compose.secrets, environment });
+    const exitCode = await docker.runAttached(command.args, command);
+    if (exitCode !== 0) {
+      throw new CliError(
+        `failed to build ${subject} (service ${service}): docker build exited with code ${exitCode}; nothing was deployed`,
+      );
+    }
+    const image = await docker.inspect(tags[0] ?? name);
+    const architecture = platform?.split("/")[1] ?? image.Architecture;
+    if (image.Architecture !== architecture) {
+      throw new CliError(
+        `failed to build ${subject}: Docker built the image for ${image.Architecture}; install Docker Buildx, and use a base image that exists for ${platform}`,
+      );
+    }
+    images.push(image);
+  }
+  return images;
+}
+
+/** Turns "app:v2" into "app:v2-linux-arm64". */
+function withPlatformSuffix(tag: string, platform: string): string {
+  return `${withTag(tag)}-${platform.replaceAll("/", "-")}`;
+}

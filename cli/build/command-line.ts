@@ -1,0 +1,93 @@
+import { resolve } from "node:path";
+import { type Build, isRemoteContext } from "../compose/schema/build.ts";
+import type { Compose } from "../compose/schema/compose-file.ts";
+import type { Variables } from "../compose/source-location.ts";
+
+export interface BuildCommand {
+  /** The arguments for `docker`. */
+  readonly args: readonly string[];
+  /** Additional environment variables. */
+  readonly environment: Variables;
+  readonly input: string | undefined;
+}
+
+interface BuildTarget {
+  readonly tags: readonly string[];
+  /** Undefined for the platform of the local engine. */
+  readonly platform: string | undefined;
+  readonly secrets: Compose["secrets"];
+  readonly environment: Variables;
+}
+
+/**
+ * Converts a validated build section to a `docker build` command. The command works with buildx and with the legacy
+ * builder, unless the section uses a feature of BuildKit.
+ */
+export function toBuildCommand(section: Build, target: BuildTarget): BuildCommand {
+  const { context = ".", dockerfile, dockerfile_inline: inline } = section;
+  const file = dockerfile === undefined || isRemoteContext(context) ? dockerfile : resolve(context, dockerfile);
+  const secrets = toSecrets(section, target.secrets);
+  const buildKitArgs = [
+    ...toFlags("build-context", toAssignments(section.additional_contexts)),
+    ...toFlags("cache-to", section.cache_to),
+    ...toFlags("no-cache-filter", section.no_cache_filter),
+    ...toFlags("allow", [...(section.entitlements ?? []), ...(section.privileged ? ["security.insecure"] : [])]),
+    ...toFlags("ssh", section.ssh),
+    ...toFlags("secret", secrets.options),
+  ];
+  const ulimits = Object.entries(section.ulimits ?? {}).map(([name, { soft, hard }]) => `${name}=${soft}:${hard}`);
+  const args = [
+    "build",
+    ...toFlags("tag", target.tags),
+    ...toFlags("platform", [target.platform]),
+    ...toFlags("file", [inline === undefined ? file : "-"]),
+    ...toFlags("target", [section.target]),
+    ...toFlags("build-arg", toAssignments(section.args)),
+    ...toFlags("label", toAssignments(section.labels)),
+    ...toFlags("cache-from", section.cache_from),
+    ...toFlags("network", [section.network]),
+    ...toFlags("add-host", section.extra_hosts),
+    ...toFlags("shm-size", [section.shm_size?.toString()]),
+    ...toFlags("ulimit", ulimits),
+    ...(section.no_cache ? ["--no-cache"] : []),
+    ...(section.pull ? ["--pull"] : []),
+    ...buildKitArgs,
+    // Other builders than the default builder keep the result in their own cache.
+    ...(target.environment["BUILDX_BUILDER"] ? ["--load"] : []),
+    "--",
+    context,
+  ];
+  const environment = {
+    // A provenance attestation contains the time of the build. The legacy builder rejects --provenance=false.
+    BUILDX_NO_DEFAULT_ATTESTATIONS: "1",
+    // Before version 23, docker uses BuildKit only on request.
+    ...(buildKitArgs.length > 0 && { DOCKER_BUILDKIT: target.environment["DOCKER_BUILDKIT"] || "1" }),
+    ...secrets.environment,
+  };
+  return { args, environment, input: inline };
+}
+
+/** A secret's value is passed in the environment, because other users can read the arguments of a process. */
+function toSecrets({ secrets: uses = [] }: Build, secrets: Compose["secrets"]) {
+  const environment: Record<string, string | undefined> = {};
+  const options = uses.map(({ source = "", target = source }, index) => {
+    const { file, value } = secrets?.[source] ?? {};
+    const variable = `SKEIN_BUILD_SECRET_${index}`;
+    if (file === undefined) environment[variable] = value;
+    return [`id=${target}`, file === undefined ? `env=${variable}` : `src=${file}`].map(quoteCsvField).join(",");
+  });
+  return { options, environment };
+}
+
+function quoteCsvField(field: string): string {
+  return /[",\n]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field;
+}
+
+function toFlags(name: string, values: readonly (string | undefined)[] = []): readonly string[] {
+  return values.filter((value) => value !== undefined && value !== "").map((value) => `--${name}=${value}`);
+}
+
+/** Leaves out entries without a value, so that the Dockerfile's default applies. */
+function toAssignments(mapping: Readonly<Record<string, string | null>> = {}): readonly string[] {
+  return Object.entries(mapping).flatMap(([key, value]) => (value === null ? [] : `${key}=${value}`));
+}

@@ -1,0 +1,55 @@
+import type { Node } from "../../../model/api/responses.ts";
+import { matchesConstraints, parseConstraints } from "../../../scheduler/constraint.ts";
+import type { Compose, Service } from "../schema/compose-file.ts";
+
+/* The effects of a `build` section on the rest of a stack. cli/build/ runs the builds. */
+
+/** Returns the service's image. A service that has only a build section gets an image that is named after it. */
+export function getImageName(stack: string, key: string, { image = "", build }: Service): string {
+  if (image !== "" || build === undefined) return image;
+  // Service names allow runs of separators, such as "_-", that image names do not.
+  return `${stack}_${key}`.toLowerCase().replaceAll(/[^a-z0-9]{2,}/g, (run) => (/^(?:__|-+)$/.test(run) ? run : "_"));
+}
+
+/** Removes the secrets that only builds use, such as a package registry's token. They stay on the client. */
+export function withoutBuildSecrets(compose: Compose): Compose {
+  const services = Object.values(compose.services ?? {});
+  const buildSecrets = new Set(services.flatMap(({ build }) => build?.secrets ?? []).map(({ source }) => source));
+  if (buildSecrets.size === 0) return compose;
+  const isUsedByService = (key: string): boolean =>
+    services.some(
+      (service) =>
+        service.secrets?.some(({ source }) => source === key) === true ||
+        JSON.stringify(service["x-skein"] ?? {}).includes(`secret:${key}`),
+    );
+  const kept = Object.entries(compose.secrets ?? {}).filter(([key]) => !buildSecrets.has(key) || isUsedByService(key));
+  return { ...compose, secrets: Object.fromEntries(kept) };
+}
+
+/** The names of the OCI image specification for the architectures that `uname -m` reports differently. */
+const ociArchitectures: ReadonlyMap<string, string> = new Map([
+  ["x86_64", "amd64"],
+  ["aarch64", "arm64"],
+  ["armv7l", "arm/v7"],
+  ["armv6l", "arm/v6"],
+  ["i686", "386"],
+]);
+
+/**
+ * Returns the platforms of the nodes that the service's constraints allow, such as "linux/amd64". Nodes that are down
+ * or drained are included, so that the image does not change with their state. If no node matches yet, all nodes count.
+ */
+export function getNodePlatforms({ deploy }: Service, nodes: readonly Node[]): readonly string[] {
+  const constraints = parseConstraints(deploy?.placement?.constraints ?? []);
+  const described = nodes.flatMap(({ ID, Spec, Status, Description: { Hostname = "", Platform, Engine } }) => {
+    if (!Platform?.Architecture) return [];
+    const { OS: os, Architecture: architecture } = Platform;
+    const description = { hostname: Hostname, os, architecture, engineLabels: Engine?.Labels ?? {} };
+    return [{ id: ID, role: Spec.Role, spec: Spec, status: { address: Status.Addr }, description }];
+  });
+  const allowed = described.filter((node) => matchesConstraints(constraints, node));
+  const platforms = (allowed.length > 0 ? allowed : described).map(
+    ({ description: { os, architecture } }) => `${os}/${ociArchitectures.get(architecture) ?? architecture}`,
+  );
+  return [...new Set(platforms)];
+}

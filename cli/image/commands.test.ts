@@ -1,0 +1,77 @@
+import { describe, expect, test } from "vitest";
+import { setUpImageTest } from "./test/setup.ts";
+
+const push = ["image", "push", "app"];
+
+describe("image push", () => {
+  test("uploads only the layers that the cluster lacks", async () => {
+    const { run, docker, store } = await setUpImageTest();
+    expect((await run(push)).stdout).toMatch(/^Pushed app:latest to m1, w1: sent 2 of 2 layers/m);
+    docker.setImage(["base", "v2", "v2"]);
+    expect(await run(push)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("sent 1 of 2 layers") });
+    expect(store.uploads.toSorted()).toEqual(["base", "v1", "v2"]);
+  });
+
+  test("uploads a layer again after a leader election", async () => {
+    const { run, store } = await setUpImageTest();
+    store.uploadFailures.push(503);
+    expect(await run(push)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("waiting for the managers") });
+    expect(store.uploads.toSorted()).toEqual(["base", "v1"]);
+  });
+
+  test("creates no image when an upload fails", async () => {
+    const { run, store } = await setUpImageTest();
+    store.uploadFailures.push(507);
+    const stderr = expect.stringMatching(/^failed to push layer \w{12}: .*no space left on w1\n$/);
+    expect(await run(push)).toMatchObject({ exitCode: 1, stderr });
+    expect(store.images).toEqual([]);
+  });
+
+  test("draws a progress bar on a terminal", async () => {
+    const { run } = await setUpImageTest();
+    expect((await run(push, { isInteractive: true })).stdout).toMatch(/\w{12}: Pushing \[=+>\] \dB\/\dB/);
+  });
+
+  test("names the cause when the image cannot be read", async () => {
+    const { run, docker, store } = await setUpImageTest();
+    const getError = async (args: readonly string[], environment = {}) => (await run(args, { environment })).stderr;
+    expect(await getError(["image", "push", "App"])).toContain('invalid image name "App"');
+    expect(await getError(push, { PATH: "/nonexistent" })).toContain("install the docker CLI");
+    expect(await getError(push, { TMPDIR: "/nonexistent" })).toContain("set TMPDIR to another directory");
+    docker.write("selected", "none");
+    expect(await getError(push)).toContain("from Docker at ssh://builder.test: No such image: app:latest");
+    store.isSupported = false;
+    expect(await getError(push)).toContain("has no image store: upgrade Skein");
+  });
+
+  test.each([
+    ["another Docker Engine", { DOCKER_HOST: "tcp://builder.test:2375" }, "Engine", "tcp://builder.test:2375"],
+    ["SKEIN_BUILD_HOST", { SKEIN_BUILD_HOST: "ssh://other.test" }, "Engine", "ssh://other.test"],
+    ["the context in SKEIN_BUILD_HOST", { SKEIN_BUILD_HOST: "laptop" }, "Engine", "context:laptop"],
+    ["the local Docker if DOCKER_HOST is a cluster", { DOCKER_HOST: "tcp://m1.test:2376" }, "Skein", "context:"],
+  ])("reads the image from %s", async (_, environment, component, expected) => {
+    const { run, docker, directory } = await setUpImageTest();
+    docker.write("components", JSON.stringify([{ Name: component }]));
+    // The command stops at the missing image, so it connects to none of these addresses.
+    docker.write("selected", "none");
+    await run(push, { environment: { ...environment, DOCKER_CONFIG: directory } });
+    expect(docker.takeCalls().at(-1)).toBe(`${expected} image inspect --format={{json .}} -- app:latest`);
+  });
+});
+
+test("image ls shows the copies of each image, and image rm continues after an error", async () => {
+  const { run, store } = await setUpImageTest();
+  await run(["image", "push", "--stack=shop", "app"]);
+  store.images = store.images.map((image) => ({
+    ...image,
+    Nodes: image.Nodes.map((node) => ({ ...node, Available: node.Hostname === "m1" })),
+  }));
+  const [titles, row] = (await run(["image", "ls"], { now: () => 7_200_000 })).stdout.split("\n");
+  expect(titles).toMatch(/^IMAGE +DIGEST +STACK +SIZE +PLATFORMS +UPDATED +NODES +SERVICES$/);
+  expect(row).toMatch(/^app:latest +\w{12} +shop +2KiB +linux\/amd64 +2 hours ago +m1,w1 \(down\) *$/);
+  expect(await run(["image", "rm", "other", "app:latest"])).toEqual({
+    exitCode: 1,
+    stdout: expect.stringMatching(/^Untagged: app:latest\nDeleted: sha256:\w{64}\n$/),
+    stderr: "Error response from daemon: No such image\n",
+  });
+});

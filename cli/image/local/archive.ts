@@ -1,0 +1,71 @@
+import type { FileHandle } from "node:fs/promises";
+import { CliError } from "../../error.ts";
+import { type ExportedImage, type ImageConfig, parseConfig } from "./exported-image.ts";
+import { type FileRange, readRange } from "./spool.ts";
+import { indexTar } from "./tar-index.ts";
+
+type Files = ReadonlyMap<string, FileRange>;
+
+/** The paths of one platform's files in the archive, in the format of manifest.json. */
+interface Entry {
+  readonly Config: string;
+  readonly Layers: readonly string[] | null;
+}
+
+/** An OCI index or manifest. */
+interface OciDocument {
+  readonly manifests?: readonly { readonly digest: string }[];
+  readonly config?: { readonly digest: string };
+  readonly layers?: readonly { readonly digest: string }[] | null;
+}
+
+interface Variant {
+  readonly config: ImageConfig;
+  readonly layers: readonly (readonly [diffId: string, range: FileRange])[];
+}
+
+/** Reads the output of `docker save` for one image, from either of Docker's image stores. */
+export async function readArchive(file: FileHandle, imageId: string): Promise<ExportedImage> {
+  const files = await indexTar(file);
+  const listed = await readVariants(files, (await readJson<readonly Entry[] | null>(files, "manifest.json")) ?? []);
+  // In the classic store, the image ID is the digest of the config. In the containerd store, manifest.json lists only
+  // one of the image's platforms.
+  const isClassic = listed.some(({ config }) => config.id === imageId) || !files.has("index.json");
+  const variants = isClassic ? listed : await readVariants(files, await listOciEntries(files, "index.json"));
+  if (variants.length === 0)
+    throw new CliError("Docker exported the image without its layers: pull or build the image again");
+  const layers = new Map(variants.flatMap((variant) => variant.layers));
+  return { configs: variants.map(({ config }) => config), readLayers: async () => layers };
+}
+
+/** Skips attestations, and the platforms of a multi-platform image that Docker has not downloaded. */
+async function readVariants(files: Files, entries: readonly Entry[]): Promise<readonly Variant[]> {
+  const variants = new Map<string, Variant>();
+  for (const { Config, Layers } of entries) {
+    const range = files.get(Config);
+    const config = range && parseConfig(await readRange(range));
+    if (config === undefined || ["", "unknown"].includes(config.platform.OS)) continue;
+    const layers = config.diffIds.flatMap((diffId, index) => {
+      const layer = files.get(Layers?.[index] ?? "");
+      return layer === undefined ? [] : [[diffId, layer] as const];
+    });
+    if (layers.length === config.diffIds.length) variants.set(config.id, { config, layers });
+  }
+  return [...variants.values()];
+}
+
+async function listOciEntries(files: Files, path: string): Promise<readonly Entry[]> {
+  const { manifests = [], config, layers } = (await readJson<OciDocument>(files, path)) ?? {};
+  if (config !== undefined) return [{ Config: toBlobPath(config), Layers: (layers ?? []).map(toBlobPath) }];
+  return (await Promise.all(manifests.map((manifest) => listOciEntries(files, toBlobPath(manifest))))).flat();
+}
+
+function toBlobPath({ digest }: { readonly digest: string }): string {
+  return `blobs/${digest.replace(":", "/")}`;
+}
+
+async function readJson<Document>(files: Files, path: string): Promise<Document | undefined> {
+  const range = files.get(path);
+  // The cast follows the format of the archive, which the user's own Docker wrote.
+  return range && (JSON.parse((await readRange(range)).toString()) as Document);
+}

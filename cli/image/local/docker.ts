@@ -1,0 +1,131 @@
+import { type StdioOptions, spawn } from "node:child_process";
+import { join } from "node:path";
+import { readContextEndpoint } from "../../api/docker-context.ts";
+import { getDockerConfigDirectory, readFileIfExists } from "../../api/tls.ts";
+import type { Context } from "../../command.ts";
+import { CliError } from "../../error.ts";
+
+type Environment = Context["environment"];
+
+/** The fields of `docker image inspect` that a push needs. */
+export interface LocalImage {
+  /** The digest of the config in the classic image store, and of the manifest or index in the containerd image store. */
+  readonly Id: string;
+  readonly Architecture: string;
+}
+
+interface RunOptions {
+  readonly environment?: Environment;
+  readonly input?: string | undefined;
+}
+
+/** The user's own Docker. It is used through the `docker` command, which supports every kind of context. */
+export class LocalDocker {
+  readonly #context: Context;
+  readonly #environment: Environment;
+  /** The engine's address, such as "unix:///var/run/docker.sock". Empty if the context cannot be read. */
+  readonly host: string;
+
+  constructor(context: Context, environment: Environment) {
+    this.#context = context;
+    this.#environment = environment;
+    this.host = resolveHost(environment);
+  }
+
+  async inspect(name: string): Promise<LocalImage> {
+    const output = await this.#run(["image", "inspect", "--format={{json .}}", "--", name], `read image ${name}`);
+    return JSON.parse(output) as LocalImage; // The cast follows the Docker API's schema.
+  }
+
+  /** Writes the image's archive to an open file. */
+  async save(id: string, descriptor: number): Promise<void> {
+    await this.#run(["image", "save", id], "export the image", descriptor);
+  }
+
+  /** Whether the address belongs to skeind. False if the daemon does not respond. */
+  async isSkein(): Promise<boolean> {
+    const { stdout } = await this.#spawn(["version", "--format={{json .Server.Components}}"], "pipe");
+    return stdout.includes('"Name":"Skein"');
+  }
+
+  /** Runs docker with its output on stderr, and returns the exit code. On a terminal, docker draws its own progress. */
+  async runAttached(args: readonly string[], options: RunOptions): Promise<number> {
+    const { terminal } = this.#context;
+    const stdio: StdioOptions = terminal.isStderrInteractive ? ["pipe", 2, 2] : "pipe";
+    return (await this.#spawn(args, stdio, { ...options, onOutput: terminal.warn })).exitCode;
+  }
+
+  async #run(args: readonly string[], operation: string, output: number | "pipe" = "pipe"): Promise<string> {
+    const { exitCode, stdout, stderr } = await this.#spawn(args, ["pipe", output, "pipe"]);
+    if (exitCode === 0) return stdout;
+    const cause = stderr.trim().replace(/^Error(?: response from daemon)?: /, "") || `exit code ${exitCode}`;
+    throw new CliError(`failed to ${operation} from Docker at ${this.host}: ${cause}`);
+  }
+
+  #spawn(
+    args: readonly string[],
+    stdio: StdioOptions,
+    { environment, input, onOutput }: RunOptions & { readonly onOutput?: (text: string) => void } = {},
+  ): Promise<{ readonly exitCode: number; readonly stdout: string; readonly stderr: string }> {
+    const { signal, directory: cwd } = this.#context;
+    const child = spawn("docker", args, { env: { ...this.#environment, ...environment }, stdio, signal, cwd });
+    const output = { stdout: "", stderr: "" };
+    for (const name of ["stdout", "stderr"] as const) {
+      child[name]?.setEncoding("utf8").on("data", (text: string) => {
+        if (onOutput === undefined) output[name] += text;
+        else onOutput(text);
+      });
+    }
+    // The exit code reports the failure if docker exits before it has read its input.
+    child.stdin?.on("error", () => undefined).end(input);
+    return new Promise((resolve, reject) => {
+      child.once("error", (error: NodeJS.ErrnoException) => {
+        const cause = error.code === "ENOENT" ? "the command is not in PATH; install the docker CLI" : error.message;
+        reject(new CliError(`failed to run docker: ${cause}`));
+      });
+      child.once("close", (exitCode) => resolve({ exitCode: exitCode ?? 1, ...output }));
+    });
+  }
+}
+
+/**
+ * Selects the Docker that has the user's images. DOCKER_HOST or the current context often points at the cluster. A
+ * remote cluster is skipped, so that a build never runs on a manager by accident. The Unix socket of skeind is not
+ * skipped, because it forwards image requests to the engine on the same host.
+ */
+export async function findLocalDocker(context: Context): Promise<LocalDocker> {
+  const { environment, api } = context;
+  const { DOCKER_HOST, DOCKER_CONTEXT, DOCKER_TLS, DOCKER_TLS_VERIFY, DOCKER_CERT_PATH, ...neutral } = environment;
+  const selected = environment["SKEIN_BUILD_HOST"] ?? "";
+  if (selected !== "")
+    return new LocalDocker(context, {
+      ...neutral,
+      [selected.includes("://") ? "DOCKER_HOST" : "DOCKER_CONTEXT"]: selected,
+    });
+  for (const candidate of [environment, neutral]) {
+    const docker = new LocalDocker(context, candidate);
+    const isTcp = /^(?:tcp|https?):/.test(docker.host);
+    if (!isTcp || (docker.host !== api.endpoint && !(await docker.isSkein()))) return docker;
+  }
+  // Docker Desktop creates this context, and does not always listen on the default socket.
+  const hasDesktop = resolveHost({ ...neutral, DOCKER_CONTEXT: desktopContext }) !== "";
+  return new LocalDocker(context, { ...neutral, DOCKER_CONTEXT: hasDesktop ? desktopContext : "default" });
+}
+
+const desktopContext = "desktop-linux";
+
+/** Returns the address that the docker CLI uses in this environment. */
+function resolveHost(environment: Environment): string {
+  if (environment["DOCKER_HOST"]) return environment["DOCKER_HOST"];
+  try {
+    const name = environment["DOCKER_CONTEXT"] || readCurrentContext(environment) || "default";
+    return name === "default" ? "unix:///var/run/docker.sock" : readContextEndpoint(name, environment).host;
+  } catch {
+    return ""; // docker reports the problem itself.
+  }
+}
+
+function readCurrentContext(environment: Environment): string | undefined {
+  const text = readFileIfExists(join(getDockerConfigDirectory(environment), "config.json")) ?? "{}";
+  return (JSON.parse(text) as { readonly currentContext?: string }).currentContext; // The cast follows Docker's format.
+}

@@ -1,0 +1,40 @@
+import { createHash } from "node:crypto";
+import type { Platform } from "../../../model/image/api.ts";
+import type { FileRange } from "./spool.ts";
+
+/** An image that was read from the local Docker. */
+export interface ExportedImage {
+  /** One config for each platform. */
+  readonly configs: readonly ImageConfig[];
+  /** Returns at least the requested layers that the image has, by diff ID. A layer may or may not be compressed. */
+  readLayers(diffIds: readonly string[]): Promise<ReadonlyMap<string, FileRange>>;
+}
+
+export interface ImageConfig {
+  readonly content: Buffer;
+  /** The digest of the content. */
+  readonly id: string;
+  readonly platform: Platform;
+  readonly diffIds: readonly string[];
+}
+
+interface ConfigFile {
+  readonly os?: string;
+  readonly architecture?: string;
+  readonly rootfs?: { readonly diff_ids?: readonly string[] | null };
+}
+
+export function parseConfig(content: Buffer): ImageConfig {
+  // The cast follows the OCI image specification. The managers validate the config.
+  const { os = "", architecture = "", rootfs } = JSON.parse(content.toString()) as ConfigFile;
+  return {
+    content,
+    id: getDigest(content),
+    platform: { OS: os, Architecture: architecture },
+    diffIds: rootfs?.diff_ids ?? [],
+  };
+}
+
+export function getDigest(content: Buffer): string {
+  return `sha256:${createHash("sha256").update(content).digest("hex")}`;
+}

@@ -1,0 +1,111 @@
+import { randomBytes } from "node:crypto";
+import { hostname } from "node:os";
+import { finished } from "node:stream/promises";
+import { getErrorMessage } from "../../../base/error.ts";
+import { type Api, createApi } from "../../api/client.ts";
+import type { Context } from "../../command.ts";
+import { CliError } from "../../error.ts";
+import { type ExportedImage, getDigest, parseConfig } from "./exported-image.ts";
+import { LayerReceiver } from "./layer-receiver.ts";
+import { type FileRange, readRange, type Spool } from "./spool.ts";
+
+/*
+ * `docker save` on the classic image store copies every layer twice, even if only one small layer has changed.
+ * `docker push` reads only the layers that the registry lacks. So if the engine runs on this host, it pushes the image
+ * to a temporary registry in this process.
+ */
+
+interface EngineInfo {
+  readonly Name?: string;
+  readonly DriverStatus?: readonly (readonly string[])[] | null;
+  readonly SecurityOptions?: readonly string[] | null;
+}
+
+interface Source {
+  readonly engine: Api;
+  readonly imageId: string;
+  readonly spool: Spool;
+  readonly signal: AbortSignal;
+}
+
+/** The engine could not push to this process. `docker save` still works. */
+export class LoopbackError extends CliError {}
+
+/** Returns the engine's API if the engine has the classic image store, and shares this host's loopback interface. */
+export async function findLoopbackEngine({ signal }: Context, host: string): Promise<Api | undefined> {
+  if (process.platform !== "linux" || !host.startsWith("unix://")) return undefined;
+  const endpoint = { kind: "unix", path: host.slice("unix://".length), text: host } as const;
+  const engine = createApi(endpoint, undefined, { warn: () => undefined, signal, timeoutMs: 0 });
+  const { Name, DriverStatus, SecurityOptions } = await engine.get<EngineInfo>("/info");
+  const isContainerd = (DriverStatus ?? []).flat().some((text) => text.startsWith("io.containerd.snapshotter"));
+  const isRootless = (SecurityOptions ?? []).includes("name=rootless");
+  // The host name differs if the engine runs in a VM, as with Docker Desktop, or if this process runs in a container.
+  return Name === hostname() && !isRootless && !isContainerd ? engine : undefined;
+}
+
+/**
+ * Reads the config, and the layers that the engine has never pushed or pulled. The engine identifies all other layers
+ * by their compressed digest, and only the manifest relates that digest to a diff ID. If the cluster lacks one of those
+ * layers, `readLayers` makes the engine push again.
+ */
+export async function exportThroughLoopback(source: Source): Promise<ExportedImage> {
+  const first = await receivePush(source, (digest) => digest !== source.imageId);
+  const range = first.blobs.get(source.imageId);
+  const content = range && (await readRange(range));
+  if (content === undefined || getDigest(content) !== source.imageId)
+    throw new LoopbackError("Docker did not send the image's config");
+  const config = parseConfig(content);
+  const getLayers = ({ digests, blobs }: ReceivedImage) =>
+    config.diffIds.flatMap((diffId, index) => {
+      const layer = blobs.get(digests[index] ?? "");
+      return layer === undefined ? [] : [[diffId, layer] as const];
+    });
+  return {
+    configs: [config],
+    async readLayers(diffIds) {
+      const layers = new Map(getLayers(first));
+      const needed = new Set(diffIds.filter((diffId) => config.diffIds.includes(diffId) && !layers.has(diffId)));
+      if (needed.size === 0) return layers;
+      const skipped = new Set(first.digests.filter((_, index) => !needed.has(config.diffIds[index] ?? "")));
+      return new Map([...layers, ...getLayers(await receivePush(source, (digest) => skipped.has(digest)))]);
+    },
+  };
+}
+
+interface ReceivedImage {
+  /** The digests of the compressed layers, in order. */
+  readonly digests: readonly string[];
+  readonly blobs: ReadonlyMap<string, FileRange>;
+}
+
+async function receivePush(source: Source, isSkipped: (digest: string) => boolean): Promise<ReceivedImage> {
+  const { engine, imageId, spool } = source;
+  const receiver = new LayerReceiver(spool);
+  const failure = new AbortController();
+  receiver.isSkipped = isSkipped;
+  receiver.onError = (error) => failure.abort(error);
+  const repo = `${await receiver.listen()}/skein-export`;
+  const tag = randomBytes(8).toString("hex");
+  try {
+    await engine.post(`/images/${imageId}/tag`, { query: { repo, tag } });
+    const signal = AbortSignal.any([source.signal, failure.signal]);
+    const headers = { "x-registry-auth": btoa("{}") };
+    // The response is a stream of progress messages, which ends with the push.
+    await finished(
+      (await engine.stream(`/images/${repo}/push`, { tag }, signal, { method: "POST", headers })).resume(),
+    );
+    const manifest = receiver.manifests.get(tag);
+    if (manifest === undefined) throw new LoopbackError(`Docker failed to push the image to ${repo}`);
+    // The cast follows the OCI image specification.
+    const { layers } = JSON.parse(manifest.toString()) as { readonly layers?: readonly { readonly digest: string }[] };
+    return { digests: (layers ?? []).map(({ digest }) => digest), blobs: receiver.blobs };
+  } catch (error) {
+    failure.signal.throwIfAborted();
+    source.signal.throwIfAborted();
+    throw new LoopbackError(getErrorMessage(error));
+  } finally {
+    receiver.close();
+    // A leftover tag is harmless, and must not hide the result of the push.
+    await engine.delete(`/images/${repo}:${tag}`, { noprune: "1" }).catch(() => undefined);
+  }
+}

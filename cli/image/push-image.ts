@@ -1,0 +1,139 @@
+import type { Node } from "../../model/api/responses.ts";
+import type {
+  ImageSummary,
+  MissingLayersRequest,
+  MissingLayersResponse,
+  Platform,
+  PushImageRequest,
+  PushImageResponse,
+} from "../../model/image/api.ts";
+import type { Context } from "../command.ts";
+import { CliError } from "../error.ts";
+import { formatBytes } from "../text/size.ts";
+import type { LocalDocker, LocalImage } from "./local/docker.ts";
+import { exportImage } from "./local/export.ts";
+import type { ExportedImage } from "./local/exported-image.ts";
+import { type FileRange, Spool } from "./local/spool.ts";
+import { uploadLayers } from "./upload.ts";
+
+interface PushRequest {
+  readonly docker: LocalDocker;
+  /** The normalized name. */
+  readonly name: string;
+  readonly stack: string | undefined;
+  /** The local images that together make up the pushed image, for different platforms. */
+  readonly images: readonly LocalImage[];
+}
+
+interface UpdateRequest extends PushRequest {
+  /** The images that the cluster has. */
+  readonly stored: readonly ImageSummary[];
+}
+
+interface PushResult {
+  /** The name with the digest. */
+  readonly reference: string;
+  readonly platforms: readonly Platform[];
+}
+
+/** Like `pushImage`, but does not even export an image that the cluster already has under this name. */
+export async function pushChangedImage(context: Context, request: UpdateRequest): Promise<PushResult> {
+  const { name, images } = request;
+  // Only the IDs of the classic image store can match, because they are the digests of the configs.
+  const current = findSameImage(
+    request,
+    images.map(({ Id }) => Id),
+  );
+  if (!current?.Tags.includes(name) || !(await hasEnoughCopies(context, current))) return pushImage(context, request);
+  context.terminal.printLine(`Image ${name} is up to date (digest: ${current.Digest})`);
+  return toResult(name, current);
+}
+
+/** Copies an image into the cluster. Only the layers that the cluster lacks are uploaded. */
+export function pushImage(context: Context, request: PushRequest): Promise<PushResult> {
+  const { api, terminal } = context;
+  const { name, stack } = request;
+  terminal.printLine(`Pushing ${name}`);
+  return withExports(context, request, async (exports) => {
+    const configs = exports.flatMap((exported) => exported.configs);
+    const diffIds = [...new Set(configs.flatMap((config) => config.diffIds))];
+    const missing = await findMissingLayers(context, diffIds, stack);
+    const bytes = await uploadLayers(context, await readLayers(exports, missing), stack);
+    const body: PushImageRequest = { Name: name, Configs: configs.map(({ content }) => content.toString("base64")) };
+    const pushed = await api.post<PushImageResponse>("/skein/v1/images", { query: { stack }, body });
+    for (const warning of pushed.Warnings) terminal.warn(`warning: ${warning}\n`);
+    const sent = `sent ${missing.length} of ${diffIds.length} layers, ${formatBytes(bytes)}`;
+    terminal.printLine(`Pushed ${name} to ${pushed.Nodes.join(", ")}: ${sent} (digest: ${pushed.Digest})`);
+    return { reference: pushed.Reference, platforms: pushed.Platforms };
+  });
+}
+
+/** Prints what `pushImage` would do. The managers compute the digest of a new image, so its image ID stands in. */
+export function previewPush(context: Context, request: UpdateRequest): Promise<PushResult> {
+  const { name, stack } = request;
+  return withExports(context, request, async (exports) => {
+    const configs = exports.flatMap((exported) => exported.configs);
+    const ids = configs.map(({ id }) => id);
+    const current = findSameImage(request, ids);
+    if (current !== undefined) {
+      context.terminal.printLine(`${(current.Tags.includes(name) ? "keep" : "change").padEnd(8)}image ${name}`);
+      return toResult(name, current);
+    }
+    const diffIds = [...new Set(configs.flatMap((config) => config.diffIds))];
+    const missing = await findMissingLayers(context, diffIds, stack);
+    context.terminal.printLine(
+      `${"create".padEnd(8)}image ${name}: uploads ${missing.length} of ${diffIds.length} layers`,
+    );
+    return { reference: `${name}@${ids[0]}`, platforms: configs.map(({ platform }) => platform) };
+  });
+}
+
+function findSameImage({ stored, stack = "" }: UpdateRequest, ids: readonly string[]): ImageSummary | undefined {
+  const wanted = ids.toSorted().join();
+  return stored.find((image) => image.Stack === stack && image.ImageIDs.toSorted().join() === wanted);
+}
+
+/** An image with too few copies is pushed again, which restores any lost layers and waits for the second copy. */
+async function hasEnoughCopies({ api }: Context, { Nodes }: ImageSummary): Promise<boolean> {
+  const copies = Nodes.filter(({ Available }) => Available).length;
+  return copies >= 2 || (copies === 1 && (await api.get<readonly Node[]>("/nodes")).length === 1);
+}
+
+function toResult(name: string, { Digest, Platforms }: ImageSummary): PushResult {
+  return { reference: `${name}@${Digest}`, platforms: Platforms };
+}
+
+async function withExports<Result>(
+  context: Context,
+  { docker, images }: PushRequest,
+  use: (exports: readonly ExportedImage[]) => Promise<Result>,
+): Promise<Result> {
+  const spool = new Spool(context.environment);
+  try {
+    const exports: ExportedImage[] = [];
+    for (const image of images) exports.push(await exportImage(context, image, { docker, spool }));
+    return await use(exports);
+  } finally {
+    await spool.close();
+  }
+}
+
+async function findMissingLayers({ api }: Context, diffIds: readonly string[], stack: string | undefined) {
+  const body: MissingLayersRequest = { DiffIDs: diffIds };
+  return (await api.post<MissingLayersResponse>("/skein/v1/images/missing", { query: { stack }, body })).Missing;
+}
+
+async function readLayers(
+  exports: readonly ExportedImage[],
+  diffIds: readonly string[],
+): Promise<ReadonlyMap<string, FileRange>> {
+  const layers = new Map<string, FileRange>();
+  for (const exported of exports) {
+    const needed = diffIds.filter((diffId) => !layers.has(diffId));
+    for (const [diffId, range] of await exported.readLayers(needed))
+      if (needed.includes(diffId)) layers.set(diffId, range);
+  }
+  const absent = diffIds.find((diffId) => !layers.has(diffId));
+  if (absent !== undefined) throw new CliError(`Docker did not export layer ${absent}: pull or build the image again`);
+  return layers;
+}

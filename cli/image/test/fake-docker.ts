@@ -1,0 +1,63 @@
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createTar } from "../../../base/tar.ts";
+import { getDigest } from "../local/exported-image.ts";
+
+/** `build` selects the prepared image for its --platform, and `inspect` and `save` return the selected image. */
+const script = `#!/bin/sh
+cd "$(dirname "$0")"
+echo "\${DOCKER_HOST:-context:$DOCKER_CONTEXT} $*" >>calls
+case "$1 $2" in
+  build*)
+    [ ! -e fails ] || { echo "step 2 failed" >&2; exit 17; }
+    for arg; do case $arg in --platform=linux/*) echo "\${arg#*/}" >selected;; esac; done;;
+  "image inspect") cat "$(cat selected).json" 2>/dev/null || { echo "Error: No such image: $5" >&2; exit 1; };;
+  "image save") cat "\${3#sha256:}.tar";;
+  version*) cat components;;
+esac
+`;
+
+export function createConfig(layers: readonly Buffer[], architecture = "amd64", os = "linux"): Buffer {
+  return Buffer.from(JSON.stringify({ os, architecture, rootfs: { type: "layers", diff_ids: layers.map(getDigest) } }));
+}
+
+/** A `docker` command with the classic image store, for an engine on another host. */
+export class FakeDocker {
+  readonly #directory: string;
+  readonly environment: Readonly<Record<string, string>>;
+
+  constructor(directory: string) {
+    this.#directory = directory;
+    mkdirSync(directory);
+    writeFileSync(join(directory, "docker"), script, { mode: 0o755 });
+    this.write("selected", "amd64");
+    this.environment = { PATH: `${directory}:/usr/bin:/bin`, DOCKER_HOST: "ssh://builder.test", TMPDIR: directory };
+  }
+
+  write(name: string, content: string | Buffer): void {
+    writeFileSync(join(this.#directory, name), content);
+  }
+
+  /** Sets the image that a build for the architecture produces. Each string is the content of a layer. */
+  setImage(contents: readonly string[], architecture = "amd64"): void {
+    const layers = contents.map((content) => Buffer.from(content));
+    const config = createConfig(layers, architecture);
+    const Id = getDigest(config);
+    const manifest = [{ Config: "config.json", Layers: layers.map((_, index) => `${index}/layer.tar`) }];
+    const archive = createTar([
+      { kind: "file", path: "manifest.json", content: Buffer.from(JSON.stringify(manifest)) },
+      { kind: "file", path: "config.json", content: config },
+      ...layers.map((content, index) => ({ kind: "file", path: `${index}/layer.tar`, content }) as const),
+    ]);
+    this.write(`${Id.slice("sha256:".length)}.tar`, archive);
+    this.write(`${architecture}.json`, JSON.stringify({ Id, Architecture: architecture }));
+  }
+
+  /** Returns the command lines since the last call. Each line starts with the engine's address. */
+  takeCalls(): readonly string[] {
+    const path = join(this.#directory, "calls");
+    const calls = existsSync(path) ? readFileSync(path, "utf8").trimEnd().split("\n") : [];
+    rmSync(path, { force: true });
+    return calls;
+  }
+}

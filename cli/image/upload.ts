@@ -1,0 +1,90 @@
+import { pipeline, Readable } from "node:stream";
+import { createGzip } from "node:zlib";
+import type { LayerUploadResponse } from "../../model/image/api.ts";
+import { OutageTracker, UnavailableError } from "../api/outage.ts";
+import type { Context } from "../command.ts";
+import { CliError } from "../error.ts";
+import { shortId } from "../text/table.ts";
+import { type FileRange, readRange, streamRange } from "./local/spool.ts";
+import { UploadProgress } from "./progress.ts";
+
+const maxConcurrentUploads = 3;
+/** About twice as fast as the default level, for a few percent more bytes. */
+const gzipLevel = 3;
+
+/** Uploads layers, which are keyed by diff ID, and returns the number of bytes that the cluster has stored. */
+export async function uploadLayers(
+  context: Context,
+  layers: ReadonlyMap<string, FileRange>,
+  stack: string | undefined,
+): Promise<number> {
+  const progress = new UploadProgress(context.terminal, layers);
+  const failure = new AbortController();
+  const signal = AbortSignal.any([context.signal, failure.signal]);
+  const queue = [...layers];
+  let total = 0;
+  const uploadQueued = async (): Promise<void> => {
+    for (let next = queue.shift(); next !== undefined && !signal.aborted; next = queue.shift()) {
+      const [diffId, range] = next;
+      try {
+        const onProgress = (position: number): void => progress.advance(diffId, position);
+        const { Size } = await uploadLayer({ ...context, signal }, { diffId, range, stack, onProgress });
+        total += Size;
+        progress.finish(diffId, Size);
+      } catch (error) {
+        const operation = `failed to push layer ${shortId(diffId)}`;
+        failure.abort(error instanceof CliError ? new CliError(`${operation}: ${error.message}`) : error);
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: maxConcurrentUploads }, uploadQueued));
+  signal.throwIfAborted();
+  return total;
+}
+
+interface Upload {
+  readonly diffId: string;
+  readonly range: FileRange;
+  readonly stack: string | undefined;
+  readonly onProgress: (position: number) => void;
+}
+
+/** Starts the layer again if the managers become unavailable. This is safe, because a layer is stored by its digest. */
+async function uploadLayer({ api, terminal, signal }: Context, layer: Upload): Promise<LayerUploadResponse> {
+  const outage = new OutageTracker({ warn: terminal.warn, signal });
+  for (;;) {
+    const upload = await openLayer(layer);
+    try {
+      return await api.post<LayerUploadResponse>("/skein/v1/images/layers", {
+        query: { diffId: layer.diffId, stack: layer.stack },
+        headers: { "content-type": "application/vnd.skein.layer" },
+        upload,
+        signal,
+      });
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) throw error;
+      await outage.wait(error);
+    } finally {
+      upload.destroy();
+    }
+  }
+}
+
+/** Returns the compressed layer. */
+async function openLayer({ range, onProgress }: Upload): Promise<Readable> {
+  const magic = (await readRange({ ...range, size: Math.min(range.size, 4) })).toString("hex");
+  const isCompressed = magic.startsWith("1f8b08") || magic === "28b52ffd";
+  async function* read(): AsyncGenerator<Buffer> {
+    let position = 0;
+    for await (const chunk of streamRange(range)) {
+      position += chunk.length;
+      onProgress(position);
+      yield chunk;
+    }
+  }
+  const content = Readable.from(read(), { objectMode: false });
+  // The pipeline passes an error to the gzip stream, where the API client handles it.
+  return isCompressed
+    ? content
+    : pipeline(content, createGzip({ level: gzipLevel, chunkSize: 65_536 }), () => undefined);
+}
