@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { serviceSpec } from "../../manager/plan/scenario/spec.ts";
+import { applyTargetRequest, parseJobReport, parseSnapshotList } from "../parse/backup/messages.ts";
 import type { TargetRequest } from "./api.ts";
 import { completeTag, type Snapshot } from "./job.ts";
-import { applyTargetRequest, parseJobReport, parseSnapshotList } from "./parse.ts";
 import { parseBackupPolicy } from "./policy.ts";
 import { parseRetention, selectRetained } from "./retention.ts";
 import { findBackups, findNewest, formatTags, selectExpiredSnapshots } from "./stored-backup.ts";

@@ -147,7 +147,12 @@ function requireEligibleService(spec: ServiceSpec): void {
   if (getNodeVolumeSources(spec.TaskTemplate).length === 0)
     throw invalid(`${subject}: the service has no named local volume to back up`);
   if (!keepsVolumes(spec)) throw invalid(`${subject} cannot be combined with ${volumeAffinityLabel}=off`);
-  const stack = spec.Labels[stackLabel];
+  requirePlainStack(spec, subject);
+}
+
+/** The stack's name is part of the repository's path. Throws INVALID with a message that starts with `subject`. */
+export function requirePlainStack({ Labels }: ServiceSpec, subject: string): void {
+  const stack = Labels[stackLabel];
   if (stack !== undefined && !isPlainName(stack))
     throw invalid(`${subject}: the stack name may contain only letters, digits, "_", "." and "-"`);
 }

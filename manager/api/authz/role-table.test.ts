@@ -28,6 +28,8 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/nodes/{}/usage  GET /skein/v1/services/{}/usage  GET /skein/v1/tasks/{}/usage
     GET /skein/v1/volumes GET /skein/v1/volumes/{}
     GET /skein/v1/ingress/ca
+    GET /skein/v1/backups       GET /skein/v1/backups/targets  GET /skein/v1/backups/snapshots
+    GET /skein/v1/backups/runs  GET /skein/v1/backups/runs/{}
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
     GET /skein/v1/routes   GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log
@@ -41,6 +43,8 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /containers/{}/exec        POST /exec/{}/start             POST /exec/{}/resize     GET /exec/{}/json
     HEAD /containers/{}/archive     GET /containers/{}/archive      PUT /containers/{}/archive
     GET /containers/{}/export       GET /containers/{}/changes      GET /images/{}/history
+    POST /skein/v1/services/{}/backup    POST /skein/v1/services/{}/verify     POST /skein/v1/services/{}/restore
+    POST /skein/v1/services/{}/recover   POST /skein/v1/backups/runs/{}/cancel
     POST /skein/v1/services/{}/stop      POST /skein/v1/services/{}/start      POST /skein/v1/services/{}/restart
     POST /skein/v1/services/{}/rollback  POST /skein/v1/services/{}/rebalance`,
   admin: `
@@ -66,6 +70,8 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/alerts       POST /skein/v1/alerts         DELETE /skein/v1/alerts/{}
     GET /skein/v1/ingress      POST /skein/v1/ingress
     GET /skein/v1/backup       POST /skein/v1/restore        POST /skein/v1/reconnect     POST /skein/v1/resume
+    POST /skein/v1/backups/targets     POST /skein/v1/backups/targets/{}/update
+    DELETE /skein/v1/backups/targets/{}  POST /skein/v1/backups/targets/{}/backup
     POST /skein/v1/volumes/{}/use  POST /skein/v1/volumes/{}/forget
     GET /skein/v1/audit        GET /skein/v1/nodes/{}/outage`,
 };

@@ -1,12 +1,12 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../model/backup/api.ts";
-import { parseRunRequest } from "../../../model/backup/parse.ts";
 import { listSlots, requireBackupPolicy, selectSlots } from "../../../model/backup/policy.ts";
 import { findNewest, isInFuture, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { parseRunRequest } from "../../../model/parse/backup/messages.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { getNodeName, type Replica } from "../../backup/replica.ts";

@@ -1,9 +1,9 @@
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
 import type { TargetSummary } from "../../../model/backup/api.ts";
 import type { TargetSettings } from "../../../model/backup/command.ts";
-import { applyTargetRequest, parseTargetName, parseTargetRequest } from "../../../model/backup/parse.ts";
 import { backupLabel } from "../../../model/backup/policy.ts";
 import { clusterRepositoryPath, getTargetKind } from "../../../model/backup/target.ts";
+import { applyTargetRequest, parseTargetName, parseTargetRequest } from "../../../model/parse/backup/messages.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
 import { readJson } from "../http/body.ts";

@@ -1,9 +1,10 @@
 import { createHmac } from "node:crypto";
 import { SkeinError } from "../../../base/error.ts";
+import { abortable } from "../../../base/io/abortable.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { backupListTopic, type Snapshot, type SnapshotQuery } from "../../../model/backup/job.ts";
-import { parseSnapshotList } from "../../../model/backup/parse.ts";
 import type { BackupTarget, RepositoryAccess } from "../../../model/backup/target.ts";
+import { parseSnapshotList } from "../../../model/parse/backup/messages.ts";
 import type { ManagerBackend, SnapshotRequest } from "../../api/backend.ts";
 
 type Location = Pick<BackupTarget, "url" | "key" | "credentials">;
@@ -29,4 +30,29 @@ export async function listSnapshots(
   const query: SnapshotQuery = { repository: getRepositoryAccess(location, path), tags };
   const reply = await withTimeout(listTimeoutMs, signal, (within) => client.ask(backupListTopic, query, within));
   return parseSnapshotList(reply);
+}
+
+const concurrentListingsMax = 16;
+
+/** Limits the restic processes that API clients start, because even a read-only client can list backups. */
+export class SnapshotLister {
+  readonly #manager: Pick<ManagerBackend, "view" | "questionsOf">;
+  readonly #shutdown: AbortSignal;
+  #active = 0;
+
+  constructor(manager: Pick<ManagerBackend, "view" | "questionsOf">, shutdown: AbortSignal) {
+    this.#manager = manager;
+    this.#shutdown = shutdown;
+  }
+
+  async list(request: SnapshotRequest, signal: AbortSignal): Promise<readonly Snapshot[]> {
+    if (this.#active >= concurrentListingsMax)
+      throw new SkeinError("BUSY", { queue: "the queue of backup listings", limit: String(concurrentListingsMax) });
+    this.#active += 1;
+    // The process continues when the client disconnects, so it counts until the node replies.
+    const listing = listSnapshots(this.#manager, request, this.#shutdown).finally(() => {
+      this.#active -= 1;
+    });
+    return await abortable(listing, signal);
+  }
 }

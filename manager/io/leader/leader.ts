@@ -33,7 +33,7 @@ import type {
 } from "../../api/backend.ts";
 import { createEngine } from "../../api/engine/engine.ts";
 import { Assigner } from "../../assign/assigner.ts";
-import { listSnapshots } from "../../backup/io/repository.ts";
+import { SnapshotLister } from "../../backup/io/repository.ts";
 import { startBackupLoop } from "../../backup/io/start.ts";
 import type { Signer, SignerOptions } from "../../ca/io/signer.ts";
 import { createJoinToken, secretBytes } from "../../ca/join-token.ts";
@@ -103,6 +103,7 @@ export class Leader implements ManagerBackend {
   readonly joining = new Set<number>();
   readonly #options: LeaderOptions;
   readonly #shutdown = new AbortController();
+  readonly #snapshots = new SnapshotLister(this, this.#shutdown.signal);
   readonly #watchers = new Set<AsyncQueue<CommittedChange>>();
   readonly #repeatedUpdates = new RepeatedUpdates();
   readonly #unknownMembers = new UnknownMembers();
@@ -298,7 +299,7 @@ export class Leader implements ManagerBackend {
   }
 
   listSnapshots(request: SnapshotRequest, signal: AbortSignal): ReturnType<ManagerBackend["listSnapshots"]> {
-    return listSnapshots(this, request, signal);
+    return this.#snapshots.list(request, signal);
   }
 
   outage(node: NodeId, cause: OutageCause): readonly ServiceOutage[] {

@@ -1,6 +1,17 @@
-import { SkeinError } from "../../base/error.ts";
-import { toPrintable } from "../../base/printable.ts";
-import { validateCron } from "../labels/schedule.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { toPrintable } from "../../../base/printable.ts";
+import type { RunRequest, TargetRequest } from "../../backup/api.ts";
+import type { TargetSettings } from "../../backup/command.ts";
+import type { JobReport, Snapshot } from "../../backup/job.ts";
+import { isPlainName } from "../../backup/policy.ts";
+import { parseRetention } from "../../backup/retention.ts";
+import {
+  type ClusterStatePolicy,
+  getTargetKind,
+  type TargetCredentials,
+  type TargetKind,
+} from "../../backup/target.ts";
+import { validateCron } from "../../labels/schedule.ts";
 import {
   boundedString,
   choice,
@@ -12,13 +23,7 @@ import {
   objectSchema,
   readDocument,
   text,
-} from "../parse/schema.ts";
-import type { RunRequest, TargetRequest } from "./api.ts";
-import type { TargetSettings } from "./command.ts";
-import type { JobReport, Snapshot } from "./job.ts";
-import { isPlainName } from "./policy.ts";
-import { parseRetention } from "./retention.ts";
-import { type ClusterStatePolicy, getTargetKind, type TargetCredentials, type TargetKind } from "./target.ts";
+} from "../schema.ts";
 
 /* Parses the requests of users and the replies of nodes. No error contains a URL, a key or a credential. */
 
