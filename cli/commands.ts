@@ -107,6 +107,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Perform a rolling restart of one or more services",
         async () => (await import("./service/commands/stop.ts")).restart,
       ),
+      promote: entry(
+        "Continue a canary or blue-green update",
+        async () => (await import("./service/commands/promote.ts")).promote,
+      ),
       rebalance: entry(
         "Rebalance tasks across nodes",
         async () => (await import("./service/commands/rebalance.ts")).rebalance,

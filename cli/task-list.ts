@@ -91,7 +91,9 @@ export async function resolveNames(api: Api, tasks: readonly Task[], resolvesNam
 /** The name of a task, as `service ps` shows it. */
 export function getTaskName(task: Task, serviceNames: ReadonlyMap<string, string>): string {
   const service = serviceNames.get(task.ServiceID) ?? task.ServiceID;
-  return `${service}.${(task.Slot ?? 0) === 0 ? (task.NodeID ?? "") : task.Slot}`;
+  if (task.Role === "release") return `${service}.release`;
+  const name = `${service}.${(task.Slot ?? 0) === 0 ? (task.NodeID ?? "") : task.Slot}`;
+  return task.Role === "canary" ? `${name}.canary` : name;
 }
 
 function toRow(task: Task, name: string, options: TaskListOptions): Row {

@@ -136,6 +136,7 @@ export async function describe(engine: Pick<Engine, "info">): Promise<NodeDescri
     ...description,
     engineLabels,
     followsRoot: true,
+    holdsUpdates: true,
     canLock: true,
     proxy: {},
     hasLocalNetworks: true,

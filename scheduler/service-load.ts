@@ -23,13 +23,13 @@ export class ServiceLoad {
   add(task: Task): void {
     this.#countTask(task, 1);
     if (hasFailed(task)) this.#failedTasks.set(task.id, task);
-    if (isAvailable(task)) this.#availableCount += 1;
+    if (isAvailable(task) && task.canary === undefined) this.#availableCount += 1;
   }
 
   remove(task: Task): void {
     this.#countTask(task, -1);
     this.#failedTasks.delete(task.id);
-    if (isAvailable(task)) this.#availableCount -= 1;
+    if (isAvailable(task) && task.canary === undefined) this.#availableCount -= 1;
   }
 
   /** The number of running tasks that are not being stopped. */
@@ -78,7 +78,7 @@ export class ServiceLoad {
   }
 
   #countTask(task: Task, by: 1 | -1): void {
-    if (!isLive(task) || task.nodeId === undefined) return;
+    if (!isLive(task) || task.nodeId === undefined || task.release !== undefined) return;
     this.#adjustCounts(task.nodeId, { live: by, staying: by, placed: isAssigned(task) ? by : 0 });
   }
 

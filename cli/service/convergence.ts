@@ -19,7 +19,9 @@ type ConvergenceStatus =
   | { readonly kind: "working" }
   /** The service is in the desired state, but must remain so for the monitor period. */
   | { readonly kind: "settled" }
-  | { readonly kind: "failed"; readonly reason: string };
+  /** The canary tasks are running, and the update waits for a user. */
+  | { readonly kind: "held" }
+  | { readonly kind: "failed"; readonly reason: string; readonly releaseTaskId?: string | undefined };
 
 export interface Convergence {
   readonly name: string;
@@ -33,6 +35,8 @@ export interface Convergence {
   readonly note: string;
   /** How long the service must stay settled to count as converged. */
   readonly monitorMs: number;
+  /** Set during a stage whose duration the service's own labels limit. */
+  readonly hasOwnTimeout?: true;
 }
 
 const terminalStates = ["complete", "shutdown", "failed", "rejected", "remove", "orphaned"];
@@ -48,6 +52,13 @@ export interface WaitTarget {
   readonly isRollback?: boolean;
   /** The pinned image that the service keeps, because the requested tag could not be resolved. */
   readonly keptImage?: string | undefined;
+  /** The command has only scaled or started the service, so it waits for the replicas and not for a held update. */
+  readonly ignoresHold?: boolean;
+}
+
+/** Returns `WaitTarget.olderUpdate` for a command that sends a spec. A held update outlasts such a command. */
+export function getOlderUpdate({ UpdateStatus }: Service): string | undefined {
+  return UpdateStatus?.Phase === undefined ? UpdateStatus?.StartedAt : undefined;
 }
 
 /** Computes a service's convergence progress. This is a pure function of the API responses. */
@@ -61,8 +72,12 @@ export function computeConvergence(input: {
   const isPreviousUpdate =
     target.olderUpdate !== undefined && input.service.UpdateStatus?.StartedAt === target.olderUpdate;
   const { UpdateStatus: _, ...withoutStatus } = input.service;
-  const service = isPreviousUpdate ? withoutStatus : input.service;
-  const tasks = input.tasks.filter((task) => isCurrentIteration(service, task));
+  const isHeld = input.service.UpdateStatus?.Phase !== undefined;
+  // The first deploy has no replicas to wait for.
+  const ignoresHold = isHeld && target.ignoresHold === true && input.service.PreviousSpec !== undefined;
+  const service: Service = (isHeld ? ignoresHold : isPreviousUpdate) ? withoutStatus : input.service;
+  const tasks = input.tasks.filter((task) => isCurrentIteration(service, task) && task.Role === undefined);
+  const phase = service.UpdateStatus?.Phase;
   const slots = buildSlotViews(service, tasks, nodes);
   const { running, desired } = countTasks(service, tasks, slots);
   if (isStopped(service)) return computeStopProgress(service, tasks);
@@ -76,6 +91,7 @@ export function computeConvergence(input: {
     status: evaluateStatus(service, slots, { running, desired, isRollback: target.isRollback === true }),
     note: getUpdateMessage(service),
     monitorMs: isJob(service) ? 0 : monitorNanos / 1e6,
+    ...((phase === "release_running" || phase === "canary_observing") && { hasOwnTimeout: true }),
   };
 }
 
@@ -187,11 +203,17 @@ function evaluateStatus(
   const message = status?.Message ?? "";
   switch (status?.State) {
     case "paused":
-      return { kind: "failed", reason: `update paused: ${message}` };
+      if (status.Phase === "canary_ready") return { kind: "held" };
+      return { kind: "failed", reason: `update paused: ${message}`, ...getFailedRelease(service) };
     case "rollback_paused":
       return { kind: "failed", reason: `rollback paused: ${message}` };
     case "rollback_completed":
-      if (!counts.isRollback) return { kind: "failed", reason: `the update failed and was rolled back: ${message}` };
+      if (!counts.isRollback)
+        return {
+          kind: "failed",
+          reason: `the update failed and was rolled back: ${message}`,
+          ...getFailedRelease(service),
+        };
       break;
     case "updating":
     case "rollback_started":
@@ -204,6 +226,12 @@ function evaluateStatus(
     return { kind: "failed", reason: `task ${failedSlot.name} failed: ${failedSlot.error || failedSlot.state}` };
   if (isScheduled(service)) return { kind: "settled" };
   return { kind: counts.running >= counts.desired ? "settled" : "working" };
+}
+
+function getFailedRelease({ UpdateStatus }: Service): { readonly releaseTaskId?: string } {
+  const { ReleaseTaskID: releaseTaskId, Phase } = UpdateStatus ?? {};
+  // The log of a task on a down node cannot be read.
+  return releaseTaskId === undefined || Phase === "release_unknown" ? {} : { releaseTaskId };
 }
 
 /** Whether the service is a scheduled job. Commands do not wait for such a job's next run. */

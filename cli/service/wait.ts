@@ -9,6 +9,7 @@ import { escapeLine } from "../text/escape.ts";
 import { type Convergence, computeConvergence, type WaitTarget } from "./convergence.ts";
 import { reportKeptImages, warnAboutCachedImages } from "./kept-images.ts";
 import { describeUnconvergedService, formatProgressChanges, renderProgress } from "./progress.ts";
+import { printReleaseLog } from "./release-log.ts";
 
 const pollMs = 200;
 const failureGraceMs = 2_000;
@@ -56,8 +57,8 @@ async function watchServices(context: Context, targets: readonly WaitTarget[], o
   const skipsMonitor = options.skipsMonitor === true;
   let show = createDisplay(context, isQuiet);
   const clocks = new Map(targets.map(({ id }) => [id, { settledAt: 0, failedAt: 0 }]));
-  const startedAt = context.now();
-  const poll = createPoller(context, targets, timeoutMs);
+  let startedAt = context.now();
+  let poll = createPoller(context, targets, timeoutMs);
   let last: PollResult = { views: [], states: [] };
   for (;;) {
     const views = await poll();
@@ -80,6 +81,15 @@ async function watchServices(context: Context, targets: readonly WaitTarget[], o
         return reportKeptImages(context, targets) || reportConverged(context, views, isQuiet);
       }
       last = { views, states };
+      // The default timeout must not cut short a release command or the observation of canary tasks.
+      if (
+        options.timeout === undefined &&
+        views.some(({ hasOwnTimeout }) => hasOwnTimeout) &&
+        now - startedAt > timeoutMs / 2
+      ) {
+        startedAt = now;
+        poll = createPoller(context, targets, timeoutMs);
+      }
     }
     if (timeoutMs > 0 && now - startedAt > timeoutMs) return reportTimeout(context, last, timeoutMs);
     await delay(pollMs, undefined, { signal: context.signal });
@@ -112,6 +122,7 @@ function classifyProgress(
   const { kind } = view.status;
   clocks.settledAt = kind === "settled" ? clocks.settledAt || now : 0;
   clocks.failedAt = kind === "failed" ? clocks.failedAt || now : 0;
+  if (kind === "held") return "converged";
   if (kind === "settled" && now - clocks.settledAt >= view.monitorMs) return "converged";
   return kind === "failed" && now - clocks.failedAt >= failureGraceMs ? "failed" : "working";
 }
@@ -138,8 +149,12 @@ function createPoller(
       { filters: encodeFilters([], { id: ids }) },
       pollSignal,
     );
-    const filters = encodeFilters([], { "_up-to-date": ["true"], service: ids });
-    const tasks = await api.poll<readonly Task[]>("/tasks", { filters }, pollSignal);
+    const listTasks = async (service: readonly string[], more: Record<string, string[]>): Promise<readonly Task[]> =>
+      service.length === 0 ? [] : api.poll("/tasks", { filters: encodeFilters([], { ...more, service }) }, pollSignal);
+    // The replicas of a held update are not up to date, but they are the tasks that serve requests.
+    const heldIds = services.filter(({ UpdateStatus }) => UpdateStatus?.Phase !== undefined).map(({ ID }) => ID);
+    const otherIds = ids.filter((id) => !heldIds.includes(id));
+    const tasks = [...(await listTasks(otherIds, { "_up-to-date": ["true"] })), ...(await listTasks(heldIds, {}))];
     if (tasks.some((task) => (task.NodeID ?? "") !== "" && !nodesById.has(task.NodeID ?? ""))) {
       for (const node of await api.poll<readonly Node[]>("/nodes", {}, pollSignal)) nodesById.set(node.ID, node);
     }
@@ -173,14 +188,26 @@ function createDisplay({ terminal }: Context, isQuiet: boolean): (views: readonl
 }
 
 function reportConverged({ terminal }: Context, views: readonly Convergence[], isQuiet: boolean): number {
-  if (!isQuiet) terminal.print(views.length === 1 ? "Service converged\n" : `All ${views.length} services converged\n`);
+  const held = views.filter(({ status }) => status.kind === "held").map(({ name }) => escapeLine(name));
+  for (const name of held) {
+    terminal.print(
+      `The update of ${name} is held with its canary tasks, and the old tasks keep running.\n` +
+        `  To continue, run: skein service promote ${name}\n  To abort, run:    skein service rollback ${name}\n`,
+    );
+  }
+  if (!isQuiet && held.length === 0)
+    terminal.print(views.length === 1 ? "Service converged\n" : `All ${views.length} services converged\n`);
   return 0;
 }
 
-function reportFailure({ terminal }: Context, view: Convergence): number {
-  const reason = view.status.kind === "failed" ? escapeLine(view.status.reason) : "";
+async function reportFailure(context: Context, { status, ...view }: Convergence): Promise<number> {
+  const reason = status.kind === "failed" ? escapeLine(status.reason) : "";
   const name = escapeLine(view.name);
-  terminal.warn(`service ${name} did not converge: ${reason}\nFor details, run: skein service ps --no-trunc ${name}\n`);
+  if (status.kind === "failed" && status.releaseTaskId !== undefined)
+    await printReleaseLog(context, view.name, status.releaseTaskId);
+  context.terminal.warn(
+    `service ${name} did not converge: ${reason}\nFor details, run: skein service ps --no-trunc ${name}\n`,
+  );
   return 1;
 }
 

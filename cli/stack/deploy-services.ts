@@ -11,7 +11,7 @@ import { imageLabel, namespaceLabel } from "../compose/convert/stack-plan.ts";
 import type { Compose } from "../compose/schema/compose-file.ts";
 import { getDependencies, getStartOrder } from "../compose/schema/depends-on.ts";
 import { CliError } from "../error.ts";
-import type { WaitTarget } from "../service/convergence.ts";
+import { getOlderUpdate, type WaitTarget } from "../service/convergence.ts";
 import { resolveFileReferences } from "../service/spec/resolve.ts";
 import { sendSpec } from "../service/spec/send.ts";
 import { type WaitOptions, waitForServices } from "../service/wait.ts";
@@ -177,7 +177,7 @@ async function updateService(context: Context, before: Service, update: ServiceU
     const query = { ...getOverwriteQuery(update), ...(rerun !== undefined && { rerun }) };
     const sent = await sendSpec(api, before, body, { auth, query });
     for (const warning of sent.warnings) terminal.warn(`${warning}\n`);
-    return { id: before.ID, olderUpdate: sent.before.UpdateStatus?.StartedAt, keptImage: sent.keptImage };
+    return { id: before.ID, olderUpdate: getOlderUpdate(sent.before), keptImage: sent.keptImage };
   } catch (error) {
     if (!(error instanceof CliError) || update.hasWaited) throw error;
     // The file defines the whole service, so overwrite any change from a concurrent deploy.

@@ -109,6 +109,12 @@ async function previewNetwork(api: Api, requested: NetworkRequest): Promise<Stac
 
 /** Reports a restart if the service has a paused update, because sending the same spec again resumes that update. */
 function previewResume(before: Service | undefined, { effect, details }: ServiceChange): Partial<StackChange> {
+  const phase = before?.UpdateStatus?.Phase;
+  if (phase !== undefined) {
+    const isRetried = effect !== "restart" && (phase.endsWith("_failed") || phase === "release_unknown");
+    const stage = phase.startsWith("release") ? "release command" : "canary tasks";
+    return isRetried ? { effect: "restart", details: [...details, `retries the ${stage}`] } : {};
+  }
   const isResumed = effect !== "restart" && before?.UpdateStatus?.State.endsWith("paused") === true;
   return isResumed ? { effect: "restart", details: [...details, "resumes the paused update"] } : {};
 }

@@ -43,11 +43,13 @@ export async function findUnusedObjects(
 
 /**
  * Returns the specs that the service may still run. This includes the previous spec if an unfinished update (with
- * `--detach`) could still roll back automatically.
+ * `--detach`) could still roll back automatically, or if the update is held.
  */
 function getActiveSpecs({ Spec, PreviousSpec, UpdateStatus }: Service): readonly Service["Spec"][] {
   const mayRollBack = UpdateStatus?.State === "updating" && Spec.UpdateConfig?.FailureAction === "rollback";
-  return mayRollBack && PreviousSpec !== undefined ? [Spec, PreviousSpec] : [Spec];
+  return (mayRollBack || UpdateStatus?.Phase !== undefined) && PreviousSpec !== undefined
+    ? [Spec, PreviousSpec]
+    : [Spec];
 }
 
 function getReferencedIds({ TaskTemplate, Networks }: Service["Spec"]): readonly string[] {

@@ -1,22 +1,11 @@
+import { parseShellWords } from "../../base/text/shell-words.ts";
 import { CliError } from "../error.ts";
 
 /** Splits text into arguments like a POSIX shell. Handles quotes and backslashes, but performs no expansion. */
 export function splitShellWords(text: string): readonly string[] {
-  const args: string[] = [];
-  let word: string | undefined;
-  let rest = text;
-  while (rest !== "") {
-    const token = /^(?:(\s+)|(#.*)|'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|\\([\s\S])|([^\s'"\\]+))/.exec(rest);
-    if (token === null) throw new CliError(`unterminated quote or escape in: ${text}`);
-    const [all, space, comment, single, double, escaped, plain] = token;
-    rest = rest.slice(all.length);
-    if (comment !== undefined && word === undefined) rest = rest.replace(/^.*\n?/, "");
-    else if (space !== undefined) {
-      if (word !== undefined) args.push(word);
-      word = undefined;
-    } else word = (word ?? "") + (single ?? double?.replace(/\\(["\\$`])/g, "$1") ?? escaped ?? plain ?? comment ?? "");
-  }
-  return word === undefined ? args : [...args, word];
+  const args = parseShellWords(text);
+  if (args === undefined) throw new CliError(`unterminated quote or escape in: ${text}`);
+  return args;
 }
 
 /** Splits a CSV line into fields. A double-quoted field may contain commas. */

@@ -48,9 +48,9 @@ export function findContainer(view: View, key: string): Task {
   const [, owner = "", last = ""] = /^(.+)\.([^.]+)$/.exec(key) ?? [];
   const taskById = view.task(asId(last));
   if (taskById?.status.containerId !== undefined && getFullTaskName(taskById) === key) return taskById;
-  const service = view.serviceByName(owner);
+  const service = view.serviceByName(last === "canary" ? owner.replace(/\.\d+$/, "") : owner);
   const candidates = [...(service === undefined ? [] : view.tasksOfService(service.id))].filter(
-    (task) => task.status.containerId !== undefined && getFullTaskName(task) === `${key}.${task.id}`,
+    (task) => task.status.containerId !== undefined && getListedTaskName(task) === key,
   );
   const [best] = candidates.sort(
     (a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b.meta.createdAt - a.meta.createdAt,
@@ -60,6 +60,13 @@ export function findContainer(view: View, key: string): Task {
   // Exclude standalone containers, which are accessible only through the API of their own node.
   const id = ({ spec, status }: Task): string => (spec.Runtime === "attachment" ? "" : (status.containerId ?? ""));
   return findByIdOrName(key, { kind: "container", rows, id, name: () => undefined });
+}
+
+/** Returns the name that `skein service ps` shows, such as "web.1", "web.1.canary" or "web.release". */
+function getListedTaskName(task: Task): string {
+  if (task.release !== undefined) return `${task.serviceName}.release`;
+  const name = getFullTaskName(task).slice(0, -task.id.length - 1);
+  return task.canary === undefined ? name : `${name}.canary`;
 }
 
 function getFullTaskName({ serviceName, slot, nodeId, id }: Task): string {

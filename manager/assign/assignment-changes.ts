@@ -7,6 +7,7 @@ import type { StoredImage } from "../../model/image/image.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getPathMtu, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
+import { getServingService, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
@@ -19,7 +20,7 @@ import type { FaultGuard } from "./fault-guard.ts";
 import { findImageNodes } from "./image-items.ts";
 import { hasSameAssignment } from "./node-items.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
-import { getPublishOptions, ingressPorts, isBackend } from "./shared-items.ts";
+import { getPublishOptions, ingressPorts, isReady } from "./shared-items.ts";
 
 /** Determines which assignment items must be rebuilt after a set of committed changes. */
 export class AssignmentChanges {
@@ -148,14 +149,14 @@ export class AssignmentChanges {
       if (service === undefined || serviceFingerprint(row) === serviceFingerprint(before)) continue;
       this.#markService(
         service.id,
-        getNetworks(service).map(({ Target }) => asId(Target)),
+        getNetworks(getServingService(service)).map(({ Target }) => asId(Target)),
       );
     }
     const kept = new Set(getIngressKeys(row));
     for (const key of getIngressKeys(before)) if (!kept.has(key)) this.removedPorts.add(key);
     // Host-mode ports are node-specific assignments, so changed publish options affect the nodes that run the tasks.
     const hasSamePublishOptions = JSON.stringify(getPublishOptions(row)) === JSON.stringify(getPublishOptions(before));
-    if (row === undefined || (row.registryAuth === before?.registryAuth && hasSamePublishOptions)) return;
+    if (row === undefined || (authFingerprint(row) === authFingerprint(before) && hasSamePublishOptions)) return;
     for (const { nodeId } of this.#view.tasksOfService(row.id)) if (nodeId !== undefined) this.own.add(nodeId);
   }
 
@@ -223,11 +224,17 @@ function serviceFingerprint(service: Service | undefined): string {
   const { spec, endpoint } = service;
   return JSON.stringify([
     spec.Name,
-    getNetworks(service),
+    getNetworks(getServingService(service)),
     endpoint.virtualIps,
     ingressPorts(service),
     getPublishOptions(service),
   ]);
+}
+
+/** During a hold, the replicas may use the credentials of the previous spec. */
+function authFingerprint(service: Service | undefined): string | undefined {
+  if (service === undefined || !isHeld(service)) return service?.registryAuth;
+  return JSON.stringify([service.registryAuth, service.previousRegistryAuth, service.specVersion]);
 }
 
 function routePortsFingerprint(service: Service | undefined): string {
@@ -248,8 +255,8 @@ function getIngressKeys(service: Service | undefined): readonly string[] {
 /** A fingerprint of what the task contributes to its service's load balancer backends and DNS records. */
 function recordsFingerprint(task: Task | undefined): string {
   if (task?.status.isStopped === true) return "stopped";
-  if (task === undefined || !(isBackend(task) || isAwaitingPorts(task))) return "";
-  return JSON.stringify([isBackend(task), getContainerDnsNames(task)]);
+  if (task === undefined || task.release !== undefined || !(isReady(task) || isAwaitingPorts(task))) return "";
+  return JSON.stringify([isReady(task), task.canary, getContainerDnsNames(task)]);
 }
 
 /** Whether the task has an endpoint that is published to other nodes. */

@@ -4,6 +4,7 @@ import { withRoutePorts } from "../../model/http/route-ports.ts";
 import { withoutSecret } from "../../model/network/encryption.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { imageLimitLabel, type Node, parsePercentage } from "../../model/node/node.ts";
+import { getTaskRegistryAuth } from "../../model/release/hold.ts";
 import { getAuthForImage } from "../../model/service/registry-auth.ts";
 import type { SecretOrConfigSpec } from "../../model/service/secret.ts";
 import {
@@ -71,7 +72,7 @@ export function buildNodeItems(
     selfItem(view, node, guard),
     ...tasks.map((task) => {
       const service = view.service(task.serviceId);
-      const item = withStoredImage(view, node, memory.task(task, service?.registryAuth));
+      const item = withStoredImage(view, node, memory.task(task, getTaskRegistryAuth(service, task)));
       const ports = guard.make(task, () => withRoutePorts(item.ports, service, task)) ?? item.ports;
       return ports === item.ports ? item : { ...item, ports };
     }),

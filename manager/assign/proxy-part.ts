@@ -3,13 +3,16 @@ import { listRouteReferences } from "../../model/http/claims.ts";
 import { decodeContent } from "../../model/http/file-content.ts";
 import { getProxyFileId, type ProxyFileItem, type RoutesItem } from "../../model/http/proxy-items.ts";
 import { listRequiredCertificates } from "../../model/http/required-certificates.ts";
+import type { HttpRoute } from "../../model/http/route.ts";
 import { getTaskPort } from "../../model/http/route-ports.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
+import { canaryLabels } from "../../model/release/canary.ts";
+import { isCanaryPhase, isHeld } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { findReferenced, getRoutes } from "../store/routes.ts";
 import type { FaultGuard } from "./fault-guard.ts";
-import { byAddress, isBackend, toBackends } from "./shared-items.ts";
+import { byAddress, isBackend, isReady, toBackends } from "./shared-items.ts";
 import { SharedPart } from "./shared-part.ts";
 
 /** The assignments that all ingress nodes share: routes, the files that they use, and the settings. */
@@ -98,10 +101,15 @@ export class ProxyPart {
 
 function buildRoutes(view: IndexedView, service: Service): Omit<RoutesItem, "certificates"> {
   const { id, meta, spec } = service;
-  const tasks = [...view.tasksOfService(id)].filter(isBackend);
+  const ready = [...view.tasksOfService(id)].filter(isReady);
+  const tasks = ready.filter(isBackend);
+  const canaries = ready.filter(({ canary }) => canary !== undefined);
+  // Outside of a canary update, the preview route is an ordinary route.
+  const isPreview = ({ name }: HttpRoute): boolean =>
+    isHeld(service) && isCanaryPhase(service.updateStatus.hold) && name === spec.Labels[canaryLabels.previewRoute];
   const routes = getRoutes(service).map((route) => ({
     ...route,
-    backends: tasks
+    backends: (isPreview(route) ? canaries : tasks)
       .flatMap((task) => toBackends(view, task, getTaskPort(service, route, task)))
       .map(({ taskId, address, port }) => ({ taskId, address, port }))
       .sort(byAddress),

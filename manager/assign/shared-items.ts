@@ -7,7 +7,9 @@ import { isExclusive } from "../../model/network/local.ts";
 import type { Network } from "../../model/network/network.ts";
 import { getPathMtu, type Node } from "../../model/node/node.ts";
 import { getNatSourceAddresses } from "../../model/node/reachability.ts";
+import { getServingService, isWithoutTraffic } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
+import type { PortConfig } from "../../model/service/spec.ts";
 import type {
   EndpointItem,
   NamedTask,
@@ -18,7 +20,7 @@ import type {
 } from "../../model/task/assignment.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
-import { getNetworks } from "../store/index.ts";
+import { getNetworks, portKey } from "../store/index.ts";
 import { getPeerEncryption } from "./peer-encryption.ts";
 import { getDirectIpv6, hasIpv6 } from "./port-ipv6.ts";
 
@@ -28,6 +30,11 @@ import { getDirectIpv6, hasIpv6 } from "./port-ipv6.ts";
  * down.
  */
 export function isBackend(task: Task): boolean {
+  return isReady(task) && !isWithoutTraffic(task);
+}
+
+/** Whether the task is able to serve requests. */
+export function isReady(task: Task): boolean {
   return (
     task.status.state === "running" && task.status.isStopped !== true && isDesiredAlive(task) && task.away === undefined
   );
@@ -88,7 +95,7 @@ export function endpointItem(view: View, networkId: NetworkId, task: Task): Endp
 
 /** Builds the item with a service's DNS names and backends on an overlay network. */
 export function serviceItem(view: View, networkId: NetworkId, service: Service): ServiceItem | undefined {
-  const network = getNetworks(service).find(({ Target }) => Target === networkId);
+  const network = getNetworks(getServingService(service)).find(({ Target }) => Target === networkId);
   if (network === undefined || service.removedAt !== undefined) return undefined;
   const names = [...new Set([service.spec.Name, ...(network.Aliases ?? [])].map((name) => name.toLowerCase()))];
   const virtualIp = service.endpoint.virtualIps.find((ip) => ip.networkId === networkId);
@@ -131,6 +138,7 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
   // Computed once, because a service can have thousands of ports.
   const options = { ...getDirectIpv6(view, service, tasks), ...getPublishOptions(service) };
   const backends = tasks.flatMap((task) => toBackends(view, task, 0)).sort(byAddress);
+  const canaries = new Map(tasks.flatMap((task) => (task.canary === undefined ? [] : [[task.id, task] as const])));
   return ports.map((port) => ({
     kind: "port",
     protocol: port.Protocol,
@@ -138,8 +146,17 @@ export function ingressItems(view: View, service: Service): readonly PortItem[] 
     mode: "ingress",
     serviceId: service.id,
     ...options,
-    backends: backends.map((backend) => ({ ...backend, port: port.TargetPort })),
+    backends: backends.flatMap((backend) => {
+      const target = getTargetPort(port, canaries.get(backend.taskId));
+      return target === undefined ? [] : { ...backend, port: target };
+    }),
   }));
+}
+
+/** A canary task has the ports of the held spec, which may lack this published port or map it to another port. */
+function getTargetPort(port: PortConfig, canary: Task | undefined): number | undefined {
+  if (canary === undefined) return port.TargetPort;
+  return canary.ports.find((own) => own.PublishMode === "ingress" && portKey(own) === portKey(port))?.TargetPort;
 }
 
 /**

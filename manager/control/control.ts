@@ -22,6 +22,7 @@ import { createNetwork, removeNetwork } from "./network/network.ts";
 import { createSecretOrConfig, removeSecretOrConfig, updateSecretOrConfig } from "./secret-config.ts";
 import { autoscaleService } from "./service/autoscale.ts";
 import { followTag } from "./service/follow.ts";
+import { failCanary, promoteService } from "./service/held-update.ts";
 import { rebalanceService } from "./service/rebalance.ts";
 import { rollBackTo } from "./service/revision.ts";
 import { createService, removeService, updateService } from "./service/service.ts";
@@ -73,6 +74,10 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return followTag(draft, command, context);
     case "restartService":
       return restartService(draft, command, context);
+    case "promoteService":
+      return promoteService(draft, command);
+    case "failCanary":
+      return failCanary(draft, command);
     case "attach":
       return attach(draft, command, context);
     case "createNetwork":

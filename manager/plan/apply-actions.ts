@@ -7,6 +7,8 @@ import { newMeta } from "../../model/cluster/meta.ts";
 import { keepCurrentReplicas } from "../../model/labels/autoscale.ts";
 import { getStartedAt } from "../../model/labels/stopped.ts";
 import type { Network } from "../../model/network/network.ts";
+import { isHeld, isReplica } from "../../model/release/hold.ts";
+import { withUpdateStatus } from "../../model/release/transitions.ts";
 import { withRollbackAuth } from "../../model/service/registry-auth.ts";
 import { reviseForRollback } from "../../model/service/revision.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
@@ -24,6 +26,7 @@ import { type Action, isLaterState, type StartAction } from "./reconcile/action.
 import { isFenced } from "./reconcile/down-node.ts";
 import { getTaskSpec } from "./reconcile/outdated.ts";
 import { getPresumedStopTime, isStopping, waitsForAllTasks } from "./reconcile/stopping.ts";
+import { getHoldTaskFields } from "./release/task-fields.ts";
 
 /**
  * Writes a reconciler's actions to `draft`, the uncommitted changes of this planning cycle. Returns false if the
@@ -53,8 +56,9 @@ export function applyActions(draft: Draft, service: Service, actions: readonly A
 }
 
 function spendBudget(service: Service, action: Action, { budget, spec, networks }: ActionContext): boolean {
-  if (action.kind === "want" || action.kind === "away" || action.kind === "held") return budget.spend(action.task);
+  if ("task" in action && action.kind !== "connect") return budget.spend(action.task);
   if (action.kind !== "start") return budget.spendService(service);
+  if (action.release !== undefined && !budget.spendService(service)) return false;
   return budget.spend(
     { spec, serviceLabels: service.spec.Labels, ports: service.endpoint.ports, restart: action.restart },
     networks,
@@ -86,9 +90,12 @@ function applyAction(draft: Draft, service: Service, action: Action, cycle: Acti
     case "held":
       draft.put("task", { ...assertPresent(draft.task(action.task.id), "the held task"), wasHeld: true });
       return;
-    case "updateStatus": {
-      const current = draft.service(service.id) ?? service;
-      draft.put("service", { ...current, updateStatus: action.status });
+    case "updateStatus":
+      draft.put("service", withUpdateStatus(draft.service(service.id) ?? service, action.status));
+      return;
+    case "canary": {
+      const task = omit(assertPresent(draft.task(action.task.id), "the canary task"), ["canary"]);
+      draft.put("task", action.role === undefined ? task : { ...task, canary: action.role });
       return;
     }
     case "rebalance":
@@ -144,24 +151,33 @@ function start(draft: Draft, service: Service, action: StartAction, cycle: Actio
     ...(replaces === undefined ? {} : { replaces }),
     ...(evacuates === undefined ? {} : { evacuates }),
     ...(restart === undefined ? {} : { restart }),
+    ...getHoldTaskFields(service, cycle.spec, action),
   };
   draft.put("task", withAttachments(draft, service, task, clusterIndex.full));
+  // The task and its record are in the same Raft entry, so no leader can start the command a second time.
+  if (action.release !== undefined && isHeld(service)) {
+    const { updateStatus } = service;
+    const hold = { ...updateStatus.hold, releaseTaskId: task.id };
+    draft.put("service", { ...(draft.service(service.id) ?? service), updateStatus: { ...updateStatus, hold } });
+  }
 }
 
 /** Returns the slot's latest task that is still stopping, if the new task must wait for it. */
 function findStoppingPredecessor(
   draft: Draft,
   service: Service,
-  { slot, nodeId, desired }: StartAction,
+  { slot, nodeId, desired, canary }: StartAction,
   { now, places }: ActionContext,
 ): TaskId | undefined {
   // A task created as `ready` needs no check here, because `promote` checks it before it starts.
   if (desired === "ready" || isFenced(service) || !waitsForAllTasks(service)) return undefined;
+  // A canary task always runs alongside other tasks of its slot.
+  if (canary !== undefined) return undefined;
   const { kind } = getMode(service.spec.Mode);
   const isByNode = kind === "global" || kind === "global-job";
   const context = { service, view: draft };
   const stopping = places.in(isByNode && nodeId !== undefined ? nodeId : slot).filter(isStopping);
-  return stopping.findLast((task) => getPresumedStopTime(task, context) > now)?.id;
+  return stopping.findLast((task) => isReplica(task) && getPresumedStopTime(task, context) > now)?.id;
 }
 
 /** Adds the cluster's default log driver to a spec that has none. */
@@ -207,7 +223,12 @@ function rollBack(
     ...omit(withRollbackAuth(service, target), ["previousSpec", "previousSpecVersion"]),
     ...reviseForRollback(service, { spec: target, specVersion: previousSpecVersion }, { now }),
     ...getStartedAt(service.spec, target, now),
-    updateStatus: { state: "rollback_started", startedAt: now, message },
+    updateStatus: {
+      state: "rollback_started",
+      startedAt: now,
+      message,
+      ...(isHeld(service) && { failedHold: service.updateStatus.hold }),
+    },
   });
 }
 

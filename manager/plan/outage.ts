@@ -6,6 +6,7 @@ import { times } from "../../base/limit.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
+import { isReplica } from "../../model/release/hold.ts";
 import { getMode } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
@@ -49,7 +50,7 @@ export function simulateOutage(
 
 /** Waiting successors and standalone containers do not count as lost service tasks. */
 function isServing(task: Task, view: IndexedView): boolean {
-  if (!isLive(task) || !isAssigned(task) || task.desiredState === "ready") return false;
+  if (!isLive(task) || !isAssigned(task) || task.desiredState === "ready" || !isReplica(task)) return false;
   const service = view.service(task.serviceId);
   return service !== undefined && service.removedAt === undefined && service.attachedTo === undefined;
 }

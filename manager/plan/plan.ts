@@ -3,6 +3,7 @@ import { type Instant, never } from "../../base/clock.ts";
 import { addToCount } from "../../base/collections.ts";
 import { asId, type Id, type NodeId, type ServiceId } from "../../base/id.ts";
 import type { Change } from "../../model/cluster/view.ts";
+import { getServingService, isHeld, isReplica } from "../../model/release/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isSuccessor } from "../../model/task/task.ts";
 import type { Draft } from "../store/draft.ts";
@@ -19,7 +20,7 @@ import { allocateEndpoint } from "./place/allocate.ts";
 import { placeWaiting } from "./place/place.ts";
 import { relocateWaitingTasks } from "./place/volume-affinity.ts";
 import { orphanTasks, reapNetworks, reapService } from "./reap.ts";
-import { type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
+import { noActions, type ReconcileResult, setDesiredStates } from "./reconcile/action.ts";
 import { reconcileAttachment } from "./reconcile/attachment.ts";
 import { createDisruptionBudget, type DisruptionBudget } from "./reconcile/disruption-budget.ts";
 import { reconcileGlobal } from "./reconcile/global.ts";
@@ -29,6 +30,7 @@ import { reconcileRebalance } from "./reconcile/rebalance.ts";
 import { reconcileReplicated } from "./reconcile/replicated.ts";
 import { reconcileSchedule } from "./reconcile/scheduled-job.ts";
 import { reconcileStoppedService } from "./reconcile/stop.ts";
+import { reconcileHeldUpdate } from "./release/held-update.ts";
 import { findReplacedIds } from "./standalone-containers.ts";
 import { trackVolumes } from "./track-volumes.ts";
 
@@ -149,8 +151,12 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     if (relocated === undefined) return unfinishedResult;
     if (relocated > 0) continue;
     const disruptionBudget = createDisruptionBudget(service, () => cycle.clusterIndex.serviceLoad(draft, id).available);
-    const result = reconcile(draft, service, dirty, { now: cycle.now, disruptionBudget });
-    if (!applyActions(draft, service, result.actions, cycle)) return unfinishedResult;
+    const update = reconcileHeldUpdate(dirty.tasks, { service, view: draft, now: cycle.now, disruptionBudget });
+    if (!applyActions(draft, service, update.actions, cycle)) return unfinishedResult;
+    if (update.actions.length > 0) continue;
+    const serving = getServingService(service);
+    const result = reconcile(draft, serving, dirty, { now: cycle.now, disruptionBudget });
+    if (!applyActions(draft, serving, result.actions, cycle)) return unfinishedResult;
     markReconciled(draft, cycle.clusterIndex, service, dirty);
     if (result.actions.length > 0) continue;
     const moves = reconcileRebalance(service, { view: draft, clusterIndex: cycle.clusterIndex, now: cycle.now });
@@ -158,7 +164,7 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
     if (moves.actions.length > 0) continue;
     cycle.clusterIndex.unconvergedCycles.delete(id);
     return {
-      wakeAt: Math.min(result.wakeAt, moves.wakeAt, getNextHoldExpiry(service)),
+      wakeAt: Math.min(update.wakeAt, result.wakeAt, moves.wakeAt, getNextHoldExpiry(service)),
       isSeen: true,
       rest: disruptionBudget.held,
     };
@@ -174,10 +180,13 @@ function reconcileService(draft: Draft, id: ServiceId, cycle: PlanContext): Serv
 function reconcile(
   draft: Draft,
   service: Service,
-  { tasks, nodes, cleanSlots }: DirtySlots,
+  { tasks: allTasks, nodes, cleanSlots }: DirtySlots,
   { now, disruptionBudget }: { readonly now: Instant; readonly disruptionBudget: DisruptionBudget },
 ): ReconcileResult {
-  if (service.removedAt !== undefined) return { actions: setDesiredStates(tasks, "remove"), wakeAt: never };
+  if (service.removedAt !== undefined) return { actions: setDesiredStates(allTasks, "remove"), wakeAt: never };
+  // The first tasks of a new service wait for its release command.
+  if (isHeld(service) && service.previousSpec === undefined) return noActions;
+  const tasks = allTasks.every(isReplica) ? allTasks : allTasks.filter(isReplica);
   const settled = reconcileStoppedService(service, tasks) ?? reconcileAttachment(service, draft);
   if (settled !== undefined) return settled;
   const input = { service, tasks, view: draft, now, disruptionBudget };

@@ -1,6 +1,7 @@
 import { type Instant, never } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import { limits, times } from "../../base/limit.ts";
+import { isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { markOrphaned } from "../../model/task/orphaned-task.ts";
 import { isAssigned, isDesiredAlive, isTerminal, type Task } from "../../model/task/task.ts";
@@ -19,7 +20,9 @@ import { releaseStandaloneContainers } from "./standalone-containers.ts";
 export function reapService(draft: Draft, service: Service, tasks: readonly Task[], cycle: PlanContext): boolean {
   if (!orphanOnRemovedNodes(draft, tasks, cycle)) return false;
   const ended = tasks.filter((task) => task.desiredState === "remove" && canBeDeleted(draft, task));
-  const due = [...ended, ...findExcessHistory(draft, service, tasks)];
+  // Release tasks and canary tasks have their own histories, so that they never displace the last task of a replica.
+  const histories = tasks.every(isReplica) ? [tasks] : [...Map.groupBy(tasks, getHistoryKind).values()];
+  const due = [...ended, ...histories.flatMap((history) => findExcessHistory(draft, service, history))];
   const deletedTasks = due.slice(0, limits.taskDeletionsPerCycleMax);
   const volumeNodes = getVolumeNodesToSave(deletedTasks, { view: draft, service, tasks });
   if (volumeNodes !== undefined && !cycle.budget.spendService(service)) return false;
@@ -83,6 +86,10 @@ export function orphanTasks(
   return never;
 }
 
+function getHistoryKind({ release, canary }: Task): string {
+  return release !== undefined ? "release" : canary !== undefined ? "canary" : "replica";
+}
+
 function canBeDeleted(draft: Draft, task: Task): boolean {
   const isUnplaced = !isAssigned(task);
   return isUnplaced || isTerminal(task) || task.nodeId === undefined || draft.node(task.nodeId) === undefined;
@@ -95,6 +102,7 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   if (limit < 0) return [];
   const stoppedTasks = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
   if (stoppedTasks.length <= limit) return [];
+  const releaseTaskId = service.updateStatus?.hold?.releaseTaskId;
   const getTaskSlot = (task: Task) => getSlotKey(service, task);
   const filledSlots = new Set(tasks.filter(isDesiredAlive).map(getTaskSlot));
   return [...Map.groupBy(stoppedTasks, getTaskSlot)].flatMap(([slot, history]) => {
@@ -103,7 +111,7 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
     // If the slot has no task that should be running, keep its last terminated task as evidence that the slot has
     // already run.
     const last = filledSlots.has(slot) ? undefined : history.at(-1);
-    return excessTasks.filter((task) => task !== required && task !== last);
+    return excessTasks.filter((task) => task !== required && task !== last && task.id !== releaseTaskId);
   });
 }
 

@@ -8,6 +8,7 @@ import { getAllHosts, type HttpRoute } from "../../model/http/route.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
+import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
@@ -24,7 +25,9 @@ export const indexes = {
   },
   service: {
     name: (service: Service) => (service.removedAt === undefined ? nameKey(service.spec.Name) : undefined),
-    network: (service: Service) => getNetworks(service).map(({ Target }) => Target),
+    network: (service: Service) => [
+      ...new Set(listActiveSpecs(service).flatMap((spec) => getNetworks({ spec }).map(({ Target }) => Target))),
+    ],
     /** Virtual IPs stay reserved until the row is deleted. */
     address: (service: Service) => service.endpoint.virtualIps.map((ip) => addressKey(ip.networkId, ip.address)),
     /**
@@ -148,10 +151,10 @@ function getTraits(
  * not prevent an entry from being applied.
  */
 function indexBySpec(keysOf: (spec: TaskSpec) => readonly string[] | undefined): Keys<Service> {
-  return ({ removedAt, spec }) => {
+  return (service) => {
     try {
-      const keys = removedAt === undefined ? keysOf(spec.TaskTemplate) : undefined;
-      return keys && [...new Set(keys)];
+      if (service.removedAt !== undefined) return undefined;
+      return [...new Set(listActiveSpecs(service).flatMap((spec) => keysOf(spec.TaskTemplate) ?? []))];
     } catch {
       return undefined;
     }

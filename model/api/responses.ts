@@ -3,6 +3,7 @@ import type { SwarmSpec } from "../cluster/cluster.ts";
 import type { Labels } from "../cluster/meta.ts";
 import type { NetworkSpec } from "../network/network.ts";
 import type { NodeSpec, Node as StoredNode } from "../node/node.ts";
+import type { HoldPhase } from "../release/hold.ts";
 import type { JobRun as StoredRun } from "../service/job-run.ts";
 import type { RebalanceStatus } from "../service/rebalance.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
@@ -59,6 +60,10 @@ export interface UpdateStatus {
   readonly StartedAt?: string;
   readonly CompletedAt?: string;
   readonly Message: string;
+  /** Set while the update waits for its release command or for the promotion of its canary tasks. Skein extension. */
+  readonly Phase?: HoldPhase;
+  /** The task of the release command that holds the update, or that caused its rollback. Skein extension. */
+  readonly ReleaseTaskID?: string;
 }
 
 export interface TaskCounts {
@@ -80,6 +85,8 @@ export interface Task extends Meta {
   readonly ServiceID: string;
   /** Absent for tasks of global services. */
   readonly Slot?: number;
+  /** Set if the task is not a replica, but belongs to a held update. Skein extension. */
+  readonly Role?: "release" | "canary";
   readonly NodeID?: string;
   readonly Status: TaskStatus;
   readonly DesiredState: DesiredState;
@@ -336,6 +343,8 @@ export interface Alert {
 export interface Explanation {
   readonly ServiceID: string;
   readonly ServiceName: string;
+  /** The status of a held update. */
+  readonly Update?: UpdateStatus;
   readonly Nodes: readonly NodeEligibility[];
   /** Absent if the service has no HTTP routes. */
   readonly Routes?: readonly RouteSummary[];

@@ -58,6 +58,8 @@ type CommandKind =
       readonly rerunsJob?: boolean;
       /** See `createService`. */
       readonly storedImage?: string;
+      /** Retries a failed release command or canary if the spec is unchanged. A deploy of a compose file always does. */
+      readonly retriesHold?: boolean;
     }
   | { readonly kind: "removeService"; readonly id: ServiceId }
   /** Sets or clears the label `skein.stopped`. */
@@ -75,6 +77,18 @@ type CommandKind =
   /** Sent by the leader after it has checked the tag of `image`. Has no effect if the service's image has changed. */
   | { readonly kind: "followTag"; readonly id: ServiceId; readonly image: string; readonly check: TagCheck }
   | { readonly kind: "restartService"; readonly id: ServiceId }
+  | {
+      /** Continues a held update. */
+      readonly kind: "promoteService";
+      readonly id: ServiceId;
+      /** Skips a release command that has not succeeded, or canary tasks that are not healthy. */
+      readonly force?: boolean;
+      /** Set by the leader (see `getAttemptKey`). The command has no effect on any other attempt. */
+      readonly attempt?: string;
+      readonly reason?: string;
+    }
+  /** Sent by the leader if the canary tasks of this attempt return too many errors. */
+  | { readonly kind: "failCanary"; readonly id: ServiceId; readonly attempt: string; readonly reason: string }
   | {
       readonly kind: "attach";
       /**

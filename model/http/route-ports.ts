@@ -29,7 +29,7 @@ export function withRoutePorts(
   task?: Task,
 ): readonly PortConfig[] {
   const routes = service === undefined ? [] : getServiceSettings(service.spec).routes;
-  if (service === undefined || routes.length === 0) return ports;
+  if (service === undefined || routes.length === 0 || task?.release !== undefined) return ports;
   const targets = new Set(routes.map((route) => (task === undefined ? route.port : getTaskPort(service, route, task))));
   return [
     ...ports,

@@ -5,6 +5,8 @@ import { backupLabels } from "../backup/policy.ts";
 import type { Labels } from "../cluster/meta.ts";
 import { rejectConflictingRoutes } from "../http/claims.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
+import { canaryLabels } from "../release/canary.ts";
+import { releaseLabels } from "../release/release-command.ts";
 import { affinityLabels } from "./affinity.ts";
 import { autoscaleLabels } from "./autoscale.ts";
 import { followLabel } from "./follow.ts";
@@ -163,6 +165,8 @@ const labelsValidatedElsewhere: readonly string[] = [
   ...autoscaleLabels,
   followLabel,
   ...backupLabels,
+  ...Object.values(canaryLabels),
+  ...Object.values(releaseLabels),
   ...scheduleLabels,
   volumeAffinityLabel,
 ];

@@ -1,4 +1,6 @@
 import { type HttpRoute, parseStoredRoutes } from "../http/route.ts";
+import { type Canary, parseCanary } from "../release/canary.ts";
+import { parseReleaseCommand, type ReleaseCommand } from "../release/release-command.ts";
 import type { ServiceSpec } from "../service/spec.ts";
 import { type Affinity, parseAffinity } from "./affinity.ts";
 import { type Autoscale, parseAutoscale } from "./autoscale.ts";
@@ -39,6 +41,9 @@ class ServiceSettings {
   get backOff(): BackOff {
     return this.#memoize("backOff", parseBackOff(this.#spec.Labels));
   }
+  get canary(): Canary | undefined {
+    return this.#memoize("canary", parseCanary(this.#spec.Labels));
+  }
   /** Whether all replicas must stay available during planned disruptions. */
   get isAllNeeded(): boolean {
     return this.#memoize("isAllNeeded", requiresAllReplicas(this.#spec));
@@ -69,6 +74,9 @@ class ServiceSettings {
   /** The node addresses on which the service's ports are published, or undefined for all nodes. */
   get publishOn(): readonly string[] | undefined {
     return this.#memoize("publishOn", parsePublishOn(this.#spec.Labels));
+  }
+  get release(): ReleaseCommand | undefined {
+    return this.#memoize("release", parseReleaseCommand(this.#spec.Labels));
   }
   /** The service's HTTP routes. Never throws: a service with invalid route labels has no routes. */
   get routes(): readonly HttpRoute[] {

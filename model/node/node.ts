@@ -147,6 +147,8 @@ export interface NodeDescription {
   readonly tls?: TlsDescription;
   /** Whether the node switches to the new root CA automatically during a CA rotation. Older versions do not. */
   readonly followsRoot?: boolean;
+  /** Set by versions whose managers support release commands and canary updates. */
+  readonly holdsUpdates?: boolean;
   /** Absent in versions without HTTP routes. Empty if the proxy has no problem, or is not needed. */
   readonly proxy?: ProxyHealth;
   /** Set by versions that can store and pull the images of the cluster's image store. */

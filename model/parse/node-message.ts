@@ -184,6 +184,7 @@ const description: Field<NodeDescription> = objectSchema<NodeDescription>(
       { defaults: { trustRoot: "", issuerSubject: "", issuerPublicKey: "" } },
     ),
     followsRoot: flag,
+    holdsUpdates: flag,
     hasImageStore: flag,
     proxy: keepZero(objectSchema<ProxyHealth>({ error: freeText, rejections: list(rejection) }, { defaults: {} })),
   },

@@ -40,6 +40,8 @@ export function getFollowInterval({ spec, removedAt }: Service): number | undefi
 /** Whether an automatic update must wait, because it would interrupt an update, a rollback or a job's run. */
 export function isBusy({ updateStatus, runs }: Service): boolean {
   if (runs !== undefined && findActiveRun(runs) !== undefined) return true;
+  // A held update that has failed is replaced like any paused update.
+  if (updateStatus?.hold !== undefined) return !updateStatus.hold.phase.endsWith("_failed");
   return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
 }
 

@@ -35,6 +35,7 @@ export function getRebalanceBlocker(service: Service): string | undefined {
   if ((affinity?.prefers.length ?? 0) > 0 || affinity?.byReserved === true) {
     return "uses custom node ranking (skein.prefer, skein.rank)";
   }
+  if (service.updateStatus?.hold !== undefined) return "has a held update";
   const state = service.updateStatus?.state;
   // Do not rebalance during a paused update. Moved tasks are recreated with the new spec, so rebalancing would in
   // effect resume the update.

@@ -8,6 +8,7 @@ import { validateFollow } from "../labels/follow.ts";
 import { validateSchedule } from "../labels/schedule.ts";
 import { validateMinAvailable } from "../labels/update-order.ts";
 import { validateVolumeAffinity } from "../labels/volume-affinity.ts";
+import { validateReleaseLabels } from "../release/validate.ts";
 import type { ServiceSpec } from "./spec.ts";
 
 /**
@@ -34,6 +35,7 @@ export function validateSchedulingSettings(
   validateAffinity(spec);
   validateMinAvailable(spec);
   validateAutoscale(spec);
+  validateReleaseLabels(spec);
 }
 
 /** Throws INVALID with the name of the offending field if the service would exceed the task limit. */

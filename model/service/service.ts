@@ -2,6 +2,7 @@ import type { Instant } from "../../base/clock.ts";
 import type { NetworkId, NodeId, ServiceId } from "../../base/id.ts";
 import type { Meta } from "../cluster/meta.ts";
 import type { ScaleState } from "../labels/autoscale.ts";
+import type { UpdateHold } from "../release/hold.ts";
 import type { StandaloneState } from "../task/standalone.ts";
 import type { FollowState } from "./follow.ts";
 import type { SlotHold } from "./hold.ts";
@@ -78,6 +79,10 @@ export interface UpdateStatus {
   readonly startedAt: Instant;
   readonly completedAt?: Instant;
   readonly message: string;
+  /** Set while the update waits for its release command or for the promotion of its canary tasks. */
+  readonly hold?: UpdateHold;
+  /** Set in the status of an automatic rollback that a failed release command or canary has caused. */
+  readonly failedHold?: UpdateHold;
 }
 
 export type Mode =

@@ -1,3 +1,4 @@
+import { isWithoutTraffic } from "../release/hold.ts";
 import { formatTaskName } from "../service/service.ts";
 import { isDesiredAlive, type Task } from "./task.ts";
 
@@ -9,7 +10,13 @@ export function shortContainerId(id: string): string {
 /** Whether the task has DNS records but receives no load-balanced traffic yet, because it has not opened its ports. */
 export function isAwaitingPorts(task: Task): boolean {
   const { state, isStarted } = task.status;
-  return state === "starting" && isStarted === true && isDesiredAlive(task) && task.away === undefined;
+  return (
+    !isWithoutTraffic(task) &&
+    state === "starting" &&
+    isStarted === true &&
+    isDesiredAlive(task) &&
+    task.away === undefined
+  );
 }
 
 /** The DNS names of the task's container, as in Docker: its name, short id and hostname. Reverse lookups return the first name. */

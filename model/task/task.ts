@@ -81,6 +81,10 @@ export interface Task {
    * again before this task is running, the replacement is cancelled.
    */
   readonly evacuates?: boolean;
+  /** Set if the task runs the service's release command. Such a task is not a replica. */
+  readonly release?: { readonly timeoutMs: number };
+  /** Set until the update that started this canary task is promoted. A `standby` task receives no traffic. */
+  readonly canary?: "serving" | "standby";
 }
 
 export interface TaskRestart {

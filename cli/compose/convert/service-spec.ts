@@ -1,3 +1,4 @@
+import { releaseLabels } from "../../../model/release/release-command.ts";
 import {
   type ConfigReference,
   type ContainerSpec,
@@ -62,6 +63,7 @@ export function toServiceSpec(stack: string, key: string, compose: Compose, refe
     Labels: {
       ...toPullLabels(service.pull_policy),
       ...getAddressLabels(service.ports),
+      ...toReleaseDependencies(service, { ...toSkeinLabels(skeinKeys), ...deploy.labels }),
       ...toSkeinLabels(skeinKeys),
       ...withStackLabel(stack, deploy.labels),
       [imageLabel]: image,
@@ -293,4 +295,12 @@ function toNanos(text: string | undefined): number | undefined {
 
 function toNanoCpus(text: string | undefined): number | undefined {
   return text === undefined ? undefined : parseCpus(text);
+}
+
+/** Makes the managers hold a release command until `depends_on` is met, because a deploy with --detach does not wait. */
+function toReleaseDependencies({ depends_on = {} }: Service, labels: Record<string, string>): Record<string, string> {
+  const names = Object.keys(depends_on);
+  return labels[releaseLabels.command] === undefined || names.length === 0
+    ? {}
+    : { [releaseLabels.waitFor]: names.join(",") };
 }

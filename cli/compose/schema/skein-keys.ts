@@ -10,6 +10,13 @@ type Entries = readonly (readonly [key: string, value: string])[];
 /** The keys of an HTTP route that accept a list. The label contains the items separated by commas. */
 export const routeListKeys: readonly string[] = ["host", "redirect-from", "allow"];
 
+/** The other keys that accept a list, with the list's format in the label. */
+const listFormats = new Map<string, (items: readonly string[]) => string>([
+  ["release.command", JSON.stringify],
+  ["release.entrypoint", JSON.stringify],
+  ["release.wait-for", (names) => names.join(",")],
+]);
+
 const booleans = ["true", "false"];
 const routeValueCompletions: ReadonlyMap<string, readonly string[]> = new Map([
   ["tls", ["auto", "internal", "off"]],
@@ -52,6 +59,13 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   if (key === "http" || (setting !== undefined && isMapping(value))) return flattenRoute(value, key, location);
   if (setting !== undefined) return [[key, parseRouteValue(value, setting, location)]];
   if (isMapping(value)) return flattenKeys(value, `${key}.`, location);
+  // In YAML, `canary` cannot be both a value and a mapping of further settings.
+  if (key === "canary.replicas" && isScalar(value)) return [["canary", String(value)]];
+  const formatList = listFormats.get(key);
+  if (formatList !== undefined && Array.isArray(value))
+    return value.every(isScalar)
+      ? [[key, formatList(value.map(String))]]
+      : fail(location, "must be a string or a list of strings");
   return isScalar(value) ? [[key, String(value)]] : fail(location, "must be a string, a number or a mapping");
 }
 

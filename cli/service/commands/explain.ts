@@ -14,7 +14,8 @@ export const explain = command({
   about:
     "Show whether each node can run another task of the service, how many tasks the node already has, and every reason " +
     "why the node is not eligible. Pending tasks are scheduled automatically as soon as a node becomes eligible. " +
-    "For a service with HTTP routes, also show their status, and why a certificate or proxy has failed.",
+    "For a service with HTTP routes, also show their status, and why a certificate or proxy has failed. " +
+    "If a release command or canary tasks hold an update, also show the reason.",
   examples: [
     ["skein service explain web", "Find out why a task of web is pending"],
     ["skein service explain --format '{{.Hostname}} {{.Reasons}}' web", "Show only hostnames and reasons"],
@@ -28,8 +29,13 @@ export const explain = command({
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [name = ""]) => {
     const response = await api.get<Explanation>(`/skein/v1/services/${encodeURIComponent(name)}/explain`);
+    const isTable = (values.format ?? "table") === "table";
+    if (isTable && response.Update !== undefined) {
+      terminal.printLine(escapeLine(`The update is held: ${response.Update.Message}`));
+      terminal.printLine("");
+    }
     printList(terminal, buildExplanationListing(response), values);
-    if ((values.format ?? "table") === "table" && response.Routes !== undefined) printRoutes(terminal, response.Routes);
+    if (isTable && response.Routes !== undefined) printRoutes(terminal, response.Routes);
     return 0;
   },
 });

@@ -133,7 +133,8 @@ function createPrefixer(api: Api, values: FlagValues<typeof flags>, width: numbe
   return async (line) => {
     const cachedPrefix = prefixByTaskId.get(line.taskId);
     if (cachedPrefix !== undefined) return cachedPrefix;
-    const slot = String((await ignoreUnavailable(api.get<Task>(`/tasks/${line.taskId}`)))?.Slot ?? 0);
+    const task = await ignoreUnavailable(api.get<Task>(`/tasks/${line.taskId}`));
+    const slot = task?.Role === "release" ? task.Role : String(task?.Slot ?? 0);
     const id = values["no-trunc"] === true ? line.taskId : shortId(line.taskId);
     const name = `${await serviceName(line.serviceId)}.${slot}${values["no-task-ids"] === true ? "" : `.${id}`}`;
     const prefix = `${name}@${await nodeName(line.nodeId)}${" ".repeat(Math.max(0, width - slot.length))}`;

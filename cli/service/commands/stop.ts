@@ -68,7 +68,7 @@ async function runActionOnServices(
   const exitCode = await forEachName(context, names, async (name) => {
     const service = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
     await context.api.post(`/skein/v1/services/${service.ID}/${verb}`);
-    waitTargets.push({ id: service.ID, olderUpdate: service.UpdateStatus?.StartedAt });
+    waitTargets.push({ id: service.ID, olderUpdate: service.UpdateStatus?.StartedAt, ignoresHold: true });
     return name;
   });
   if (exitCode !== 0 || values.detach === true) return exitCode;

@@ -4,6 +4,7 @@ import { pinImage } from "../../api/image.ts";
 import { getRegistryAuthHeader } from "../../api/registry-auth.ts";
 import { type Context, command } from "../../command.ts";
 import { CliError } from "../../error.ts";
+import { getOlderUpdate } from "../convergence.ts";
 import { reportKeptImages } from "../kept-images.ts";
 import type { RequestedConfig } from "../spec/attachment.ts";
 import { expandBareVariable } from "../spec/environment.ts";
@@ -53,7 +54,7 @@ export const update = command({
     terminal.print(`${name}\n`);
     const waitTarget = {
       id: service.ID,
-      olderUpdate: updateResult.before.UpdateStatus?.StartedAt,
+      olderUpdate: getOlderUpdate(updateResult.before),
       isRollback,
       keptImage,
     };

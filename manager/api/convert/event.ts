@@ -1,5 +1,6 @@
 import type { Rows, TableName } from "../../../model/cluster/view.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getReportedUpdateState } from "../../../model/release/hold.ts";
 import { ownerLabel } from "../../authz/rbac/stack-owner.ts";
 import type { CommittedChange, SwarmEvent } from "../backend.ts";
 import { getHostname } from "../rows.ts";
@@ -155,6 +156,6 @@ function getServiceAttributes({ spec, updateStatus }: Rows["service"]): Record<s
   return {
     image: spec.TaskTemplate.ContainerSpec.Image,
     ...(replicas !== undefined && { replicas: String(replicas) }),
-    ...(updateStatus !== undefined && { updatestate: updateStatus.state }),
+    ...(updateStatus !== undefined && { updatestate: getReportedUpdateState(updateStatus) }),
   };
 }

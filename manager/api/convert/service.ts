@@ -1,6 +1,7 @@
 import type * as answer from "../../../model/api/responses.ts";
 import { parseSchedule } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
+import { getReportedUpdateState } from "../../../model/release/hold.ts";
 import { findActiveRun } from "../../../model/service/job-run.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getMode, type Mode } from "../../../model/service/service.ts";
@@ -53,13 +54,15 @@ export function convertService(service: Service, options: ServiceOptions = {}): 
   });
 }
 
-function convertUpdate({ updateStatus: update }: Service): answer.UpdateStatus | undefined {
+export function convertUpdate({ updateStatus: update }: Service): answer.UpdateStatus | undefined {
   if (update === undefined) return undefined;
   return buildResponse<answer.UpdateStatus>({
-    State: update.state,
+    State: getReportedUpdateState(update),
     StartedAt: formatRfc3339(update.startedAt),
     CompletedAt: formatOptionalRfc3339(update.completedAt),
     Message: update.message,
+    Phase: update.hold?.phase,
+    ReleaseTaskID: (update.hold ?? update.failedHold)?.releaseTaskId,
   });
 }
 
@@ -108,7 +111,9 @@ function getNextExecution({ spec, runs }: Service): string | undefined {
 export function countTasks(service: Service, tasks: Iterable<Task>): answer.TaskCounts {
   const mode = getMode(service.spec.Mode);
   const isJob = mode.kind === "replicated-job" || mode.kind === "global-job";
-  const countedTasks = [...tasks].filter((task) => !isJob || task.jobIteration === service.jobIteration);
+  const countedTasks = [...tasks].filter((task) =>
+    isJob ? task.jobIteration === service.jobIteration : task.release === undefined,
+  );
   const count = (accepts: (task: Task) => boolean): number => countedTasks.filter(accepts).length;
   const desired = (): number => {
     switch (mode.kind) {

@@ -34,7 +34,9 @@ export function convertTask(task: Task, { networkOf, ingressOf, now }: TaskConte
     Labels: {},
     Spec: convertTaskSpec(task.spec),
     ServiceID: task.serviceId,
-    Slot: task.slot === 0 ? undefined : task.slot,
+    // A release task uses the volumes of the first slot, but clients must not take it for that slot's newest task.
+    Slot: task.slot === 0 || task.release !== undefined ? undefined : task.slot,
+    Role: task.release === undefined ? task.canary && "canary" : "release",
     NodeID: task.nodeId,
     Status: convertStatus(task, now),
     DesiredState: getReportedDesiredState(task, now),
@@ -106,12 +108,12 @@ function describeRetry(
 
 /** Explains why a task is waiting. The text goes into the error field, because task lists show that field. */
 function describeWait(
-  { desiredState, status, startAfter = 0, restart, away, serviceLabels }: Task,
+  { desiredState, status, startAfter = 0, restart, away, serviceLabels, release }: Task,
   now: Instant,
 ): string | undefined {
   if (isTerminal({ status })) return undefined;
   if (away !== undefined) return `node has been down for ${formatWaitTime(now - away)}; task state is unknown`;
-  if (desiredState !== "ready") return undefined;
+  if (desiredState !== "ready" || release !== undefined) return undefined;
   if (restart !== undefined && startAfter > now) {
     return `restarting in ${formatWaitTime(startAfter - now)}, attempt ${restart.attempt}: ${restart.error}`;
   }

@@ -4,6 +4,7 @@ import { isStopped } from "../../../model/labels/stopped.ts";
 import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { findPreviousEntries } from "../../../model/node/rejoin.ts";
+import { getReportedUpdateState } from "../../../model/release/hold.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { taskStates } from "../../../model/task/task.ts";
@@ -129,7 +130,8 @@ export class Metrics {
     const name = { service: service.spec.Name };
     const last = service.runs && findLastRun(service.runs);
     if (last !== undefined) run.set({ ...name, outcome: last.outcome }, 1);
-    if (service.updateStatus !== undefined) update.set({ ...name, state: service.updateStatus.state }, 1);
+    if (service.updateStatus !== undefined)
+      update.set({ ...name, state: getReportedUpdateState(service.updateStatus) }, 1);
     if (!["replicated", "global"].includes(getMode(service.spec.Mode).kind)) return;
     const counted = countRunning(view, service, [...view.tasksOfService(service.id)]);
     running.set(name, counted.running);

@@ -6,11 +6,13 @@ import { isStopped } from "../../../model/labels/stopped.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { isDownOrLocked, type Node, versionLabel } from "../../../model/node/node.ts";
 import { findPreviousEntries } from "../../../model/node/rejoin.ts";
+import { getServingService, isHeld } from "../../../model/release/hold.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
 import { findClusterBackupProblems, findServiceBackupProblems } from "../../backup/problems.ts";
 import { findCertificateProblems } from "./certificate-problem.ts";
 import { findFollowProblems } from "./follow-problem.ts";
+import { findHoldProblems } from "./hold-problem.ts";
 import { findJobProblems } from "./job-problem.ts";
 import { findControllerProblems, findDiskProblems } from "./node-problem.ts";
 import { findPreviousEntryProblems } from "./previous-entry.ts";
@@ -127,6 +129,7 @@ export function findServiceProblems(view: View, service: Service, now: Instant):
   const { spec, removedAt, attachedTo } = service;
   if (removedAt !== undefined || attachedTo !== undefined || isStopped(spec)) return [];
   return [
+    ...findHoldProblems(service, now),
     ...findWorkloadProblems(view, service, now),
     ...findFollowProblems(service),
     ...findSiteCertificateProblems(view, service, now),
@@ -138,6 +141,7 @@ function findWorkloadProblems(view: View, service: Service, now: Instant): reado
   const { id, spec, updateStatus, runs } = service;
   const name = spec.Name;
   const about = { kind: "service", id, name } as const;
+  if (isHeld(service)) return findTaskProblems(view, getServingService(service), now);
   const update = updateStatus?.state;
   if (update === "paused" || update === "rollback_paused") {
     const title = update === "paused" ? `The update of ${name} is paused` : `The rollback of ${name} is paused`;

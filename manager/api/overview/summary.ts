@@ -24,6 +24,7 @@ import type { Network } from "../../../model/network/network.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { formatStatusMessage, getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import { type Node, versionLabel } from "../../../model/node/node.ts";
+import { getReportedUpdateState } from "../../../model/release/hold.ts";
 import { getCurrentRevision } from "../../../model/service/revision.ts";
 import type { Config, Secret } from "../../../model/service/secret.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
@@ -150,7 +151,11 @@ function summarizeService(service: Service): LiveService | undefined {
     isScheduled: runs !== undefined,
     schedule: spec.Labels["skein.schedule"],
     nextRun: parseSchedule(spec.Labels)?.suspend === false ? runs?.due : undefined,
-    update: updateStatus && { state: updateStatus.state, message: updateStatus.message, at: updateStatus.startedAt },
+    update: updateStatus && {
+      state: getReportedUpdateState(updateStatus),
+      message: updateStatus.message,
+      at: updateStatus.startedAt,
+    },
     ports: endpoint.ports.map(
       ({ PublishedPort, TargetPort, Protocol }) => `${PublishedPort}→${TargetPort}/${Protocol}`,
     ),
@@ -166,7 +171,8 @@ function summarizeService(service: Service): LiveService | undefined {
 
 /** Returns undefined for tasks that have exited and been replaced. The service page requests those separately. */
 function summarizeTask(task: Task): LiveTask | undefined {
-  if (!isDesiredAlive(task) && isTerminal(task)) return undefined;
+  // The dashboard counts these tasks as the service's replicas.
+  if ((!isDesiredAlive(task) && isTerminal(task)) || task.release !== undefined) return undefined;
   const { id, serviceId, slot, nodeId, status, desiredState, away, restart } = task;
   return {
     id,

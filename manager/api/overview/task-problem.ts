@@ -2,6 +2,7 @@ import type { Instant } from "../../../base/clock.ts";
 import { times } from "../../../base/limit.ts";
 import type { Problem } from "../../../model/api/live.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
 import { isAvailable, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
@@ -21,7 +22,7 @@ type Finding = Omit<Problem, "id" | "about">;
  */
 export function findTaskProblems(view: View, service: Service, now: Instant): readonly Problem[] {
   const { id, spec } = service;
-  const tasks = [...view.tasksOfService(id)];
+  const tasks = [...view.tasksOfService(id)].filter(isReplica);
   const found =
     checkMissingTasks(view, service, tasks, now) ??
     checkPendingSuccessors(spec.Name, tasks, now) ??
@@ -40,9 +41,10 @@ export function countRunning(
 ): { readonly running: number; readonly desired: number } {
   const { RunningTasks: running, DesiredTasks: desired } = countTasks(service, tasks);
   if (service.spec.Mode.Global === undefined) return { running, desired };
+  const replicas = tasks.filter(isReplica);
   const expected = [
-    ...tasks.filter((task) => isDesiredAlive(task) && task.away === undefined),
-    ...findExhaustedTasks(view, service, tasks),
+    ...replicas.filter((task) => isDesiredAlive(task) && task.away === undefined),
+    ...findExhaustedTasks(view, service, replicas),
   ];
   return { running, desired: new Set(expected.map(getSlotKey)).size };
 }

@@ -85,7 +85,7 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
   if (!rollback) validateServiceSpec(spec);
   const registryAuth = parseRegistryAuth(call);
   const service = findService(manager.view(), call.params["id"] ?? "");
-  const { id, meta, spec: before } = service;
+  const { id, meta, spec: before, updateStatus } = service;
   const updated = await manager.submit(
     {
       kind: "updateService",
@@ -96,6 +96,10 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
       registryAuthFrom,
       rollback,
       ...((spec.Mode.ReplicatedJob ?? spec.Mode.GlobalJob) !== undefined && { rerunsJob: rerunsJob(call) }),
+      // `service scale` sends neither of these, and must not run a release command.
+      ...(updateStatus?.hold !== undefined && {
+        retriesHold: call.query.has("registryAuthFrom") || "x-registry-auth" in call.headers,
+      }),
       ...parseOverwrite(call),
     },
     call.signal,

@@ -39,6 +39,7 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
     case "removeService":
     case "stopService":
     case "restartService":
+    case "promoteService":
     case "rebalanceService":
       requireService(rows, command.id);
       break;

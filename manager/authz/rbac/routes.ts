@@ -63,6 +63,7 @@ const routesByRole = {
     "POST /skein/v1/services/:id/stop",
     "POST /skein/v1/services/:id/start",
     "POST /skein/v1/services/:id/restart",
+    "POST /skein/v1/services/:id/promote",
     "POST /skein/v1/services/:id/rebalance",
     "POST /skein/v1/services/:id/backup",
     "POST /skein/v1/services/:id/verify",

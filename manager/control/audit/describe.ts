@@ -24,6 +24,8 @@ const auditedCommands = {
   restartService: { table: "service", cliCommand: "service restart" },
   rollBackService: { table: "service", cliCommand: "service rollback" },
   rebalanceService: { table: "service", cliCommand: "service rebalance" },
+  promoteService: { table: "service", cliCommand: "service promote" },
+  failCanary: { table: "service", cliCommand: "canary abort" },
   createNetwork: { table: "network", cliCommand: "network create" },
   removeNetwork: { table: "network", cliCommand: "network rm" },
   joinNode: { table: "node", cliCommand: "swarm join" },
@@ -135,6 +137,9 @@ export function describeCommandChanges(
     }
     case "rollBackService":
       return [`to revision ${command.revision}`];
+    case "promoteService":
+    case "failCanary":
+      return "force" in command && command.force === true ? ["forced"] : [command.reason ?? []].flat();
     case "updateNode":
       return describeNodeChanges((before as Rows["node"] | undefined)?.spec, command.spec);
     case "useVolume":

@@ -7,6 +7,7 @@ import type { Service } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
 import { precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
+import { afterRollback } from "./held-update.ts";
 import { getRolledBackJobFields } from "./job.ts";
 import { checkRoutes } from "./routes.ts";
 import { getRollbackStatus, validateAndResolveSpec } from "./service.ts";
@@ -29,14 +30,15 @@ export function rollBackTo(
   const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
   const warnings = checkRoutes(draft, to.spec, { service, context });
   const { runs: _, ...rest } = withRollbackAuth(service, to.spec);
-  draft.put("service", {
+  const rolledBack: Service = {
     ...rest,
     ...reviseForRollback(service, to, { now, by }),
     previousSpec: spec,
     previousSpecVersion: specVersion,
     ...getRollbackStatus(service, `manually requested rollback to revision ${revision}`, now),
     ...getRolledBackJobFields(service, to.spec, now),
-  });
+  };
+  draft.put("service", afterRollback(service, rolledBack));
   return { warnings };
 }
 

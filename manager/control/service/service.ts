@@ -8,6 +8,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getStartedAt } from "../../../model/labels/stopped.ts";
 import { isExclusive, lacksLocalNetworks } from "../../../model/network/local.ts";
 import { getHostname } from "../../../model/node/description.ts";
+import { isHeld, withTaskFieldsFrom } from "../../../model/release/hold.ts";
 import { hasSameTasks, isSameSpec } from "../../../model/service/canonical-spec.ts";
 import {
   bindAuthToRegistry,
@@ -35,6 +36,7 @@ import { done, isInSequence, notImplemented, precondition, requireInSequence, re
 import type { Context } from "../context.ts";
 import { getVolumeWarnings } from "../volume.ts";
 import { withForcedRestart } from "./force-update.ts";
+import { afterRollback, getInitialHold, holdUpdate, retry } from "./held-update.ts";
 import { getNewJobFields, getRerunJobFields, getRolledBackJobFields, getUpdatedJobFields, isJob } from "./job.ts";
 import { checkRoutes } from "./routes.ts";
 import { asComposeSpec, isFromComposeFile } from "./stack.ts";
@@ -71,6 +73,7 @@ export function createService(
     ...(by === undefined ? {} : { revision: newRevision(1, { now: context.now, by }) }),
     endpoint: { ports: [], virtualIps: [] },
     ...getNewJobFields(spec, context.now),
+    ...getInitialHold(draft, spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth: bindAuthToRegistry(registryAuth, spec) }),
   });
   return { id, warnings: [...warnings, ...getVolumeWarnings(draft, requireRow(draft, "service", id))] };
@@ -120,7 +123,7 @@ function overwriteConcurrentChange(
 
 type Replacement = Pick<
   Command & { kind: "updateService" },
-  "spec" | "registryAuth" | "registryAuthFrom" | "overwrite" | "by"
+  "spec" | "registryAuth" | "registryAuthFrom" | "overwrite" | "by" | "retriesHold"
 >;
 
 function replaceSpec(draft: Draft, stored: Service, command: Replacement, context: Context): CommandResult {
@@ -130,20 +133,23 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
     withForcedRestart(draft, service, validateAndResolveSpec(draft, command.spec, service)),
     service,
   );
-  const warnings = checkRoutes(draft, requested, {
-    service,
-    context,
-    isDeploy: isFromComposeFile(draft, command.spec),
-  });
+  const isDeploy = isFromComposeFile(draft, command.spec);
+  const warnings = checkRoutes(draft, requested, { service, context, isDeploy });
   const sent = command.registryAuth && bindAuthToRegistry(command.registryAuth, requested);
   const registryAuth = sent ?? selectRegistryAuth(service, command.registryAuthFrom);
-  if (compareSafely(isSameSpec, service.spec, requested)) return keepSpec(draft, service, registryAuth);
+  if (compareSafely(isSameSpec, service.spec, requested)) {
+    const isRetry = isDeploy || command.retriesHold === true;
+    const updateStatus = isHeld(service) ? retry(service, { now: context.now, isRetry }) : undefined;
+    if (updateStatus !== undefined) draft.put("service", { ...service, updateStatus });
+    return keepSpec(draft, updateStatus === undefined ? service : { ...service, updateStatus }, registryAuth);
+  }
   const keepsTasks = compareSafely(hasSameTasks, service.spec, requested);
+  // Changes to labels, scale and update settings do not restart tasks.
   const spec = keepsTasks ? withTaskFieldsFrom(service.spec, requested) : requested;
   const specVersion = keepsTasks ? service.specVersion : nextSpecVersion(draft, service);
   // A new update cancels any running update.
   const rest = omit(service, ["updateStatus", "runs", "previousRegistryAuth", "scale"]);
-  draft.put("service", {
+  const updated: Service = {
     ...rest,
     ...reviseForUpdate(service, { spec, specVersion }, { now: context.now, by: command.by }),
     ...scale,
@@ -153,7 +159,8 @@ function replaceSpec(draft: Draft, stored: Service, command: Replacement, contex
     ...getUpdatedJobFields(service, spec, context.now),
     ...(registryAuth === undefined ? {} : { registryAuth }),
     ...(service.registryAuth === undefined ? {} : { previousRegistryAuth: service.registryAuth }),
-  });
+  };
+  draft.put("service", holdUpdate(draft, service, updated, { now: context.now, isRetry: isDeploy }));
   return { warnings };
 }
 
@@ -192,7 +199,7 @@ function rollBack(draft: Draft, service: Service, context: Context, by: Origin["
   const previousSpec = validateAndResolveSpec(draft, keepCurrentReplicas(previous.spec, service), service);
   const warnings = checkRoutes(draft, previousSpec, { service, context });
   const { runs: _, ...rest } = withRollbackAuth(service, previousSpec);
-  draft.put("service", {
+  const rolledBack: Service = {
     ...rest,
     ...reviseForRollback(service, { spec: previousSpec, specVersion: previous.specVersion }, { now, by }),
     previousSpec: service.spec,
@@ -200,7 +207,8 @@ function rollBack(draft: Draft, service: Service, context: Context, by: Origin["
     ...getStartedAt(service.spec, previousSpec, now),
     ...getRollbackStatus(service, "manually requested rollback", now),
     ...getRolledBackJobFields(service, previousSpec, now),
-  });
+  };
+  draft.put("service", afterRollback(service, rolledBack));
   return { warnings };
 }
 
@@ -254,11 +262,11 @@ function rejectNameOrModeChange(before: ServiceSpec, after: ServiceSpec): void {
 
 /**
  * Handles a no-op update. It creates no new version or event and keeps the previous spec for rollback. A paused update
- * resumes.
+ * resumes, unless it is held.
  */
 function keepSpec(draft: Draft, service: Service, registryAuth: string | undefined): CommandResult {
   const { updateStatus, ...rest } = service;
-  const isPaused = updateStatus?.state === "paused" || updateStatus?.state === "rollback_paused";
+  const isPaused = !isHeld(service) && (updateStatus?.state === "paused" || updateStatus?.state === "rollback_paused");
   const kept = isPaused ? rest : service;
   const isNewAuth = registryAuth !== undefined && registryAuth !== service.registryAuth;
   const { spec, previousSpec = spec } = service;
@@ -266,20 +274,6 @@ function keepSpec(draft: Draft, service: Service, registryAuth: string | undefin
   const previous = isReplaced ? { previousRegistryAuth: service.registryAuth } : {};
   if (isPaused || isNewAuth) draft.put("service", isNewAuth ? { ...kept, registryAuth, ...previous } : kept);
   return done;
-}
-
-/**
- * Returns the new spec with the old spec's TaskTemplate, Networks and EndpointSpec. Used for changes to labels, scale
- * and update settings, which do not restart tasks.
- */
-function withTaskFieldsFrom(before: ServiceSpec, after: ServiceSpec): ServiceSpec {
-  const { TaskTemplate, Networks, EndpointSpec } = before;
-  return {
-    ...omit(after, ["Networks", "EndpointSpec"]),
-    TaskTemplate,
-    ...(Networks === undefined ? {} : { Networks }),
-    ...(EndpointSpec === undefined ? {} : { EndpointSpec }),
-  };
 }
 
 /**

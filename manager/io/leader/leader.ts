@@ -9,7 +9,7 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getTrustedRoots, type PreparedCa } from "../../../model/cluster/root-ca.ts";
 import type { View } from "../../../model/cluster/view.ts";
-import { proxyStatusTopic } from "../../../model/http/node-status.ts";
+import { accessLogTopic, proxyStatusTopic } from "../../../model/http/node-status.ts";
 import { volumeAffinityLabel } from "../../../model/labels/volume-affinity.ts";
 import type { ChannelRequest } from "../../../model/node/channel.ts";
 import type { NodeFit } from "../../../model/node/fit.ts";
@@ -54,6 +54,7 @@ import { FullDiskGuard, getLogDiskChanges, isHealthy } from "../membership/full-
 import { type MembershipAction, nextMembershipAction, UnknownMembers } from "../membership/reconcile.ts";
 import { AlertNotifier } from "../monitoring/alerts.ts";
 import { AutoscaleLoop, createUsageReader } from "../monitoring/autoscale-loop.ts";
+import { CanaryMonitor } from "../monitoring/canary-monitor.ts";
 import { UsageCollector } from "../monitoring/usage-collector.ts";
 import { VolumeCollector } from "../monitoring/volume-collector.ts";
 import { post } from "../monitoring/webhook.ts";
@@ -133,6 +134,7 @@ export class Leader implements ManagerBackend {
         this.#startAutoscaler();
         this.#startFollowingTags();
         this.#startAlerts();
+        this.#startCanaryMonitor();
         this.#startCertificates();
         this.#images.start();
         this.#startBackups();
@@ -424,6 +426,26 @@ export class Leader implements ManagerBackend {
     const submit = (command: Command, signal: AbortSignal): Promise<unknown> => this.submit(command, signal);
     const alerts = new AlertNotifier({ view: () => this.view(), clock, post, submit });
     alerts.run(this.#shutdown.signal).catch((error: unknown) => this.#options.onFatal(error));
+  }
+
+  #startCanaryMonitor(): void {
+    const { store, clock, log, onFatal } = this.#options;
+    const { signal } = this.#shutdown;
+    if (signal.aborted) return;
+    const monitor = new CanaryMonitor({
+      view: () => this.view(),
+      clock,
+      log,
+      submit: (command, submitSignal) => this.submit(command, submitSignal),
+      readAccessLog: (node, request, querySignal) =>
+        this.questionsOf(node)?.ask(accessLogTopic, request, querySignal) ??
+        Promise.reject(new SkeinError("UNAVAILABLE", { reason: "the node is not connected" })),
+    });
+    const stopListening = store.onCommit((changes) => {
+      if (changes.some(({ change }) => CanaryMonitor.isAffectedBy(change))) monitor.run(signal).catch(onFatal);
+    });
+    signal.addEventListener("abort", stopListening, { once: true });
+    monitor.run(signal).catch(onFatal);
   }
 
   #startAutoscaler(): void {

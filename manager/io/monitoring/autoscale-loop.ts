@@ -104,8 +104,9 @@ function isAutoscaled({ spec, removedAt }: Service): boolean {
   }
 }
 
-function isRunning({ desiredState, status }: Task): boolean {
-  return desiredState === "running" && status.state === "running";
+/** Canary tasks are excluded, because they are not replicas and may receive no traffic. */
+function isRunning({ desiredState, status, canary }: Task): boolean {
+  return desiredState === "running" && status.state === "running" && canary === undefined;
 }
 
 /** Returns a function that reads a task's CPU time from the Docker Engine on its node. */

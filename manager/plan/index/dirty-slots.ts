@@ -86,7 +86,9 @@ function serviceFingerprint(service: Service): string {
 function isRollingOut({ updateStatus, removedAt }: Service): boolean {
   // A service that is being removed needs action only in slots whose tasks have terminated.
   if (removedAt !== undefined) return false;
-  return updateStatus?.state === "updating" || updateStatus?.state === "rollback_started";
+  return (
+    updateStatus?.hold !== undefined || updateStatus?.state === "updating" || updateStatus?.state === "rollback_started"
+  );
 }
 
 function getNodes(draft: Draft, slots: Iterable<SlotKey>): readonly Node[] {

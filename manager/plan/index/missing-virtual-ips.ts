@@ -1,4 +1,5 @@
 import type { ServiceId } from "../../../base/id.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { getNetworks } from "../../store/index.ts";
 
@@ -34,8 +35,8 @@ export class MissingVirtualIps {
 
 /** Returns the networks on which the service needs a virtual IP but has none. */
 export function getNetworksWithoutVirtualIp(service: Service): readonly string[] {
-  const { spec, endpoint, removedAt } = service;
+  const { spec, endpoint, removedAt } = getServingService(service);
   if (removedAt !== undefined || spec.EndpointSpec?.Mode === "dnsrr") return [];
   const networksWithVirtualIp = new Set<string>(endpoint.virtualIps.map(({ networkId }) => networkId));
-  return getNetworks(service).flatMap(({ Target }) => (networksWithVirtualIp.has(Target) ? [] : [Target]));
+  return getNetworks({ spec }).flatMap(({ Target }) => (networksWithVirtualIp.has(Target) ? [] : [Target]));
 }

@@ -1,4 +1,5 @@
 import type { NodeId, TaskId } from "../../../base/id.ts";
+import { isReplica } from "../../../model/release/hold.ts";
 import { isLive, isTerminal, type Task } from "../../../model/task/task.ts";
 
 /** A slot number, or the node ID for a global service. */
@@ -73,10 +74,10 @@ export class SlotIndex {
     const wasFilled = slot.staying > 0;
     if (by === 1) slot.ids.add(task.id);
     else slot.ids.delete(task.id);
-    if (task.desiredState !== "remove") slot.staying += by;
+    if (task.desiredState !== "remove" && isReplica(task)) slot.staying += by;
     if (isWaiting(task)) slot.ready += by;
     if (isLive(task) && task.away !== undefined && key === task.slot) slot.away += by;
-    if (isLive(task) && task.away === undefined) slot.here += by;
+    if (isLive(task) && task.away === undefined && isReplica(task)) slot.here += by;
     this.#filledCount += Number(slot.staying > 0) - Number(wasFilled);
     if (slot.ready > 0 || (slot.away > 0 && slot.here === 0)) this.#waitingSlots.add(key);
     else this.#waitingSlots.delete(key);
@@ -88,6 +89,8 @@ export class SlotIndex {
 /** Whether a task waits for its start time or for its node. */
 function isWaiting(task: Task): boolean {
   const { desiredState, nodeId, status, away, evacuates, startAfter } = task;
+  // A release task waits for its timeout.
+  if (task.release !== undefined) return isLive(task);
   // The task terminated before it was started. Its slot is retried at `startAfter`.
   if (isTerminal(task)) return desiredState === "ready" && startAfter !== undefined;
   // This replacement task is on a down node. The task that it replaces must therefore keep waiting too.
@@ -98,7 +101,7 @@ function isWaiting(task: Task): boolean {
 /** A slot's tasks, with counts by category. */
 interface SlotTasks {
   readonly ids: Set<TaskId>;
-  /** Tasks that are not marked for removal. */
+  /** Replicas that are not marked for removal. */
   staying: number;
   ready: number;
   /**

@@ -3,6 +3,7 @@ import type { NetworkId } from "../../../base/id.ts";
 import { parseSubnet } from "../../../base/ip/ipv4.ts";
 import { hasManagedAddresses } from "../../../model/network/local.ts";
 import type { Network } from "../../../model/network/network.ts";
+import { getServingService, isHeld } from "../../../model/release/hold.ts";
 import type { Service, VirtualIp } from "../../../model/service/service.ts";
 import type { PortConfig } from "../../../model/service/spec.ts";
 import { isTerminal, type NetworkAttachment, type Task } from "../../../model/task/task.ts";
@@ -21,8 +22,10 @@ import { findNetworkReuseWait } from "./network-reuse.ts";
  * service.
  */
 export function allocateEndpoint(draft: Draft, service: Service): Service {
-  const ports = allocatePorts(draft, service);
-  const virtualIps = allocateVirtualIps(draft, service);
+  // The ports and networks of a held update take effect when the hold ends.
+  const serving = getServingService(service);
+  const ports = allocatePorts(draft, serving);
+  const virtualIps = allocateVirtualIps(draft, serving);
   const endpoint = { ports, virtualIps };
   if (JSON.stringify(endpoint) === JSON.stringify(service.endpoint)) return service;
   const next = { ...service, endpoint };
@@ -45,7 +48,9 @@ function allocateAttachments(
 ): { readonly attachments: readonly NetworkAttachment[] } | { readonly full: Network } {
   const attachments: NetworkAttachment[] = [];
   const found: FreeAddress[] = [];
-  for (const { Target, Aliases = [], DriverOpts, Address } of getNetworks(service)) {
+  // The tasks of a held update have different specs.
+  const networks = isHeld(service) ? (task.spec.Networks ?? []) : getNetworks(service);
+  for (const { Target, Aliases = [], DriverOpts, Address } of networks) {
     const network = draft.get("network", Target);
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
     const isSearched = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));

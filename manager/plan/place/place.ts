@@ -5,6 +5,7 @@ import { withRoutePorts } from "../../../model/http/route-ports.ts";
 import { needsImageStore } from "../../../model/image/lookup.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
+import { getServingService, isReplica } from "../../../model/release/hold.ts";
 import type { GenericResource, PortConfig } from "../../../model/service/spec.ts";
 import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
@@ -220,8 +221,9 @@ class Placer {
     return tasks.flatMap((task) => findSupersededCopies(this.#draft, task));
   }
 
-  #createVolumeLocator({ serviceId, spec }: Task): SlotVolumeLocator | undefined {
-    const service = hasNodeVolumes(spec) ? this.#draft.service(serviceId) : undefined;
+  #createVolumeLocator(task: Task): SlotVolumeLocator | undefined {
+    const row = hasNodeVolumes(task.spec) ? this.#draft.service(task.serviceId) : undefined;
+    const service = row !== undefined && isReplica(task) ? getServingService(row) : row;
     if (service === undefined || !followsVolumes(service)) return undefined;
     return new SlotVolumeLocator(this.#draft, service, new TasksBySlot(this.#draft, service, this.#cycle.clusterIndex));
   }
@@ -296,7 +298,8 @@ class Placer {
 
   /** Builds the placement requirements that all tasks in the group share. */
   #buildGroup(task: Task): Group {
-    const ports = withRoutePorts(task.ports, this.#draft.service(task.serviceId));
+    const ports =
+      task.release === undefined ? withRoutePorts(task.ports, this.#draft.service(task.serviceId)) : task.ports;
     const networkNeeds = getNetworkRequirements(task.spec, this.#draft, ports, () =>
       this.#cycle.clusterIndex.fleet.nodes(),
     );
@@ -305,7 +308,12 @@ class Placer {
     if (!this.#cycle.clusterIndex.affinities.appliesTo(first)) return first;
     const service = assertPresent(this.#draft.service(first.serviceId), "a waiting task's service");
     const neighbours = resolveAffinityRules(service, this.#cycle.clusterIndex.affinityLookup(this.#draft));
-    return neighbours === undefined ? first : { ...first, neighbours };
+    if (neighbours === undefined) return first;
+    // A release task must fit even if every node already runs a replica.
+    return {
+      ...first,
+      neighbours: task.release === undefined ? neighbours : { ...neighbours, isApartFromItself: false },
+    };
   }
 
   #assign(task: Task, host: Host, message: string): Task {
@@ -382,7 +390,7 @@ function needsDynamicPort(port: PortConfig): boolean {
  * with a waiting successor are omitted, because the node's task count already excludes them.
  */
 function findTasksBeingReplaced(next: Task, tasks: readonly Task[]): readonly Task[] {
-  const live = tasks.filter(isLive);
+  const live = tasks.filter((task) => isLive(task) && task.release === undefined);
   const isNew = (task: Task): boolean => task.specVersion === next.specVersion;
   const filled = new Set(live.filter(isNew).map(({ slot }) => slot));
   const awaited = new Set(live.filter(isSuccessor).map(({ startAfterTask }) => startAfterTask));

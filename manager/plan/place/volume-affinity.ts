@@ -5,6 +5,7 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
@@ -83,7 +84,8 @@ export function relocateWaitingTasks(
   tasks: readonly Task[],
   { budget, clusterIndex }: PlanContext,
 ): number | undefined {
-  if (service.removedAt !== undefined || !getServiceSettings(service.spec).keepsVolumes) return 0;
+  const keepsVolumes = [service, getServingService(service)].some(({ spec }) => getServiceSettings(spec).keepsVolumes);
+  if (service.removedAt !== undefined || !keepsVolumes) return 0;
   const volumeLocator = new SlotVolumeLocator(draft, service, new TasksBySlot(draft, service, clusterIndex));
   let changed = 0;
   for (const task of tasks) {

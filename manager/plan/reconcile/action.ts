@@ -1,6 +1,7 @@
 import { type Instant, never } from "../../../base/clock.ts";
 import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
+import type { ReleaseCommand } from "../../../model/release/release-command.ts";
 import type { JobRuns } from "../../../model/service/job-run.ts";
 import type { RebalanceStatus } from "../../../model/service/rebalance.ts";
 import type { UpdateStatus } from "../../../model/service/service.ts";
@@ -16,7 +17,9 @@ export type Action =
   | { readonly kind: "away"; readonly task: Task; readonly since: Instant }
   /** Sets `wasHeld`. */
   | { readonly kind: "held"; readonly task: Task }
-  | { readonly kind: "updateStatus"; readonly status: UpdateStatus }
+  | { readonly kind: "updateStatus"; readonly status: UpdateStatus | undefined }
+  /** Changes whether a canary task receives traffic. Without a role, the task becomes a replica. */
+  | { readonly kind: "canary"; readonly task: Task; readonly role: Task["canary"] }
   | { readonly kind: "rebalance"; readonly status: RebalanceStatus }
   /** Updates the task that represents a standalone container, so that its networks match those of its service. */
   | { readonly kind: "connect"; readonly task: Task }
@@ -43,6 +46,9 @@ export interface StartAction {
   readonly replaces?: TaskId;
   readonly evacuates?: true;
   readonly restart?: TaskRestart;
+  /** The task runs this command for the service's held update. */
+  readonly release?: ReleaseCommand;
+  readonly canary?: NonNullable<Task["canary"]>;
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { View } from "../../../model/cluster/view.ts";
+import { isReplica } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
@@ -61,8 +62,8 @@ export function getTaskSpec(service: Service): TaskSpec {
   return networks.length === 0 || networks === template.Networks ? template : { ...template, Networks: networks };
 }
 
-/** Whether the task matches its service's current spec. */
+/** Whether the task is a replica that matches its service's current spec. Clients count such tasks as progress. */
 export function isUpToDate(view: View, task: Task): boolean {
   const service = view.service(task.serviceId);
-  return service !== undefined && !isOutdated(task, service, view);
+  return service !== undefined && isReplica(task) && !isOutdated(task, service, view);
 }

@@ -7,6 +7,7 @@ import { withRoutePorts } from "../../../model/http/route-ports.ts";
 import { needsImageStore } from "../../../model/image/lookup.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNetworkRequirements } from "../../../model/network/requirements.ts";
+import { isReplica } from "../../../model/release/hold.ts";
 import { getRebalanceBlocker, type Move, type RebalanceStatus } from "../../../model/service/rebalance.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { exitedOnItsOwn, isAssigned, isLive, type Task } from "../../../model/task/task.ts";
@@ -38,7 +39,7 @@ export function reconcileRebalance(service: Service, context: RebalanceContext):
   if (!isUneven(service, context)) return noActions;
   const cooldownUntil = (status?.endedAt ?? 0) + times.rebalanceCooldownMs;
   if (cooldownUntil > context.now) return { actions: [], wakeAt: cooldownUntil };
-  const tasks = [...context.view.tasksOfService(service.id)].filter(isLive);
+  const tasks = [...context.view.tasksOfService(service.id)].filter((task) => isLive(task) && isReplica(task));
   const isStable = tasks.every((task) => task.status.state === "running" || task.away !== undefined);
   if (!isStable) return noActions;
   // The service is unbalanced, but tasks of other services prevent any move. Nothing triggers a rebalance when those
@@ -129,7 +130,7 @@ function busyUntil(task: Task, delayMs: number, view: View): readonly Instant[] 
 }
 
 function getPlacedTasks(view: View, id: ServiceId): readonly Task[] {
-  return [...view.tasksOfService(id)].filter((task) => isLive(task) && task.nodeId !== undefined);
+  return [...view.tasksOfService(id)].filter((task) => isLive(task) && isReplica(task) && task.nodeId !== undefined);
 }
 
 /** Returns the tasks that are not being replaced. */

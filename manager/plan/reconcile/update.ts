@@ -346,7 +346,7 @@ function getRollbackReason({ message }: UpdateStatus): string {
   return message.startsWith(rolledBack) ? `: ${message}` : "";
 }
 
-const rolledBack = "update rolled back";
+export const rolledBack = "update rolled back";
 
 function getUpdateConfig(service: Service, status: UpdateStatus | undefined): UpdateConfig {
   const rollback = status?.state === "rollback_started" || status?.state === "rollback_paused";

@@ -194,6 +194,7 @@ export function joinCommand(
       engineLabels: {},
       plugins: [],
       hasLocalNetworks: true,
+      holdsUpdates: true,
       networks,
     },
   };

@@ -125,7 +125,8 @@ export class Printer {
         ? [`for=${this.#aliases.get(task.replaces) ?? "?"}`]
         : []),
       ...(desiredState === "ready" && (task.restart?.attempt ?? 0) > 1 ? [`attempt=${task.restart?.attempt}`] : []),
-      ...(task.specVersion === 1 ? [] : [`v${task.specVersion}`]),
+      ...(task.specVersion <= 1 ? [] : [`v${task.specVersion}`]),
+      ...(task.canary === undefined ? [] : [task.canary === "serving" ? "canary" : "standby"]),
       ...(status.error === undefined ? [] : [`(${status.error})`]),
     ].join(" ");
   }
@@ -149,7 +150,7 @@ export class Printer {
       `service ${spec.Name} v${specVersion}`,
       ...endpoint.ports.map((port) => `${port.PublishedPort ?? 0}:${port.TargetPort}:${port.PublishMode}`),
       ...endpoint.virtualIps.map(({ address }) => address),
-      ...(updateStatus === undefined ? [] : [`${updateStatus.state} (${message})`]),
+      ...(updateStatus === undefined ? [] : [`${updateStatus.hold?.phase ?? updateStatus.state} (${message})`]),
       ...(rebalance === undefined
         ? []
         : [`rebalance ${rebalance.state} (${rebalance.message.replace(/\bid\d+\b/g, alias)})`]),
@@ -208,7 +209,8 @@ export class Printer {
   #getAlias(task: Task): string {
     const known = this.#aliases.get(task.id);
     if (known !== undefined) return known;
-    const slot = `${task.serviceName}.${task.slot === 0 ? (task.nodeId ?? 0) : task.slot}`;
+    const place = task.slot === 0 ? (task.nodeId ?? 0) : task.slot;
+    const slot = `${task.serviceName}.${task.release === undefined ? place : "release-"}`;
     const generation = this.#generations.get(slot) ?? 0;
     this.#generations.set(slot, generation + 1);
     const alias = `${slot}${String.fromCharCode(97 + generation)}`;

@@ -62,6 +62,9 @@ export class ScenarioRunner {
     stop: (name = "") => this.#command({ kind: "stopService", id: this.#service(name).id, stopped: true }),
     start: (name = "") => this.#command({ kind: "stopService", id: this.#service(name).id, stopped: false }),
     restart: (name = "") => this.#command({ kind: "restartService", id: this.#service(name).id }),
+    promote: (name = "", force = "") =>
+      this.#command({ kind: "promoteService", id: this.#service(name).id, force: force === "force" }),
+    retry: (name = "") => this.#update(name, (before) => before, { retriesHold: true }),
     rm: (name = "") => this.#command({ kind: "removeService", id: this.#service(name).id }),
     attach: (node = "", network = "", ...Aliases) =>
       this.#command({
@@ -120,7 +123,11 @@ export class ScenarioRunner {
   #update(
     name: string,
     change: (before: ServiceSpec) => ServiceSpec,
-    { behind = 0, rollback = false }: { behind?: number; rollback?: boolean } = {},
+    {
+      behind = 0,
+      rollback = false,
+      retriesHold = false,
+    }: { behind?: number; rollback?: boolean; retriesHold?: boolean } = {},
   ): readonly string[] {
     const { id, spec } = this.#service(name);
     const version = getVersion(this.world.state, "service", id) - behind;
@@ -131,6 +138,7 @@ export class ScenarioRunner {
       spec: change(spec),
       registryAuthFrom: "spec",
       rollback,
+      retriesHold,
     });
   }
 
@@ -314,6 +322,7 @@ function applyDescriptionOption(before: NodeDescription, arg: string): NodeDescr
   const { genericResources = [] } = before;
   const named = amount.split(",").map((Value) => ({ NamedResourceSpec: { Kind: kind, Value } }));
   if (key === "cpus") return { ...before, nanoCpus: Number(value) * 1e9 };
+  if (key === "older") return { ...before, holdsUpdates: false };
   if (key === "full") return { ...before, exhaustedDisks: value === "" ? [] : [value] };
   if (key === "named") return { ...before, genericResources: [...genericResources, ...named] };
   if (key !== "counted") return before;

@@ -1,7 +1,9 @@
 import type * as answer from "../../../../model/api/responses.ts";
 import type { NodeFit } from "../../../../model/node/fit.ts";
+import { isHeld } from "../../../../model/release/hold.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
+import { convertUpdate } from "../../convert/service.ts";
 import { summarizeRoutes } from "../../ingress/summary.ts";
 import { findService } from "../../rows.ts";
 
@@ -17,9 +19,11 @@ async function explainService(manager: ManagerBackend, { params }: Call): Promis
   const service = findService(manager.view(), params["id"] ?? "");
   const Nodes = manager.explain(service).map(convertNodeResult);
   const Routes = summarizeRoutes(manager.view(), [service], manager.now());
+  const Update = isHeld(service) ? convertUpdate(service) : undefined;
   const explanation: answer.Explanation = {
     ServiceID: service.id,
     ServiceName: service.spec.Name,
+    ...(Update !== undefined && { Update }),
     Nodes,
     ...(Routes.length > 0 && { Routes }),
   };

@@ -3,6 +3,7 @@ import type { Command } from "../../../../model/cluster/command.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
 import { convertWarnings } from "../../convert/meta.ts";
+import { parseStrictBoolean } from "../../http/query.ts";
 import { findService } from "../../rows.ts";
 
 /** Actions on a service that Docker's API does not have. */
@@ -11,16 +12,17 @@ export function serviceActionRoutes(): readonly ClusterRoute[] {
     action("stop", (id) => ({ kind: "stopService", id, stopped: true })),
     action("start", (id) => ({ kind: "stopService", id, stopped: false })),
     action("restart", (id) => ({ kind: "restartService", id })),
+    action("promote", (id, { query }) => ({ kind: "promoteService", id, force: parseStrictBoolean(query, "force") })),
   ];
 }
 
 /**
  * Creates the route `POST /skein/v1/services/{id}/{verb}`. It takes no body and returns warnings like an update does.
  */
-function action(verb: string, command: (id: ServiceId) => Command): ClusterRoute {
+function action(verb: string, command: (id: ServiceId, call: Call) => Command): ClusterRoute {
   const handle = async (manager: ManagerBackend, call: Call): Promise<ApiResponse> => {
     const { id } = findService(manager.view(), call.params["id"] ?? "");
-    const { warnings } = await manager.submit(command(id), call.signal);
+    const { warnings } = await manager.submit(command(id, call), call.signal);
     return json(200, convertWarnings(warnings));
   };
   return { method: "POST", path: `/skein/v1/services/:id/${verb}`, handle };

@@ -1,0 +1,36 @@
+import type { Service } from "../../../model/api/responses.ts";
+import { command } from "../../command.ts";
+import { boolFlag } from "../../flag.ts";
+import { forEachName } from "../../for-each-name.ts";
+import { waitFlags } from "../spec/flags.ts";
+import { waitForServices } from "../wait.ts";
+
+export const promote = command({
+  usage: "service promote [OPTIONS] SERVICE [SERVICE...]",
+  summary: "Continue a canary or blue-green update",
+  about:
+    "Continue an update that the label skein.canary has held. The canary tasks become replicas, and a rolling update replaces " +
+    "the remaining old tasks. The command waits until the new tasks are running and stable.",
+  examples: [
+    ["skein service promote web", "Roll out the new version after checking its canary tasks"],
+    ["skein service promote --force web", "Continue although the release command or a canary task has failed"],
+  ],
+  next: "run 'skein service rollback NAME' to abort the update instead",
+  flags: {
+    ...waitFlags,
+    force: boolFlag("Skip a release command that has not succeeded, or canary tasks that are not healthy"),
+  },
+  arguments: { min: 1 },
+  run: async (context, values, names) => {
+    const ids: string[] = [];
+    const exitCode = await forEachName(context, names, async (name) => {
+      const { ID } = await context.api.get<Service>(`/services/${encodeURIComponent(name)}`);
+      await context.api.post(`/skein/v1/services/${ID}/promote`, {
+        query: values.force === true ? { force: "true" } : {},
+      });
+      ids.push(ID);
+      return name;
+    });
+    return exitCode !== 0 || values.detach === true ? exitCode : waitForServices(context, ids, values);
+  },
+});

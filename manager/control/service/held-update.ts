@@ -1,0 +1,178 @@
+import type { Instant } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { canaryLabels } from "../../../model/release/canary.ts";
+import {
+  getAttemptKey,
+  type HeldService,
+  type HeldStatus,
+  isCanaryPhase,
+  isHeld,
+} from "../../../model/release/hold.ts";
+import { hasSameCommand, releaseLabels } from "../../../model/release/release-command.ts";
+import {
+  countRequiredCanaries,
+  endHold,
+  failCanaries,
+  finishRelease,
+  hasSameContainer,
+  startCanaries,
+  startRelease,
+  withUpdateStatus,
+} from "../../../model/release/transitions.ts";
+import { hasSameTasks } from "../../../model/service/canonical-spec.ts";
+import type { Service } from "../../../model/service/service.ts";
+import type { ServiceSpec } from "../../../model/service/spec.ts";
+import { isSame } from "../../../model/service/spec-equality.ts";
+import type { Draft } from "../../store/draft.ts";
+import { done, precondition, requireRow } from "../check.ts";
+
+/* Starts, continues and ends held updates on behalf of users. See model/release/hold.ts. */
+
+/** Returns the status of a new service, whose tasks wait for its release command. */
+export function getInitialHold(draft: Draft, spec: ServiceSpec, now: Instant): Pick<Service, "updateStatus"> {
+  if (getServiceSettings(spec).release === undefined) return {};
+  requireCurrentManagers(draft, spec);
+  return { updateStatus: startRelease(now) };
+}
+
+interface UpdateOptions {
+  readonly now: Instant;
+  /** Whether the user asked for this spec again, so that a failed stage is retried. */
+  readonly isRetry: boolean;
+}
+
+/** Holds an update if it needs a release command or canary tasks. `updated` is the row after an ordinary update. */
+export function holdUpdate(draft: Draft, before: Service, updated: Service, options: UpdateOptions): Service {
+  const next = isHeld(before) ? keepServingSpec(before, updated) : updated;
+  const status = isHeld(before) ? continueHold(draft, before, next, options) : startHold(next, options.now);
+  if (status === undefined) return next;
+  if (!isHeld(before)) requireCurrentManagers(draft, next.spec);
+  return withUpdateStatus(next, status);
+}
+
+function startHold(service: Service, now: Instant): HeldStatus | undefined {
+  const { spec, previousSpec } = service;
+  const { release, canary } = getServiceSettings(spec);
+  if (release === undefined && canary === undefined) return undefined;
+  if (release !== undefined && (previousSpec === undefined || !hasSameContainer(previousSpec, spec)))
+    return startRelease(now);
+  return countRequiredCanaries(service) > 0 ? startCanaries(now) : undefined;
+}
+
+/** The held spec never ran on the replicas, so it must become neither the spec of restarts nor the rollback target. */
+function keepServingSpec(before: HeldService, updated: Service): Service {
+  const { previousSpec, previousSpecVersion, previousRegistryAuth } = before;
+  const rest = omit(updated, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
+  if (previousSpec === undefined || previousSpecVersion === undefined) return rest;
+  // Scaling is not part of the held update, so a rollback must not undo it.
+  const isScaled = updated.specVersion === before.specVersion && !isSame(updated.spec.Mode, before.spec.Mode);
+  return {
+    ...rest,
+    previousSpec: isScaled ? { ...previousSpec, Mode: updated.spec.Mode } : previousSpec,
+    previousSpecVersion,
+    ...(previousRegistryAuth !== undefined && { previousRegistryAuth }),
+  };
+}
+
+function continueHold(
+  draft: Draft,
+  before: HeldService,
+  next: Service,
+  options: UpdateOptions,
+): HeldStatus | undefined {
+  const { now } = options;
+  const { updateStatus } = before;
+  const hasNewTasks = next.specVersion !== before.specVersion;
+  if (hasNewTasks) rejectRestart(before, next.spec);
+  const { release } = getServiceSettings(next.spec);
+  if (!hasSameContainer(before.spec, next.spec)) return startHold(next, now);
+  if (isCanaryPhase(updateStatus.hold)) {
+    if (release !== undefined && getServiceSettings(before.spec).release === undefined) return startHold(next, now);
+    if (!hasNewTasks) return retry(before, options) ?? updateStatus;
+    return countRequiredCanaries(next) > 0 ? startCanaries(now) : undefined;
+  }
+  if (release === undefined || !hasSameCommand(before.spec, next.spec)) return startHold(next, now);
+  const { releaseTaskId, phase } = updateStatus.hold;
+  // A task that has not been allowed to start is replaced, because its timeout or its placement may have changed.
+  const isPrepared = releaseTaskId !== undefined && draft.task(releaseTaskId)?.desiredState === "ready";
+  if (isPrepared && phase === "release_pending") return startRelease(updateStatus.startedAt);
+  return retry(before, options) ?? updateStatus;
+}
+
+/** Returns the status of another attempt, or undefined if the update has not failed. */
+export function retry(
+  { updateStatus: { hold } }: HeldService,
+  { now, isRetry }: UpdateOptions,
+): HeldStatus | undefined {
+  if (!isRetry) return undefined;
+  if (hold.phase === "release_failed" || hold.phase === "release_unknown") return startRelease(now);
+  return hold.phase === "canary_failed" ? startCanaries(now) : undefined;
+}
+
+/** A restart would have to replace the old tasks, which the hold protects. */
+function rejectRestart({ spec }: HeldService, requested: ServiceSpec): void {
+  const { ForceUpdate } = spec.TaskTemplate;
+  if (!hasSameTasks(spec, { ...requested, TaskTemplate: { ...requested.TaskTemplate, ForceUpdate } })) return;
+  throw precondition(
+    `service ${spec.Name} cannot be restarted while its update is held: finish the update or roll it back first. ` +
+      `For details, run: skein service explain ${spec.Name}`,
+  );
+}
+
+/** An older manager that becomes the leader would start tasks with the new spec. */
+function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
+  const older = [...draft.nodes()].find(
+    ({ manager, description }) =>
+      manager !== undefined && description !== undefined && description.holdsUpdates !== true,
+  );
+  if (older === undefined) return;
+  const label = spec.Labels[releaseLabels.command] === undefined ? canaryLabels.size : releaseLabels.command;
+  throw precondition(`label ${label}: manager ${getHostname(older)} runs an older version of Skein: upgrade it first`);
+}
+
+/**
+ * Finishes the row of a rollback. If the rollback aborts an update whose release command has not succeeded, that spec
+ * is not kept as the previous spec, because a second rollback would deploy it without the command.
+ */
+export function afterRollback(before: Service, rolledBack: Service): Service {
+  if (!isHeld(before) || isCanaryPhase(before.updateStatus.hold)) return rolledBack;
+  return omit(rolledBack, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
+}
+
+/** Continues a held update. */
+export function promoteService(draft: Draft, command: Command & { kind: "promoteService" }): CommandResult {
+  const service = requireRow(draft, "service", command.id);
+  if (command.attempt !== undefined && !isAttempt(service, command.attempt, ["canary_observing"])) return done;
+  const { Name } = service.spec;
+  if (!isHeld(service)) throw precondition(`service ${Name} has no held update to promote`);
+  const { hold, message } = service.updateStatus;
+  if (hold.phase === "release_running")
+    throw precondition(`service ${Name} cannot be promoted while its release command is running: wait for the result`);
+  const isHealthy = hold.phase === "canary_ready" || hold.phase === "canary_observing";
+  if (!isHealthy && command.force !== true) {
+    const effect = isCanaryPhase(hold) ? "update the service anyway" : "skip the release command";
+    throw precondition(`service ${Name} is not ready for promotion: ${message}. To ${effect}, use --force`);
+  }
+  draft.put("service", withUpdateStatus(service, isCanaryPhase(hold) ? endHold(service) : finishRelease(service)));
+  return done;
+}
+
+/** Fails a canary update because of its error rate. */
+export function failCanary(draft: Draft, { id, attempt, reason }: Command & { kind: "failCanary" }): CommandResult {
+  const service = requireRow(draft, "service", id);
+  if (isAttempt(service, attempt, ["canary_starting", "canary_observing", "canary_ready"]))
+    draft.put("service", withUpdateStatus(service, failCanaries(service, reason)));
+  return done;
+}
+
+/** Whether the leader's observations are still about the service's current canary tasks. */
+function isAttempt(
+  service: Service,
+  attempt: string,
+  phases: readonly HeldStatus["hold"]["phase"][],
+): service is HeldService {
+  return isHeld(service) && getAttemptKey(service) === attempt && phases.includes(service.updateStatus.hold.phase);
+}

@@ -1,0 +1,174 @@
+import type { Clock, Instant } from "../../../base/clock.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { NodeId, ServiceId } from "../../../base/id.ts";
+import { wait } from "../../../base/io/wait.ts";
+import { accessLogTailMax } from "../../../model/api/route-responses.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { Change, View } from "../../../model/cluster/view.ts";
+import { listIngressNodes } from "../../../model/http/ingress-node.ts";
+import type { AccessLogEntry, AccessLogRequest } from "../../../model/http/node-status.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { parseAccessLog } from "../../../model/parse/proxy-message.ts";
+import type { Canary } from "../../../model/release/canary.ts";
+import { getAttemptKey, type HeldService, isCanaryPhase, isHeld } from "../../../model/release/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
+import { type CanaryObservation, evaluateCanary } from "../../plan/release/canary-decision.ts";
+
+export interface CanaryPort {
+  readonly view: () => View;
+  readonly clock: Pick<Clock, "now">;
+  /** Rejects if the node does not respond. */
+  readonly readAccessLog: (node: NodeId, request: AccessLogRequest, signal: AbortSignal) => Promise<unknown>;
+  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
+  readonly log: (message: string, fields: Record<string, unknown>) => void;
+}
+
+const periodMs = 2_000;
+const replyTimeoutMs = 3_000;
+/** The name under which automatic decisions appear in the audit log. */
+const auditName = "skein.canary";
+
+/** The responses of one attempt's canary tasks. */
+interface Tally {
+  readonly attempt: string;
+  /** When a proxy first replied. */
+  since: Instant | undefined;
+  requests: number;
+  errors: number;
+  /** For each proxy, the end time of the last request that has been read, on the proxy's own clock. */
+  readonly cursors: Map<NodeId, number>;
+}
+
+/**
+ * Promotes canary updates that stay healthy, and fails those that return too many errors. The errors are counted from
+ * the proxies' access logs, which name the task of each request. The counts are kept only in memory.
+ */
+export class CanaryMonitor {
+  readonly #port: CanaryPort;
+  readonly #tallies = new Map<ServiceId, Tally>();
+  #isRunning = false;
+
+  constructor(port: CanaryPort) {
+    this.#port = port;
+  }
+
+  /** Whether the change requires a call of `run`. */
+  static isAffectedBy(change: Change): boolean {
+    return change.table === "service" && change.row !== undefined && getMonitoredCanary(change.row) !== undefined;
+  }
+
+  /** Runs until no update needs monitoring. Returns at once if the monitor is already running. */
+  async run(signal: AbortSignal): Promise<void> {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    while (!signal.aborted && this.#listServices().length > 0) {
+      await this.runOnce(signal);
+      await wait(periodMs, signal).catch(() => undefined); // Rejects only when the leader stops, which ends the loop.
+    }
+    this.#tallies.clear();
+    this.#isRunning = false;
+  }
+
+  async runOnce(signal: AbortSignal): Promise<void> {
+    const services = this.#listServices();
+    for (const id of this.#tallies.keys()) if (!services.some((service) => service.id === id)) this.#tallies.delete(id);
+    const check = (service: HeldService): Promise<void> =>
+      this.#check(service, signal).catch((error: unknown) => {
+        if (signal.aborted) return;
+        this.#port.log("failed to check canary tasks", { service: service.spec.Name, error: getErrorMessage(error) });
+      });
+    await Promise.all(services.map(check));
+  }
+
+  #listServices(): readonly HeldService[] {
+    return [...this.#port.view().services()].filter(isHeld).filter((service) => getMonitoredCanary(service));
+  }
+
+  async #check(service: HeldService, signal: AbortSignal): Promise<void> {
+    const { view, clock, submit } = this.#port;
+    const canary = getMonitoredCanary(service);
+    if (canary === undefined) return;
+    const responses = await this.#countResponses(service, canary, signal);
+    // Read the tasks after the proxies have replied, because a canary task may have been replaced in the meantime.
+    const tasks = this.#listCanaryTasks(service).filter(isDesiredAlive);
+    const isObserving = view().service(service.id)?.updateStatus?.hold?.phase === "canary_observing";
+    const running = isObserving && tasks.every(isAvailable) ? tasks : [];
+    const decision = evaluateCanary(canary, { running, responses }, clock.now());
+    if (decision.kind === "wait") return;
+    const kind = decision.kind === "promote" ? "promoteService" : "failCanary";
+    const { reason } = decision;
+    await submit({ kind, id: service.id, attempt: getAttemptKey(service), reason, by: auditName }, signal);
+  }
+
+  #listCanaryTasks({ id, specVersion }: Service): readonly Task[] {
+    const tasks = [...this.#port.view().tasksOfService(id)];
+    return tasks.filter((task) => task.canary !== undefined && task.specVersion === specVersion);
+  }
+
+  async #countResponses(
+    service: HeldService,
+    canary: Canary,
+    signal: AbortSignal,
+  ): Promise<CanaryObservation["responses"]> {
+    const isRouted = canary.receivesTraffic || canary.previewRoute !== undefined;
+    if (!isRouted || getServiceSettings(service.spec).routes.length === 0) return undefined;
+    const attempt = getAttemptKey(service);
+    const known = this.#tallies.get(service.id);
+    const tally: Tally =
+      known?.attempt === attempt ? known : { attempt, since: undefined, requests: 0, errors: 0, cursors: new Map() };
+    this.#tallies.set(service.id, tally);
+    const proxies = listIngressNodes(this.#port.view()).filter(({ status }) => status.state === "ready");
+    const replies = await Promise.allSettled(proxies.map(({ id }) => this.#readProxy(id, service, tally, signal)));
+    const isCurrent = replies.some(({ status }) => status === "fulfilled");
+    const now = this.#port.clock.now();
+    if (isCurrent) tally.since ??= now;
+    return { requests: tally.requests, errors: tally.errors, since: tally.since ?? now, isCurrent };
+  }
+
+  async #readProxy(node: NodeId, service: Service, tally: Tally, signal: AbortSignal): Promise<void> {
+    const cursor = tally.cursors.get(node);
+    // The first reply only sets the cursor. Earlier requests may have gone to another task with the same address.
+    const limit = cursor === undefined ? 1 : accessLogTailMax;
+    const timeout = AbortSignal.any([signal, AbortSignal.timeout(replyTimeoutMs)]);
+    // The request's filter applies to start times, so it must include slow requests that have ended only now.
+    const since = cursor === undefined ? 0 : Math.max(0, cursor - slowRequestMs);
+    const entries = parseAccessLog(
+      await this.#port.readAccessLog(node, { serviceId: service.id, since, limit }, timeout),
+    );
+    const last = entries.at(-1);
+    tally.cursors.set(node, last === undefined ? (cursor ?? 0) : getEndTime(last));
+    if (cursor === undefined) return;
+    const addresses = new Set(
+      this.#listCanaryTasks(service)
+        .filter(isDesiredAlive)
+        .flatMap((task) => task.gatewayAddress ?? []),
+    );
+    for (const entry of entries) {
+      if (getEndTime(entry) <= cursor || entry.status < 0 || !addresses.has(entry.taskAddress ?? "")) continue;
+      tally.requests += 1;
+      if (entry.status >= 500) tally.errors += 1;
+    }
+  }
+}
+
+/** A request that has taken longer than this is not counted. */
+const slowRequestMs = 10 * 60_000;
+
+/** A proxy logs a request when the request ends, so the end times are in order. */
+function getEndTime({ time, durationMs }: AccessLogEntry): number {
+  return time + Math.max(0, durationMs);
+}
+
+/** Returns the canary settings of a held update that the leader may have to promote or fail. Never throws. */
+function getMonitoredCanary(service: Service): Canary | undefined {
+  if (!isHeld(service) || service.removedAt !== undefined) return undefined;
+  const { hold } = service.updateStatus;
+  if (!isCanaryPhase(hold) || hold.phase === "canary_failed") return undefined;
+  try {
+    const { canary } = getServiceSettings(service.spec);
+    return canary?.maxErrorRate === undefined ? undefined : canary;
+  } catch {
+    return undefined; // The planner quarantines a service with an invalid label.
+  }
+}

@@ -1,0 +1,120 @@
+import { never } from "../../../base/clock.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import type { Canary } from "../../../model/release/canary.ts";
+import { type HeldService, isHeld } from "../../../model/release/hold.ts";
+import { countRequiredCanaries, endHold, failCanaries } from "../../../model/release/transitions.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { exitedOnItsOwn, isAvailable, isDesiredAlive, type Task } from "../../../model/task/task.ts";
+import { slotsByNumber } from "../index/slot.ts";
+import { type Action, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
+import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
+import { setPhase, setStatus } from "./status.ts";
+
+/*
+ * A canary task shares a slot with an old task, but the other reconcilers do not see it. The promotion turns it into a
+ * replica. The slot then looks like a step of a start-first update, so the rolling update stops the old task.
+ */
+
+/** Promotes or stops the canary tasks that no held update needs. */
+export function settleCanaryTasks(tasks: readonly Task[], service: Service): readonly Action[] {
+  const { state = "", hold } = service.updateStatus ?? {};
+  const { isStopped } = getServiceSettings(service.spec);
+  return tasks.flatMap((task): readonly Action[] => {
+    // After a rollback, the tasks stay in the history until the next update, so that their logs can explain the failure.
+    if (task.specVersion !== service.specVersion)
+      return setDesiredStates([task], state.startsWith("rollback") ? "shutdown" : "remove");
+    if (!isStopped && hold !== undefined && hold.phase !== "canary_failed") return [];
+    // A task that is not running is not promoted, because a stop-first update would stop the old task for it.
+    const isPromoted = !isStopped && !isHeld(service) && isAvailable(task);
+    return isPromoted ? [{ kind: "canary", task, role: undefined }] : setDesiredStates([task], "shutdown");
+  });
+}
+
+/** Performs one step of the canary stage of a held update. */
+export function advanceCanaries(
+  tasks: { readonly canaries: readonly Task[]; readonly replicas: readonly Task[] },
+  context: ReconcileContext & { readonly service: HeldService },
+): ReconcileResult {
+  const { service } = context;
+  const { updateStatus } = service;
+  const { canary, isStopped } = getServiceSettings(service.spec);
+  if (canary === undefined) return setStatus(service, endHold(service));
+  if (updateStatus.hold.phase === "canary_failed") return noActions;
+  const count = countRequiredCanaries(service);
+  if (isStopped || count === 0) {
+    // Scaling to zero must not promote an update that nobody has checked.
+    const actions = setDesiredStates(tasks.canaries, "shutdown");
+    if (actions.length > 0) return { actions, wakeAt: never };
+    return setPhase(
+      service,
+      "canary_ready",
+      `no canary task runs, because the service has no tasks${formatHint(service)}`,
+    );
+  }
+  const alive = tasks.canaries.filter(isDesiredAlive);
+  const exited = alive.filter((task) => exitedOnItsOwn(task) && task.away === undefined);
+  if (exited.length > 0) return handleExits(exited, canary, service);
+  const actions = fillSlots(alive, selectSlots(tasks.replicas, alive, count), canary, context);
+  if (actions.length > 0) return { actions, wakeAt: never };
+  return reportProgress(alive, count, canary, service);
+}
+
+function handleExits(exited: readonly Task[], { maxRestarts }: Canary, service: HeldService): ReconcileResult {
+  const { updateStatus } = service;
+  const restarts = (updateStatus.hold.restarts ?? 0) + exited.length;
+  const [last] = exited.slice(-1).map(({ id, status }) => status.state === "complete" ? `task ${id} exited with code 0` : `task ${id} failed: ${status.error ?? status.message}`);
+  const status =
+    restarts > maxRestarts
+      ? failCanaries(service, last ?? "")
+      : { ...updateStatus, hold: { ...updateStatus.hold, restarts } };
+  return { actions: [{ kind: "updateStatus", status }, ...setDesiredStates(exited, "shutdown")], wakeAt: never };
+}
+
+/** Returns the slots that get a canary task. Slots that already have a canary task come first. */
+function selectSlots(replicas: readonly Task[], canaries: readonly Task[], count: number): ReadonlySet<number> {
+  const taken = new Set(canaries.map(({ slot }) => slot));
+  const slots = slotsByNumber(replicas).map(({ number }) => number);
+  slots.sort((left, right) => Number(taken.has(right)) - Number(taken.has(left)) || left - right);
+  return new Set(slots.slice(0, count));
+}
+
+/** A canary task whose node is lost or drained is replaced at once. That does not count as a restart. */
+function fillSlots(
+  alive: readonly Task[],
+  slots: ReadonlySet<number>,
+  { receivesTraffic }: Canary,
+  context: ReconcileContext,
+): readonly Action[] {
+  const role = receivesTraffic ? "serving" : "standby";
+  const kept = new Map<number, Task>();
+  for (const { task, node, loss } of evaluateSlot({ number: 0, tasks: alive, wanted: alive }, context)) {
+    if (slots.has(task.slot) && loss === undefined && node?.status.state !== "down") kept.set(task.slot, task);
+  }
+  const surplus = alive.filter((task) => kept.get(task.slot) !== task);
+  const vacant = [...slots].filter((slot) => !kept.has(slot));
+  return [
+    ...setDesiredStates(surplus, "shutdown"),
+    ...[...kept.values()].flatMap((task): readonly Action[] =>
+      task.canary === role ? [] : [{ kind: "canary", task, role }],
+    ),
+    ...vacant.map((slot): Action => ({ kind: "start", slot, desired: "running", byUpdate: true, canary: role })),
+  ];
+}
+
+function reportProgress(alive: readonly Task[], count: number, canary: Canary, service: HeldService): ReconcileResult {
+  if (alive.filter(isAvailable).length < count) {
+    const error = alive.find(({ status }) => status.error !== undefined)?.status.error;
+    const message = error === undefined ? "starting canary tasks" : `a canary task cannot start yet: ${error}`;
+    return setPhase(service, "canary_starting", message);
+  }
+  const subject = count === 1 ? "1 canary task is" : `${count} canary tasks are`;
+  const running = `${subject} running${canary.receivesTraffic ? "" : " without traffic"}`;
+  if (canary.promoteAfterMs === undefined) return setPhase(service, "canary_ready", `${running}${formatHint(service)}`);
+  const outlook = `the update continues after ${formatWaitTime(canary.promoteAfterMs)} without a failure`;
+  return setPhase(service, "canary_observing", `${running}; ${outlook}`);
+}
+
+function formatHint({ spec: { Name } }: Service): string {
+  return `; run "skein service promote ${Name}" to continue, or "docker service rollback ${Name}" to abort`;
+}

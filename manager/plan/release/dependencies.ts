@@ -1,0 +1,47 @@
+import type { View } from "../../../model/cluster/view.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import { getReportedUpdateState, isCanaryPhase, isReplica } from "../../../model/release/hold.ts";
+import { getMode, type Service } from "../../../model/service/service.ts";
+import { isAvailable, isLive } from "../../../model/task/task.ts";
+
+/** Describes the first of these services that a release command cannot use yet, such as "service db to start". */
+export function findUnreadyDependency(service: Service, names: readonly string[], view: View): string | undefined {
+  for (const name of names) {
+    const dependency = findDependency(service, name, view);
+    if (dependency === undefined) return `service ${name} to be created`;
+    const event = getAwaitedEvent(dependency, view);
+    if (event !== undefined) return `service ${dependency.spec.Name} to ${event}`;
+  }
+  return undefined;
+}
+
+/** A service in a stack sees only that stack, because the status message would reveal the state of other stacks. */
+function findDependency({ spec }: Service, name: string, view: View): Service | undefined {
+  const stack = spec.Labels[stackLabel];
+  if (stack === undefined) return view.serviceByName(name);
+  return [`${stack}_${name}`, name]
+    .map((candidate) => view.serviceByName(candidate))
+    .find((found) => found?.spec.Labels[stackLabel] === stack);
+}
+
+function getAwaitedEvent(service: Service, view: View): string | undefined {
+  const { spec, updateStatus, jobIteration, runs } = service;
+  const mode = getMode(spec.Mode);
+  const tasks = [...view.tasksOfService(service.id)].filter(isReplica);
+  if (mode.kind === "replicated-job" || mode.kind === "global-job") {
+    // As in `stack deploy`, nothing waits for the next run of a scheduled job.
+    if (runs !== undefined) return undefined;
+    const run = tasks.filter((task) => task.jobIteration === jobIteration);
+    const completed = run.filter(({ status }) => status.state === "complete").length;
+    const isDone = completed >= (mode.kind === "replicated-job" ? mode.completions : 1) && !run.some(isLive);
+    return isDone ? undefined : "complete";
+  }
+  // `stack deploy` does not wait for a service without replicas either.
+  if (mode.kind === "replicated" && mode.replicas === 0) return undefined;
+  if (!tasks.some(isAvailable)) return "start";
+  if (updateStatus === undefined) return undefined;
+  // The dependency's own migration comes first, and a rolling update may stop its only task.
+  const isMigrating = updateStatus.hold !== undefined && !isCanaryPhase(updateStatus.hold);
+  const state = getReportedUpdateState(updateStatus);
+  return isMigrating || state === "updating" || state === "rollback_started" ? "finish its update" : undefined;
+}

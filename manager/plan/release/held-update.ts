@@ -1,0 +1,47 @@
+import { never } from "../../../base/clock.ts";
+import { type HeldService, isCanaryPhase, isHeld, isReplica } from "../../../model/release/hold.ts";
+import { withoutRetryHint } from "../../../model/release/transitions.ts";
+import type { Task } from "../../../model/task/task.ts";
+import { type Action, mergeResults, noActions, type ReconcileResult } from "../reconcile/action.ts";
+import type { ReconcileContext } from "../reconcile/loss.ts";
+import { rolledBack } from "../reconcile/update.ts";
+import { advanceCanaries, settleCanaryTasks } from "./canary-tasks.ts";
+import { advanceRelease, superviseReleaseTasks } from "./release-task.ts";
+
+/**
+ * Reconciles a service's release tasks and canary tasks, and advances its held update. The tasks can outlast the hold.
+ * During a hold, `tasks` must contain all tasks of the service.
+ */
+export function reconcileHeldUpdate(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
+  const { service } = context;
+  if (service.removedAt !== undefined || (!isHeld(service) && tasks.every(isReplica))) return noActions;
+  const releases = tasks.filter((task) => task.release !== undefined);
+  const canaries = tasks.filter((task) => task.canary !== undefined);
+  const cleanup = mergeResults([
+    superviseReleaseTasks(releases, context),
+    { actions: settleCanaryTasks(canaries, service), wakeAt: never },
+  ]);
+  if (cleanup.actions.length > 0 || !isHeld(service)) return cleanup;
+  const held = { ...context, service };
+  const step = isCanaryPhase(service.updateStatus.hold)
+    ? advanceCanaries({ canaries, replicas: tasks.filter(isReplica) }, held)
+    : advanceRelease(releases, held);
+  return mergeResults([cleanup, step.actions.length > 0 ? step : rollBackAfterFailure(service, step)]);
+}
+
+/** Applies the failure action `rollback`. With any other failure action, a failed update stays paused. */
+function rollBackAfterFailure(
+  { spec, previousSpec, updateStatus }: HeldService,
+  step: ReconcileResult,
+): ReconcileResult {
+  const { hold, message } = updateStatus;
+  const hasFailed = hold.phase === "release_failed" || hold.phase === "canary_failed";
+  const isDue = hasFailed && spec.UpdateConfig?.FailureAction === "rollback" && hold.isRollbackBlocked !== true;
+  if (!isDue || previousSpec === undefined) return step;
+  const rollBack: Action = {
+    kind: "rollBack",
+    message: `${rolledBack}: ${withoutRetryHint(message)}`,
+    paused: { ...updateStatus, hold: { ...hold, isRollbackBlocked: true } },
+  };
+  return { actions: [rollBack], wakeAt: never };
+}

@@ -1,0 +1,134 @@
+import { findHold } from "../../../model/service/hold.ts";
+import { type Instant, never } from "../../../base/clock.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { getServiceSettings } from "../../../model/labels/settings.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
+import type { HeldService } from "../../../model/release/hold.ts";
+import type { ReleaseCommand } from "../../../model/release/release-command.ts";
+import { finishRelease, formatRetryHint } from "../../../model/release/transitions.ts";
+import { exitedOnItsOwn, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
+import { mergeResults, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
+import { mayRun } from "../reconcile/down-node.ts";
+import { evaluateSlot, type ReconcileContext } from "../reconcile/loss.ts";
+import { isUnkillable } from "../reconcile/stopping.ts";
+import { findUnreadyDependency } from "./dependencies.ts";
+import { setPhase, setStatus } from "./status.ts";
+
+/*
+ * A release task is created with the desired state `ready`, so its node only pulls the image and creates the container.
+ * Until then, the task can be replaced freely. Once its desired state is `complete`, the command may have started, and
+ * only a user can cause another attempt.
+ */
+
+type HeldContext = ReconcileContext & { readonly service: HeldService };
+
+/** No event reconciles a service when another service starts, so the dependencies are checked at this interval. */
+const dependencyCheckMs = 1_000;
+
+/**
+ * Stops the release tasks that have exited, timed out or are no longer needed. A command that has started is not
+ * interrupted by a rollback or by another update, because half a migration is worse than a whole migration.
+ */
+export function superviseReleaseTasks(tasks: readonly Task[], context: ReconcileContext): ReconcileResult {
+  return mergeResults(
+    tasks.filter(isDesiredAlive).map((task) => {
+      const stopAt = getStopTime(task, context);
+      return stopAt > context.now
+        ? { actions: [], wakeAt: stopAt }
+        : { actions: setDesiredStates([task], "shutdown"), wakeAt: never };
+    }),
+  );
+}
+
+function getStopTime(task: Task, context: ReconcileContext): Instant {
+  const { service, view } = context;
+  if (isTerminal(task) || getServiceSettings(service.spec).isStopped) return 0;
+  if (task.desiredState === "ready") {
+    const [evaluation] = evaluateSlot({ number: task.slot, tasks: [task], wanted: [task] }, context);
+    const isCurrent = task.id === service.updateStatus?.hold?.releaseTaskId && findHold(service, task.slot) === undefined;
+    return isCurrent && evaluation?.loss === undefined ? never : 0;
+  }
+  const node = getNode(task, view);
+  return node !== undefined && isImmediateDrain(node) ? 0 : getDeadline(task);
+}
+
+function getDeadline({ status, release }: Task): Instant {
+  return (status.runningAt ?? status.timestamp) + (release?.timeoutMs ?? 0);
+}
+
+/** Performs one step of the release stage of a held update. `tasks` are all release tasks of the service. */
+export function advanceRelease(tasks: readonly Task[], context: HeldContext): ReconcileResult {
+  const { service, view } = context;
+  const { hold, startedAt } = service.updateStatus;
+  const { release } = getServiceSettings(service.spec);
+  if (release === undefined) return setStatus(service, finishRelease(service));
+  if (hold.phase === "release_failed") return noActions;
+  const task = tasks.find(({ id }) => id === hold.releaseTaskId);
+  if (task?.status.state === "complete") return setStatus(service, finishRelease(service));
+  // The command may have run after the backup was taken.
+  if (startedAt < (view.cluster()?.schedulesSuspendedAt ?? 0))
+    return fail(service, "may have run already: the cluster was restored from a backup");
+  if (task === undefined && hold.releaseTaskId !== undefined)
+    return fail(service, "may have run: its task was deleted");
+  if (task === undefined || (task.neverStarted === true && !exitedOnItsOwn(task)))
+    return prepareTask(tasks, release, context);
+  return task.desiredState === "ready" ? startWhenPrepared(task, service) : awaitResult(task, context);
+}
+
+function prepareTask(
+  tasks: readonly Task[],
+  release: ReleaseCommand,
+  { service, view, now }: HeldContext,
+): ReconcileResult {
+  const wait = (reason: string, wakeAt: Instant = never): ReconcileResult => ({
+    ...setPhase(service, "release_pending", `the release command is waiting ${reason}`),
+    wakeAt,
+  });
+  if (getServiceSettings(service.spec).isStopped) return wait("for the service to be started");
+  const slot = service.spec.Mode.Global === undefined ? 1 : 0;
+  const slotHold = findHold(service, slot);
+  if (slotHold !== undefined) return wait(`while the service is stopped for ${slotHold.reason}`);
+  // A user who deploys again while the earlier command's node is down has decided not to wait for that node.
+  const isRunning = (task: Task) => mayRun(task) && !isUnkillable(task) && getNode(task, view)?.status.state !== "down";
+  if (tasks.some(isRunning)) return wait("for the previous release command to exit");
+  const dependency = findUnreadyDependency(service, release.waitFor, view);
+  if (dependency !== undefined) return wait(`for ${dependency}`, now + dependencyCheckMs);
+  return { actions: [{ kind: "start", slot, desired: "ready", release }], wakeAt: never };
+}
+
+function startWhenPrepared(task: Task, service: HeldService): ReconcileResult {
+  if (task.status.state === "ready") return { actions: setDesiredStates([task], "complete"), wakeAt: never };
+  const { error } = task.status;
+  const message =
+    error === undefined ? "preparing the release command" : `the release command cannot start yet: ${error}`;
+  return setPhase(service, "release_pending", message);
+}
+
+function awaitResult(task: Task, { service, view }: HeldContext): ReconcileResult {
+  if (isTerminal(task) || isUnkillable(task)) return fail(service, describeFailure(task));
+  const node = getNode(task, view);
+  if (node?.status.state !== "down") return setPhase(service, "release_running", "running the release command");
+  const cause = `the result of the release command is unknown, because node ${getHostname(node)} is down`;
+  const outlook = "the update continues if the node returns and the command has succeeded";
+  return setPhase(service, "release_unknown", `${cause}; ${outlook}${formatRetryHint(service.spec)}`);
+}
+
+function describeFailure(task: Task): string {
+  const { id, status, release, stoppingSince = 0, neverStarted } = task;
+  if (status.state === "orphaned") return `may have run: the node of task ${id} did not report its result`;
+  if (exitedOnItsOwn(task))
+    return `${neverStarted === true ? "could not start" : "failed"} in task ${id}: ${status.error ?? status.message}`;
+  const isTimedOut = status.runningAt !== undefined && stoppingSince >= getDeadline(task);
+  if (isTimedOut) return `timed out after ${formatWaitTime(release?.timeoutMs ?? 0)} in task ${id}`;
+  return `was stopped before it finished in task ${id}`;
+}
+
+function fail(service: HeldService, cause: string): ReconcileResult {
+  return setPhase(service, "release_failed", `the release command ${cause}${formatRetryHint(service.spec)}`);
+}
+
+function getNode({ nodeId }: Task, view: View): Node | undefined {
+  return nodeId === undefined ? undefined : view.node(nodeId);
+}

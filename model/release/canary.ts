@@ -1,0 +1,74 @@
+import { parseDurationMs } from "../../base/duration.ts";
+import { invalid } from "../../base/error.ts";
+import type { Labels } from "../cluster/meta.ts";
+
+/** Service labels for updates that start extra tasks with the new spec, and then wait for a promotion. */
+export const canaryLabels = {
+  size: "skein.canary",
+  traffic: "skein.canary.traffic",
+  previewRoute: "skein.canary.preview-route",
+  promoteAfter: "skein.canary.promote-after",
+  maxRestarts: "skein.canary.max-restarts",
+  maxErrorRate: "skein.canary.max-error-rate",
+} as const;
+
+export interface Canary {
+  /** A number of tasks, or a percentage of the replicas. */
+  readonly size: number;
+  readonly isPercentage: boolean;
+  /** False for a blue-green update, whose new tasks receive no traffic until the promotion. */
+  readonly receivesTraffic: boolean;
+  /** The name of an HTTP route that leads only to the canary tasks. */
+  readonly previewRoute?: string;
+  /** How long all canary tasks must stay healthy. If absent, a user promotes the update. */
+  readonly promoteAfterMs?: number;
+  readonly maxRestarts: number;
+  /** The highest acceptable fraction of 5xx responses. If absent, responses are not checked. */
+  readonly maxErrorRate?: number;
+}
+
+/** The limit of an unattended promotion that sets no limit. */
+const defaultMaxErrorRate = "5%";
+
+/** Throws INVALID with the name of the offending label. */
+export function parseCanary(labels: Labels): Canary | undefined {
+  const text = labels[canaryLabels.size];
+  if (text === undefined) {
+    const stray = Object.values(canaryLabels).find((label) => labels[label] !== undefined);
+    if (stray !== undefined) throw invalid(`label ${stray} requires the label ${canaryLabels.size}`);
+    return undefined;
+  }
+  const reject = (label: string, expected: string) => invalid(`label ${label}: "${labels[label]}" is not ${expected}`);
+  const [, digits = "0", percent] = /^(\d{1,6})(%)?$/.exec(text) ?? [];
+  const [size, isPercentage] = [Number(digits), percent !== undefined];
+  if (size === 0 || (isPercentage && size > 100))
+    throw reject(canaryLabels.size, "a number of tasks such as 1, or a percentage from 1% to 100%");
+  const {
+    [canaryLabels.traffic]: traffic = "auto",
+    [canaryLabels.previewRoute]: previewRoute,
+    [canaryLabels.promoteAfter]: promoteAfter,
+    [canaryLabels.maxRestarts]: maxRestarts = "0",
+    [canaryLabels.maxErrorRate]: maxErrorRate = promoteAfter === undefined ? undefined : defaultMaxErrorRate,
+  } = labels;
+  if (traffic !== "auto" && traffic !== "0%") throw reject(canaryLabels.traffic, "one of auto, 0%");
+  const promoteAfterMs = parseDurationMs(promoteAfter);
+  if (promoteAfter !== undefined && promoteAfterMs === undefined)
+    throw reject(canaryLabels.promoteAfter, "a duration such as 30s or 10m");
+  if (!/^\d{1,2}$/.test(maxRestarts)) throw reject(canaryLabels.maxRestarts, "a number from 0 to 99");
+  if (maxErrorRate !== undefined && !/^(100|\d{1,2}(\.\d{1,3})?)%$/.test(maxErrorRate))
+    throw reject(canaryLabels.maxErrorRate, "a percentage such as 5% or 0.5%");
+  return {
+    size,
+    isPercentage,
+    receivesTraffic: traffic === "auto",
+    ...(previewRoute !== undefined && { previewRoute }),
+    ...(promoteAfterMs !== undefined && { promoteAfterMs }),
+    maxRestarts: Number(maxRestarts),
+    ...(maxErrorRate !== undefined && { maxErrorRate: Number.parseFloat(maxErrorRate) / 100 }),
+  };
+}
+
+/** Returns the number of canary tasks. A percentage is rounded up, and no replica has more than one canary task. */
+export function countCanaries({ size, isPercentage }: Canary, replicas: number): number {
+  return Math.min(replicas, isPercentage ? Math.ceil((replicas * size) / 100) : size);
+}
