@@ -1,7 +1,7 @@
-import { isTerminal } from "../../../model/task/task.ts";
 import type { ServiceId } from "../../../base/id.ts";
 import { filterHolds, findHold, type SlotHold } from "../../../model/service/hold.ts";
 import { getMode } from "../../../model/service/service.ts";
+import { isTerminal } from "../../../model/task/task.ts";
 import type { Draft } from "../../store/draft.ts";
 import { precondition, requireRow } from "../check.ts";
 
@@ -18,9 +18,16 @@ export function holdSlot(draft: Draft, id: ServiceId, hold: SlotHold): void {
   if (current !== undefined && current.owner !== hold.owner)
     throw precondition(`${Name}.${hold.slot} is stopped for ${current.reason}: retry when that has finished`);
   // A release command uses the slot's volumes, and a hold does not stop it.
-  const isReleasing = draft.tasksOfService(id).some(
-    (task) => task.release !== undefined && task.slot === hold.slot && task.desiredState !== "ready" && task.neverStarted !== true && !isTerminal(task),
-  );
+  const isReleasing = draft
+    .tasksOfService(id)
+    .some(
+      (task) =>
+        task.release !== undefined &&
+        task.slot === hold.slot &&
+        task.desiredState !== "ready" &&
+        task.neverStarted !== true &&
+        !isTerminal(task),
+    );
   if (isReleasing && current === undefined)
     throw precondition(`the release command of service ${Name} is running: retry when it has finished`);
   draft.put("service", { ...service, holds: [...(service.holds ?? []).filter((other) => other !== current), hold] });

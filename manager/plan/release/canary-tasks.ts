@@ -63,7 +63,13 @@ export function advanceCanaries(
 function handleExits(exited: readonly Task[], { maxRestarts }: Canary, service: HeldService): ReconcileResult {
   const { updateStatus } = service;
   const restarts = (updateStatus.hold.restarts ?? 0) + exited.length;
-  const [last] = exited.slice(-1).map(({ id, status }) => status.state === "complete" ? `task ${id} exited with code 0` : `task ${id} failed: ${status.error ?? status.message}`);
+  const [last] = exited
+    .slice(-1)
+    .map(({ id, status }) =>
+      status.state === "complete"
+        ? `task ${id} exited with code 0`
+        : `task ${id} failed: ${status.error ?? status.message}`,
+    );
   const status =
     restarts > maxRestarts
       ? failCanaries(service, last ?? "")

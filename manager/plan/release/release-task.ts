@@ -1,4 +1,3 @@
-import { findHold } from "../../../model/service/hold.ts";
 import { type Instant, never } from "../../../base/clock.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -8,6 +7,7 @@ import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
 import type { HeldService } from "../../../model/release/hold.ts";
 import type { ReleaseCommand } from "../../../model/release/release-command.ts";
 import { finishRelease, formatRetryHint } from "../../../model/release/transitions.ts";
+import { findHold } from "../../../model/service/hold.ts";
 import { exitedOnItsOwn, isDesiredAlive, isTerminal, type Task } from "../../../model/task/task.ts";
 import { mergeResults, noActions, type ReconcileResult, setDesiredStates } from "../reconcile/action.ts";
 import { mayRun } from "../reconcile/down-node.ts";
@@ -47,7 +47,8 @@ function getStopTime(task: Task, context: ReconcileContext): Instant {
   if (isTerminal(task) || getServiceSettings(service.spec).isStopped) return 0;
   if (task.desiredState === "ready") {
     const [evaluation] = evaluateSlot({ number: task.slot, tasks: [task], wanted: [task] }, context);
-    const isCurrent = task.id === service.updateStatus?.hold?.releaseTaskId && findHold(service, task.slot) === undefined;
+    const isCurrent =
+      task.id === service.updateStatus?.hold?.releaseTaskId && findHold(service, task.slot) === undefined;
     return isCurrent && evaluation?.loss === undefined ? never : 0;
   }
   const node = getNode(task, view);
