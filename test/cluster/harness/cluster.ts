@@ -204,7 +204,7 @@ export async function until<Value>(
   }
 }
 
-function sendRequest(socketPath: string, method: string, path: string, body: unknown): Promise<Reply> {
+export function sendRequest(socketPath: string, method: string, path: string, body: unknown): Promise<Reply> {
   const { promise, resolve, reject } = Promise.withResolvers<Reply>();
   const headers = body === undefined ? {} : { "content-type": "application/json" };
   const call = request({ socketPath, method, path, headers }, (response) => {

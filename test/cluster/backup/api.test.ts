@@ -1,0 +1,198 @@
+import { createHmac } from "node:crypto";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { generateX25519Identity } from "age-encryption";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { realClock } from "../../../base/io/real.ts";
+import { type Api, createApi } from "../../../manager/api/api.ts";
+import { openBackup } from "../../../manager/api/backup/archive.ts";
+import { SimulatedNode, SimulatedTarget } from "../../../manager/control/backup/test/simulated-node.ts";
+import { NodeQueryClient } from "../../../manager/io/dispatcher/node-queries.ts";
+import type { RunSummary } from "../../../model/backup/api.ts";
+import type { JobPoll, JobReport, SnapshotQuery, StateChunk } from "../../../model/backup/job.ts";
+import type { Caller } from "../../../model/cluster/access.ts";
+import { createLogger } from "../../../node/log.ts";
+import { sendRequest, TestCluster, type TestNode, until } from "../harness/cluster.ts";
+import { startSwarm } from "../harness/rotation.ts";
+
+/*
+ * Real managers, Raft and HTTP, with simulated replies to the leader's backup queries. Requests go to a follower. The
+ * tests build on each other.
+ */
+
+const cluster = new TestCluster();
+const target = new SimulatedTarget();
+const node = new SimulatedNode(target);
+const polls: JobPoll[] = [];
+const stateChunks: StateChunk[] = [];
+const credentials = { AccessKeyId: "id", SecretAccessKey: "s3cr3t" };
+let managers: TestNode[];
+let follower: TestNode;
+let restrictedApi: Api;
+let caller: Caller;
+let key: string;
+/** While this is set, jobs make no progress. */
+let isStalled = false;
+
+const findLeader = () => managers.find((each) => each.node.presumedLeader() !== undefined);
+const get = async (path: string) => (await follower.request("GET", `/skein/v1${path}`)).body;
+const post = (path: string, body?: object) => follower.request("POST", `/skein/v1${path}`, body);
+
+function requestAs(as: Caller, line: string, body?: object): ReturnType<TestNode["request"]> {
+  caller = as;
+  const [method = "", path = ""] = line.split(" ");
+  return sendRequest(`${cluster.directory}/restricted.sock`, method, path, body);
+}
+
+function waitForRun(id: string): Promise<RunSummary> {
+  return until(`the end of run ${id}`, async () => {
+    const run: RunSummary = await get(`/backups/runs/${id}`);
+    return run.EndedAt !== undefined && run;
+  });
+}
+
+function createSpec(stack: string, volume: string, labels: object = { "skein.backup.to": "offsite" }): object {
+  const ContainerSpec = { Image: "busybox", Mounts: [{ Type: "volume", Source: volume, Target: "/data" }] };
+  return {
+    Name: `${stack}_db`,
+    Labels: { "com.docker.stack.namespace": stack, ...labels },
+    TaskTemplate: { ContainerSpec },
+  };
+}
+
+function replyToPoll(poll: JobPoll): JobReport {
+  polls.push(poll);
+  const runs = findLeader()?.node.presumedLeader()?.manager.view().backupRuns() ?? [];
+  const run = [...runs].find(({ job }) => job?.id === poll.id);
+  if (run?.job !== undefined && !isStalled && node.getReport(poll.id) === undefined)
+    node.work({ kind: "backupJob", id: poll.id, runId: run.id, job: run.job.spec });
+  return node.getReport(poll.id) ?? { state: "running" };
+}
+
+beforeAll(async () => {
+  const { ask, knows } = NodeQueryClient.prototype;
+  vi.spyOn(NodeQueryClient.prototype, "knows").mockImplementation(function (this: NodeQueryClient, topic) {
+    return knows.call(this, topic.startsWith("backup") ? "volumes" : topic);
+  });
+  vi.spyOn(NodeQueryClient.prototype, "ask").mockImplementation(async function (this: NodeQueryClient, ...query) {
+    const [topic, body] = query;
+    if (topic === "backupJob") return replyToPoll(body as JobPoll);
+    if (topic === "backupState") return void stateChunks.push(body as StateChunk);
+    if (topic !== "backupList") return await ask.apply(this, query);
+    if ((body as SnapshotQuery).repository.credentials.secretAccessKey !== "s3cr3t") throw new Error("access denied");
+    return { snapshots: target.snapshots };
+  });
+  key = await generateX25519Identity();
+  const nodes = await startSwarm(cluster, 3, 1);
+  managers = nodes.slice(0, 3);
+  follower = assertPresent(managers[2], "m3");
+  for (const name of ["shop_data", "bank_data"]) {
+    nodes[3]?.engine.volumeStore.set(name, "data");
+    node.volumes.set(name, 1);
+  }
+  await until("the volumes", async () => (await get("/volumes")).length === 2);
+  const log = createLogger({ level: "debug", now: realClock.now, print: (line) => cluster.note(line.trim()) });
+  restrictedApi = createApi({ ...follower, version: "test", log, clock: realClock });
+  await restrictedApi.listen(`${cluster.directory}/restricted.sock`, () => caller);
+}, 60_000);
+
+afterAll(async () => {
+  await restrictedApi.close();
+  await cluster.close();
+  vi.restoreAllMocks();
+});
+
+test("adds a target only if a manager can read it", async () => {
+  const request = { Name: "offsite", URL: "s3:http://127.0.0.1:9/bucket", Key: key, Credentials: credentials };
+  const denied = await post("/backups/targets", { ...request, Credentials: { ...credentials, SecretAccessKey: "x" } });
+  expect(denied).toMatchObject({ status: 400, body: { message: expect.stringContaining("access denied") } });
+  const mistyped = `${key.slice(0, -1)}${key.endsWith("Q") ? "P" : "Q"}`;
+  expect((await post("/backups/targets", { ...request, Key: mistyped })).body.message).toContain("invalid Key");
+  expect(await get("/backups/targets")).toEqual([]);
+  expect((await post("/backups/targets", request)).status).toBe(200);
+  expect((await post("/backups/targets", request)).status).toBe(409);
+});
+
+test("backs up a service with only its stack's password, and lists the backup", async () => {
+  for (const stack of ["shop", "bank"])
+    expect((await follower.request("POST", "/services/create", createSpec(stack, `${stack}_data`))).status).toBe(201);
+  await until("the tasks", async () => {
+    const tasks: { Status: { State: string } }[] = (await follower.request("GET", "/tasks")).body;
+    return tasks.filter(({ Status }) => Status.State === "running").length === 2;
+  });
+  const [id] = (await post("/services/shop_db/backup")).body.Runs;
+  expect(await waitForRun(id)).toMatchObject({ State: "complete", Hostname: expect.any(String) });
+  expect(polls[0]?.repository.password).toBe(createHmac("sha256", key).update("stacks/shop").digest("hex"));
+  expect(JSON.stringify(polls)).not.toContain(key);
+  expect(await get("/backups/snapshots?service=shop_db")).toMatchObject([
+    { ID: id, Repository: "s3:http://127.0.0.1:9/bucket/stacks/shop", Snapshots: [{ Volume: "shop_data" }] },
+  ]);
+  const metrics: string = (await findLeader()?.request("GET", "/skein/v1/metrics"))?.body;
+  expect(metrics).toMatch(/^skein_backup_last_success_timestamp_seconds{service="shop_db",target="offsite"} [1-9]/m);
+  expect(metrics).toMatch(/^skein_backup_last_success_timestamp_seconds{service="bank_db",target="offsite"} 0$/m);
+});
+
+test("limits a deployer to the backups of its own stack", async () => {
+  const deployer: Caller = { name: "ci", role: "deploy", stacks: ["shop"] };
+  const [foreign] = (await post("/services/bank_db/backup")).body.Runs;
+  await waitForRun(foreign);
+  for (const line of [
+    ...["backup", "verify", "restore", "recover"].map((verb) => `POST /skein/v1/services/bank_db/${verb}`),
+    "GET /skein/v1/backups/snapshots?service=bank_db",
+    `GET /skein/v1/backups/runs/${foreign}`,
+    `POST /skein/v1/backups/runs/${foreign}/cancel`,
+  ])
+    expect((await requestAs(deployer, line)).status, line).toBe(404);
+  expect((await requestAs(deployer, "POST /skein/v1/services/shop_db/restore", { Backup: foreign })).status).toBe(404);
+  expect((await requestAs(deployer, "GET /skein/v1/backups/snapshots?cluster=1&target=offsite")).status).toBe(403);
+  for (const path of ["", "/runs", "/targets"]) {
+    const text = JSON.stringify((await requestAs(deployer, `GET /skein/v1/backups${path}`)).body);
+    expect([text.includes("shop_db"), text.includes("bank")], path).toEqual([true, false]);
+  }
+  const plan = await requestAs(deployer, "POST /skein/v1/services/shop_db/restore", { DryRun: true });
+  expect(plan.body).toMatchObject({ Runs: [], Plan: { AgeSeconds: expect.any(Number), Volumes: ["shop_data"] } });
+});
+
+test("denies a deployer the volume of another stack that an admin has mounted in its service", async () => {
+  const deployer: Caller = { name: "ci", role: "deploy", stacks: ["blog"] };
+  const spec = { ...createSpec("blog", "bank_data"), Mode: { Replicated: { Replicas: 0 } } };
+  await follower.request("POST", "/services/create", spec);
+  const { Spec, Version } = (await follower.request("GET", "/services/blog_db")).body;
+  const scheduled = { ...Spec, Labels: { ...Spec.Labels, "skein.backup.schedule": "@daily" } };
+  for (const { status, body } of [
+    await requestAs(deployer, "POST /skein/v1/services/blog_db/backup"),
+    await requestAs(deployer, `POST /services/blog_db/update?version=${Version.Index}`, scheduled),
+  ])
+    expect([status, body.message]).toEqual([403, expect.stringContaining("volume bank_data")]);
+});
+
+test("stores the cluster state encrypted to the target's key", async () => {
+  const [id] = (await post("/backups/targets/offsite/backup")).body.Runs;
+  expect((await waitForRun(id)).State).toBe("complete");
+  const file = Readable.from(stateChunks.map(({ data }) => Buffer.from(data, "base64")));
+  expect(String(await buffer((await openBackup(file, [key])).snapshot))).toContain("bank_db");
+  expect(await get("/backups/snapshots?cluster=true&target=offsite")).toMatchObject([{ ID: id }]);
+});
+
+test("finishes a restore that the previous leader started", async () => {
+  isStalled = true;
+  polls.length = 0;
+  const [id] = (await post("/services/shop_db/restore", {})).body.Runs;
+  await until("the first poll", async () => polls.some((poll) => poll.id.startsWith(id)));
+  const leader = await until("a leader", async () => findLeader());
+  managers = managers.filter((each) => each !== leader);
+  follower = assertPresent(managers[0], "a manager");
+  await leader.stop();
+  isStalled = false;
+  expect(await waitForRun(id)).toMatchObject({ State: "complete", PreviousVolumes: [`shop_data.before-${id}`] });
+}, 60_000);
+
+test("audits the requests, and reveals no secret in any response or log", async () => {
+  const audit = JSON.stringify(await get("/audit"));
+  for (const entry of ["backup target add offsite", "backup run shop_db", "backup restore shop_db"])
+    expect(audit).toContain(entry);
+  const responses = await Promise.all(["", "/runs", "/targets"].map((path) => get(`/backups${path}`)));
+  const text = audit + JSON.stringify(responses) + cluster.logs;
+  for (const secret of ["s3cr3t", key, polls[0]?.repository.password]) expect(text).not.toContain(secret);
+});
