@@ -163,9 +163,11 @@ test("keeps the routes on other nodes when a node is downgraded to 6b3cf54, and 
     await run(lab.wrapCommand("m3", ["sh", "-c", `kill ${pid}`]));
     await waitForNoProxy(["m3"]);
     expect(await runningContainers("shop")).toEqual(containers);
-    await updateSite("shop", 3);
-    await restartWith("m3");
   });
+  // That build stops a task without waiting for its open requests, so this update does not run under load.
+  await updateSite("shop", 3);
+  await waitForSite(shop.host, shop.ca, except("m3"));
+  await expectNoFailedRequest({ ...shop, nodes: except("m3") }, () => restartWith("m3"));
   await waitUntilRestored();
 });
 
