@@ -82,7 +82,7 @@ export function buildNodeItems(
     ...backupJobs.map(({ item, scratchTask: task }) =>
       task === undefined
         ? item
-        : { ...item, scratchTask: memory.task(task, view.service(task.serviceId)?.registryAuth) },
+        : { ...item, scratchTask: memory.task(task, getTaskRegistryAuth(view.service(task.serviceId), task)) },
     ),
   ];
 }

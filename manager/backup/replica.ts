@@ -3,12 +3,13 @@ import type { View } from "../../model/cluster/view.ts";
 import { volumeId } from "../../model/cluster/volume.ts";
 import { getNodeVolumeSources } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
+import { isReplica } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import { isAssigned, isLive, isTerminal, type Task } from "../../model/task/task.ts";
 import { expandVolumeName, findMountingTasks, getNextTask, getTemplateNode } from "../volume/copies.ts";
 import { type VolumeLocation, VolumeLocator } from "../volume/locator.ts";
 
-/** One slot of a service. */
+/** One slot of a service. While an update is held, `service` has the spec that the replicas run (`getServingService`). */
 export interface Replica {
   readonly service: Service;
   readonly slot: number;
@@ -34,7 +35,7 @@ export function listVolumes(view: View, { service, slot }: Replica, nodeId: Node
 }
 
 export function listTasks(view: View, { service, slot }: Replica): readonly Task[] {
-  return [...view.tasksOfService(service.id)].filter((task) => task.slot === slot);
+  return [...view.tasksOfService(service.id)].filter((task) => task.slot === slot && isReplica(task));
 }
 
 /** Returns the node on which the replica runs or last ran. */

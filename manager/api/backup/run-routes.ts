@@ -7,6 +7,7 @@ import type { CommandResult } from "../../../model/cluster/command.ts";
 import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { parseRunRequest } from "../../../model/parse/backup/messages.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isLive } from "../../../model/task/task.ts";
 import { getNodeName, type Replica } from "../../backup/replica.ts";
@@ -53,7 +54,7 @@ async function backUpService(manager: ManagerBackend, call: Call): Promise<ApiRe
 
 async function verify(manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const request = parseRunRequest(readRequest(call), ["Slot", "Backup", "Target"]);
-  const service = findService(manager.view(), call.params["id"] ?? "");
+  const service = getServingService(findService(manager.view(), call.params["id"] ?? ""));
   const { verifyCommand } = requireBackupPolicy(service.spec);
   const target = selectTarget(manager.view(), service, request.Target);
   const slots = selectSlots(service.spec, request.Slot);
@@ -70,7 +71,7 @@ async function verify(manager: ManagerBackend, call: Call): Promise<ApiResponse>
 async function restore(kind: "restore" | "recover", manager: ManagerBackend, call: Call): Promise<ApiResponse> {
   const fields = ["Slot", "Backup", "Target", "DryRun", ...(kind === "recover" ? (["Node"] as const) : [])] as const;
   const request = parseRunRequest(readRequest(call), fields);
-  const service = findService(manager.view(), call.params["id"] ?? "");
+  const service = getServingService(findService(manager.view(), call.params["id"] ?? ""));
   const replica = { service, slot: selectSlot(service, request.Slot) };
   const target = selectTarget(manager.view(), service, request.Target);
   const nodeId = selectDestination(manager, replica, { kind, requested: request.Node });

@@ -4,7 +4,7 @@ import type { NodeId } from "../../../base/id.ts";
 import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../model/backup/policy.ts";
 import type { BackupRun } from "../../../model/backup/run.ts";
 import { findHold } from "../../../model/service/hold.ts";
-import type { Task } from "../../../model/task/task.ts";
+import { isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Obstacle } from "../../backup/backup-job.ts";
 import { findUsers, isLost, type Replica } from "../../backup/replica.ts";
 import type { Draft } from "../../store/draft.ts";
@@ -54,6 +54,13 @@ function abandonTasks(draft: Draft, tasks: readonly Task[], now: Instant): void 
     const message = "the volume was recovered on another node";
     draft.put("task", { ...task, status: { ...task.status, state: "orphaned", timestamp: now, message } });
   }
+}
+
+/** A release command on the lost node would otherwise prevent the hold for as long as that node is down. */
+export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Instant): void {
+  const isStranded = (task: Task): boolean =>
+    task.release !== undefined && !isTerminal(task) && task.nodeId !== undefined && isLost(draft, task.nodeId);
+  abandonTasks(draft, draft.tasksOfService(service.id).filter(isStranded), now);
 }
 
 export function getDowntimeLimit({ service }: Replica): number {

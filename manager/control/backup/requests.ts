@@ -3,6 +3,7 @@ import type { BackupCommand } from "../../../model/backup/command.ts";
 import { listSlots, requireBackupPolicy, selectSlots } from "../../../model/backup/policy.ts";
 import { type BackupRun, getSubject, isUnfinished, replacesData } from "../../../model/backup/run.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import { findDataNode, planBackupJob } from "../../backup/backup-job.ts";
 import { isLost } from "../../backup/replica.ts";
 import { checkDestination, planRestoreJob } from "../../backup/restore-plan.ts";
@@ -25,7 +26,7 @@ export function backUpService(
   command: BackupCommand & { kind: "backUpService" },
   context: Context,
 ): CommandResult {
-  const service = requireRow(draft, "service", command.id);
+  const service = getServingService(requireRow(draft, "service", command.id));
   const policy = requireBackupPolicy(service.spec);
   requireTarget(draft, policy.target);
   const runs = selectSlots(service.spec, command.slot).map((slot): NewRun => {
@@ -45,7 +46,7 @@ export function verifyBackups(
   { id, target, backups }: BackupCommand & { kind: "verifyBackup" },
   context: Context,
 ): CommandResult {
-  const service = requireRow(draft, "service", id);
+  const service = getServingService(requireRow(draft, "service", id));
   requireBackupPolicy(service.spec);
   requireTarget(draft, target);
   const runs = backups.map((backup): NewRun => {
@@ -61,7 +62,7 @@ export function restoreService(
   context: Context,
 ): CommandResult {
   const { id, target, backup, slot, nodeId } = command;
-  const service = requireRow(draft, "service", id);
+  const service = getServingService(requireRow(draft, "service", id));
   const kind = command.kind === "restoreService" ? "restore" : "recover";
   requireTarget(draft, target);
   // A service that is scaled to zero can be restored before its first task starts.
@@ -71,7 +72,7 @@ export function restoreService(
     if (kind !== "recover" || other.nodeId === undefined || !isLost(draft, other.nodeId)) throw conflictError(other);
     finishRun(draft, other, { ...context, error: `node ${other.hostname} went down` });
   }
-  const input = { kind, service: requireRow(draft, "service", id), slot, backup, nodeId } as const;
+  const input = { kind, service: getServingService(requireRow(draft, "service", id)), slot, backup, nodeId } as const;
   const hold = listUnfinished(draft).some((run) => run.service?.id === id) ? undefined : findOtherHold(input);
   if (hold !== undefined) throw precondition(`cannot ${kind} service ${service.spec.Name}: ${hold.obstacle}`);
   const { job, warnings } = planRestoreJob(draft, input, "");

@@ -233,6 +233,15 @@ describe("restores", () => {
     },
   );
 
+  test("recovers a service whose node was lost during a release command", () => {
+    const simulation = withBackup();
+    simulation.update("image=web:2", "skein.release.command=migrate");
+    expect([...simulation.settle().state.tasks()].filter(({ release }) => release !== undefined)).toHaveLength(1);
+    simulation.setStatus("w1", "down");
+    simulation.restore("recoverService", "w2");
+    expect(listHosts(simulation.wait(minuteMs))).toEqual(["w2"]);
+  });
+
   test("moves another service that shares the volume, and stops its old task when the node returns", () => {
     const simulation = withBackup();
     simulation.run({ kind: "createService", spec: serviceSpec("app", ["volume=wal:/wal"]) });

@@ -4,6 +4,7 @@ import { getBackupPolicy, listSlots } from "../../../model/backup/policy.ts";
 import { type BackupRun, replacesData } from "../../../model/backup/run.ts";
 import { formatTags } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getServingService } from "../../../model/release/hold.ts";
 import { findDataNode, type Obstacle, planBackupJob } from "../../backup/backup-job.ts";
 import { getNodeName, type Replica } from "../../backup/replica.ts";
 import { planRestoreJob } from "../../backup/restore-plan.ts";
@@ -23,7 +24,9 @@ const scheduledRunsPerNodeMax = 2;
 /** Returns the replica of a run, unless its service was removed or the run is for the cluster state. */
 export function findReplica(view: View, { service: subject, slot }: BackupRun): Replica | undefined {
   const service = subject && view.service(subject.id);
-  return service === undefined || service.removedAt !== undefined ? undefined : { service, slot };
+  return service === undefined || service.removedAt !== undefined
+    ? undefined
+    : { service: getServingService(service), slot };
 }
 
 /** Whether the run has lost its purpose, because the service no longer has that replica or that backup target. */

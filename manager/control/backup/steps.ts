@@ -13,7 +13,7 @@ import { findDataNode } from "../../backup/backup-job.ts";
 import { listVolumes, type Replica } from "../../backup/replica.ts";
 import { checkDestination } from "../../backup/restore-plan.ts";
 import { createDraft, type Draft, mergeDraft } from "../../store/draft.ts";
-import { getDowntimeError, getDowntimeLimit, holdReplica, isHeld, switchReplica } from "./hold.ts";
+import { abandonReleaseTasks, getDowntimeError, getDowntimeLimit, holdReplica, isHeld, switchReplica } from "./hold.ts";
 import { assignJob, findDuplicate, finishRun, listUnfinished, queueRun, type RunContext, releaseRun } from "./runs.ts";
 import { findReplica, type StartedRun, startRestoreJob } from "./start-run.ts";
 
@@ -97,6 +97,7 @@ function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
     if (typeof node === "string" && node !== run.nodeId)
       throw fail("the volumes moved to another node during the backup");
   }
+  if (run.kind === "recover") abandonReleaseTasks(draft, replica, now);
   holdReplica(draft, replica, { run, until: now + getDowntimeLimit(replica) });
   draft.put("backupRun", { ...run, step: "stopping", heldAt: now });
 }
