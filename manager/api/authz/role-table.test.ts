@@ -30,6 +30,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/ingress/ca
     GET /skein/v1/backups       GET /skein/v1/backups/targets  GET /skein/v1/backups/snapshots
     GET /skein/v1/backups/runs  GET /skein/v1/backups/runs/{}
+    GET /skein/v1/images
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
     GET /skein/v1/routes   GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log
@@ -45,6 +46,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /containers/{}/export       GET /containers/{}/changes      GET /images/{}/history
     POST /skein/v1/services/{}/backup    POST /skein/v1/services/{}/verify     POST /skein/v1/services/{}/restore
     POST /skein/v1/services/{}/recover   POST /skein/v1/backups/runs/{}/cancel
+    POST /skein/v1/images  DELETE /skein/v1/images  POST /skein/v1/images/missing  POST /skein/v1/images/layers
     POST /skein/v1/services/{}/stop      POST /skein/v1/services/{}/start      POST /skein/v1/services/{}/restart
     POST /skein/v1/services/{}/rollback  POST /skein/v1/services/{}/rebalance`,
   admin: `

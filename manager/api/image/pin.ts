@@ -58,7 +58,7 @@ function findRequestedImage(view: View, spec: ServiceSpec, service: Service | un
   const currentImage = findTaskImage(view, { spec: TaskTemplate, serviceLabels: Labels });
   const running = currentImage && resolveStoredImage(view, stack, current);
   // A client that cannot resolve a tag sends the tag alone, which must not unpin an image that no registry has.
-  if (reference !== current)
+  if (!isSameReference(reference, current))
     return resolveStoredImage(view, stack, reference) ?? (isUnpinnedFormOf(reference, current) ? running : undefined);
   // The caller did not choose this image. If an admin scales a deployer's service, for example, the admin's access must
   // not make an image available to the stack.
@@ -66,6 +66,28 @@ function findRequestedImage(view: View, spec: ServiceSpec, service: Service | un
   const isRunning = [...view.tasksOfService(service.id)].some(({ status }) => status.state === "running");
   const tagged = resolveStoredTag(view, stack, reference);
   return tagged !== undefined && isRunning && hasSameTasks(service.spec, spec) ? undefined : tagged;
+}
+
+/** The docker CLI adds ":latest" to the image in every update, even if the user did not specify an image. */
+function isSameReference(left: string, right: string): boolean {
+  return normalizeTag(left) === normalizeTag(right) && getReferenceDigest(left) === getReferenceDigest(right);
+}
+
+/** Warns if a client has resolved a tag in a registry, although the service's stack has pushed an image with that tag. */
+export function getUnusedPushWarnings(view: View, { Labels, TaskTemplate }: ServiceSpec): readonly string[] {
+  const { Image: reference } = TaskTemplate.ContainerSpec;
+  const [stack, digest] = [getStackName(Labels), getReferenceDigest(reference)];
+  if (digest === undefined || !hasTag(reference) || resolveStoredImage(view, stack, reference) !== undefined) return [];
+  const pushed = resolveStoredTag(view, stack, reference);
+  if (pushed === undefined) return [];
+  const name = normalizeTag(reference);
+  return [
+    `the service uses ${name} from a registry, and not the pushed image with that name: to use the pushed image, specify ${name}@${pushed.id}`,
+  ];
+}
+
+function hasTag(reference: string): boolean {
+  return /:[^/]+$/.test(reference.split("@", 1)[0] ?? "");
 }
 
 /** Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names. */
@@ -82,8 +104,7 @@ function getPlacementPlatforms({ platforms }: StoredImage) {
  */
 function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: StoredImage): void {
   const { Image: reference } = spec.TaskTemplate.ContainerSpec;
-  const [requestedName = "", digest] = reference.split("@");
-  const isDigestOnly = digest !== undefined && !/:[^/]+$/.test(requestedName);
+  const isDigestOnly = reference.includes("@") && !hasTag(reference);
   if (image.isUnprivileged !== true || isDigestOnly) return;
   const networks = [...(spec.Networks ?? []), ...(spec.TaskTemplate.Networks ?? [])].map(
     ({ Target }) => view.network(asId(Target)) ?? view.networkByName(Target),

@@ -1,6 +1,7 @@
 import type { Random } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type * as answer from "../../../model/api/responses.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
 import { validateServiceSpec } from "../../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../../model/parse/service-spec.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
@@ -17,7 +18,7 @@ import { hasIdempotencyKey } from "../forwarding/idempotency.ts";
 import { readJson } from "../http/body.ts";
 import { jsonList } from "../http/json-list.ts";
 import { parseObjectVersion, parseStrictBoolean } from "../http/query.ts";
-import { pinStoredImage } from "../image/pin.ts";
+import { getUnusedPushWarnings, pinStoredImage } from "../image/pin.ts";
 import { findService, listVisibleServices } from "../rows.ts";
 import { withLimitWarnings } from "./limit-warnings.ts";
 
@@ -65,9 +66,14 @@ async function createService(manager: ManagerBackend, call: Call, random: Random
     ...auth,
     ...parseOverwrite(call),
   } as const;
-  const { id, warnings } = withLimitWarnings(manager, spec, await manager.submit(command, call.signal));
+  const { id, warnings } = withSpecWarnings(manager, spec, await manager.submit(command, call.signal));
   const created: answer.ServiceCreateResponse = { ID: requireCreatedId(id), ...convertWarnings(warnings) };
   return json(201, created);
+}
+
+function withSpecWarnings(manager: ReadBackend, spec: ServiceSpec, result: CommandResult): CommandResult {
+  const warnings = [...result.warnings, ...getUnusedPushWarnings(manager.view(), spec)];
+  return withLimitWarnings(manager, spec, { ...result, warnings });
 }
 
 async function getService(manager: ReadBackend, { params, query }: Call): Promise<ApiResponse> {
@@ -105,7 +111,7 @@ async function updateService(manager: ManagerBackend, call: Call): Promise<ApiRe
     call.signal,
   );
   const now = manager.view().service(id);
-  const { warnings } = withLimitWarnings(manager, now?.spec ?? spec, updated);
+  const { warnings } = withSpecWarnings(manager, now?.spec ?? spec, updated);
   // A job that runs again gets a new version, although its spec is the same.
   if (now !== undefined && (now.meta.version === meta.version || isSame(now.spec, before)))
     manager.recordNoOpUpdate(now);

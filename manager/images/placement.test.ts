@@ -1,0 +1,113 @@
+import { beforeEach, expect, test } from "vitest";
+import { asId } from "../../base/id.ts";
+import { blobOf, ImageScenario } from "./test/image-scenario.ts";
+
+let scenario: ImageScenario;
+beforeEach(() => {
+  scenario = new ImageScenario();
+});
+
+test("stores an image on the leader and one other node, and then releases the seed", () => {
+  scenario.stage("a", { seed: "w4" });
+  scenario.place();
+  expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: [], seeds: ["w4"] });
+  scenario.report("a", "complete", "w1");
+  expect(scenario.image("a")).toMatchObject({ holders: ["w1"], seeds: ["w4"] });
+  scenario.report("a", "complete", "m1");
+  expect(scenario.image("a")?.holders).toEqual(["m1", "w1"]);
+  expect(scenario.image("a")?.seeds).toBeUndefined();
+  expect(scenario.place()).toBe(0);
+});
+
+test("puts a new version on the holders of its layers, and an unrelated image on the emptiest node", () => {
+  const layers = [blobOf("base", 100)];
+  scenario.push("v1", "app:1", { layers });
+  scenario.push("other", "db:1");
+  scenario.push("v2", "app:2", { layers });
+  expect(scenario.image("other")?.holders).toEqual(["m1", "w2"]);
+  expect(scenario.image("v2")?.holders).toEqual(["m1", "w1"]);
+});
+
+test("ignores a report from a node that is not a target", () => {
+  scenario.stage("a");
+  scenario.report("a", "complete", "w3", "w4");
+  expect(scenario.image("a")?.holders).toEqual([]);
+});
+
+test("replaces a holder that is down, and removes the extra copy when the holder returns", () => {
+  scenario.push("a", "app:1");
+  scenario.setState("down", "w1");
+  scenario.place();
+  scenario.report("a", "complete", "w2");
+  expect(scenario.image("a")?.holders).toEqual(["m1", "w2", "w1"]);
+  scenario.setState("ready", "w1");
+  scenario.place();
+  expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w2"], holders: ["m1", "w2"] });
+});
+
+test("replaces a holder that was removed from the swarm", () => {
+  scenario.push("a", "app:1");
+  scenario.world.mustRun({ kind: "removeNode", id: asId("w1"), force: true });
+  scenario.place();
+  expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w2"], holders: ["m1"] });
+});
+
+test("keeps the holders and selects no new target while all holders are down", () => {
+  scenario.push("a", "app:1");
+  scenario.setState("down", "m1", "w1");
+  scenario.place("w4");
+  expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: ["m1", "w1"] });
+});
+
+test("changes nothing after a leader change, when no node has reported yet", () => {
+  scenario.push("a", "app:1");
+  scenario.world.changeLeader();
+  scenario.reports.clear();
+  scenario.setState("unknown", "m1", "w1");
+  expect(scenario.place("w4")).toBe(0);
+});
+
+test("lets a holder that has lost its files fetch them again", () => {
+  scenario.push("a", "app:1");
+  scenario.report("a", "fetching", "m1");
+  expect(scenario.image("a")).toMatchObject({ targets: ["m1", "w1"], holders: ["w1"] });
+});
+
+test("replaces a target that fails, and writes nothing for that target's retries", () => {
+  scenario.stage("a");
+  scenario.place();
+  scenario.report("a", "complete", "m1");
+  scenario.report("a", "failed", "w1");
+  const { meta, failures } = scenario.image("a") ?? {};
+  expect(failures).toEqual([{ nodeId: "w1", error: "disk full" }]);
+  scenario.report("a", "fetching", "w1");
+  expect(scenario.image("a")?.meta).toBe(meta);
+  scenario.report("a", "complete", "w2");
+  expect(scenario.image("a")?.targets).toEqual(["m1", "w2"]);
+  expect(scenario.image("a")?.failures).toBeUndefined();
+});
+
+test("stops adding targets when every target fails", () => {
+  scenario.stage("a");
+  scenario.place();
+  for (let round = 0; round < 3; round += 1) scenario.report("a", "failed", ...(scenario.image("a")?.targets ?? []));
+  expect(scenario.image("a")?.targets).toHaveLength(4);
+});
+
+test("avoids older nodes and full disks", () => {
+  scenario.describe("m1", { exhaustedDisks: ["/var/lib/skein"] });
+  scenario.describe("w1", { hasImageStore: false });
+  scenario.describe("w2", { fullDisks: ["/var/lib/skein"] });
+  scenario.push("a", "app:1");
+  expect(scenario.image("a")?.holders).toEqual(["w3", "w4"]);
+});
+
+test("keeps one copy on a single node, and adds the second copy when another node becomes available", () => {
+  scenario.setState("down", "w1", "w2", "w3", "w4");
+  scenario.push("a", "app:1");
+  expect(scenario.image("a")?.targets).toEqual(["m1"]);
+  expect(scenario.place()).toBe(0);
+  scenario.setState("ready", "w3");
+  scenario.place();
+  expect(scenario.image("a")?.targets).toEqual(["m1", "w3"]);
+});
