@@ -9,7 +9,7 @@ export interface CommandEntry {
 
 export interface CommandGroup {
   readonly summary: string;
-  readonly commands: Readonly<Record<string, CommandEntry>>;
+  readonly commands: Readonly<Record<string, CommandEntry | CommandGroup>>;
 }
 
 /** All commands and command groups, by name. */
@@ -115,6 +115,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Rebalance tasks across nodes",
         async () => (await import("./service/commands/rebalance.ts")).rebalance,
       ),
+      recover: entry(
+        "Start a service from a backup after its node was lost",
+        async () => (await import("./backup/restore.ts")).recover,
+      ),
       history: entry(
         "List the revisions of a service",
         async () => (await import("./service/commands/history.ts")).history,
@@ -192,6 +196,41 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
       forget: entry("Abandon a node's copy of a volume", async () => (await import("./volume/select-copy.ts")).forget),
     },
   },
+  backup: {
+    summary: "Back up and restore volumes",
+    commands: {
+      target: {
+        summary: "Manage backup targets",
+        commands: {
+          add: entry("Add a backup target", async () => (await import("./backup/target.ts")).add),
+          ls: entry("List backup targets", async () => (await import("./backup/target.ts")).list, ["list"]),
+          update: entry("Update a backup target", async () => (await import("./backup/target.ts")).update),
+          rm: entry("Remove one or more backup targets", async () => (await import("./backup/target.ts")).remove, [
+            "remove",
+          ]),
+        },
+      },
+      ls: entry("List backups", async () => (await import("./backup/list.ts")).list, ["list"]),
+      run: entry("Back up a service or the cluster state now", async () => (await import("./backup/run.ts")).run),
+      restore: entry(
+        "Restore a service's volumes from a backup",
+        async () => (await import("./backup/restore.ts")).restore,
+      ),
+      verify: entry(
+        "Test a backup by restoring it into scratch volumes",
+        async () => (await import("./backup/run.ts")).verify,
+      ),
+      runs: entry(
+        "List recent backup, restore and verification runs",
+        async () => (await import("./backup/list.ts")).runs,
+      ),
+      cancel: entry("Cancel one or more runs", async () => (await import("./backup/run.ts")).cancel),
+      password: entry(
+        "Print the restic password of a repository",
+        async () => (await import("./backup/password.ts")).password,
+      ),
+    },
+  },
   secret: secretConfigGroup("secret", "Manage secrets"),
   config: secretConfigGroup("config", "Manage configs"),
   doctor: entry("Diagnose network problems between nodes", async () => (await import("./doctor.ts")).doctor),
@@ -241,6 +280,19 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
 
 export function isGroup(found: CommandEntry | CommandGroup): found is CommandGroup {
   return "commands" in found;
+}
+
+/** Returns the words of every command and command group, such as ["backup", "target"], with each group first. */
+export function listCommands(
+  known = commands,
+): readonly { readonly words: readonly string[]; readonly isGroup: boolean }[] {
+  return Object.entries(known).flatMap(([word, found]) => [
+    { words: [word], isGroup: isGroup(found) },
+    ...(isGroup(found) ? listCommands(found.commands) : []).map((inner) => ({
+      ...inner,
+      words: [word, ...inner.words],
+    })),
+  ]);
 }
 
 function entry(summary: string, load: () => Promise<Command>, aliases: readonly string[] = []): CommandEntry {

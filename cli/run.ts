@@ -50,14 +50,16 @@ async function dispatch(argv: readonly string[], runtime: Runtime): Promise<numb
   const [first, ...args] = rest;
   if (values.version === true) return printAndSucceed(runtime.terminal, `Skein version ${version}\n`);
   if (first === undefined || first === "help") return printAndSucceed(runtime.terminal, formatMainHelp());
-  const found = findCommand(commands, first, []);
-  if (!isGroup(found)) return execute(found, args, values, runtime);
-  const [second, ...helpHint] = args;
-  if (second === undefined || second === "--help" || second === "-h")
-    return printAndSucceed(runtime.terminal, formatGroupHelp(first, found));
-  const entry = findCommand(found.commands, second, [first]);
-  if (isGroup(entry)) throw new CliError(`skein: '${first} ${second}' requires a subcommand`);
-  return execute(entry, helpHint, values, runtime);
+  const words = [first];
+  let found = findCommand(commands, first, []);
+  while (isGroup(found)) {
+    const word = args.shift();
+    if (word === undefined || word === "--help" || word === "-h")
+      return printAndSucceed(runtime.terminal, formatGroupHelp(words.join(" "), found));
+    found = findCommand(found.commands, word, words);
+    words.push(word);
+  }
+  return execute(found, args, values, runtime);
 }
 
 async function execute(entry: CommandEntry, argv: readonly string[], options: GlobalOptions, runtime: Runtime) {

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { commands, isGroup } from "../commands.ts";
+import { listCommands } from "../commands.ts";
 import { type Outcome, skein } from "./session.ts";
 import { type Stub, startStub } from "./stub.ts";
 import type { Row } from "./stub-state.ts";
@@ -271,9 +271,7 @@ test("`node outage` shows the effect of a node failure on tasks and quorum", asy
 });
 
 describe("help", () => {
-  const args = Object.entries(commands).flatMap(([group, entry]) =>
-    isGroup(entry) ? Object.keys(entry.commands).map((name) => [group, name]) : [[group]],
-  );
+  const args = listCommands().flatMap(({ words, isGroup }) => (isGroup ? [] : [words]));
 
   test.each(args.map((line) => [line.join(" "), line] as const))(
     "`%s --help` shows two examples",

@@ -1,13 +1,10 @@
-import { commands, isGroup } from "../../cli/commands.ts";
+import { listCommands } from "../../cli/commands.ts";
 import { run } from "../../cli/run.ts";
 import { parseFlags } from "../../daemon/flags.ts";
 
 /** Returns the --help output of every `skein` command and command group, by name ("service ls"). The top-level help has the name "". */
 export async function readCliHelp(): Promise<ReadonlyMap<string, string>> {
-  const names = Object.entries(commands).flatMap(([name, entry]) => [
-    name,
-    ...(isGroup(entry) ? Object.keys(entry.commands).map((subcommand) => `${name} ${subcommand}`) : []),
-  ]);
+  const names = listCommands().map(({ words }) => words.join(" "));
   const helpTexts = new Map<string, string>();
   for (const name of ["", ...names]) {
     const context = {

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type * as grpc from "@grpc/grpc-js";
 import type { Clock, Random } from "../../base/clock.ts";
@@ -14,6 +15,7 @@ import type { AttachedTask, StandaloneContainer } from "../../model/task/attache
 import { isTerminal } from "../../model/task/task.ts";
 import type { DataPlane } from "../data-plane.ts";
 import type { Engine } from "../engine/engine.ts";
+import { BackupRunner } from "./backup/runner.ts";
 import { ContainerActions } from "./executor/actions.ts";
 import { Executor } from "./executor/executor.ts";
 import type { OpenPorts } from "./executor/listening.ts";
@@ -123,12 +125,14 @@ export async function createWorker(options: WorkerOptions): Promise<Worker> {
   const store = new StateStore(options.stateDir, options.nodeId, options.proxyFileDirectory);
   const saved = await store.load();
   const running = new WorkerImpl(options, store, saved);
+  await running.backups.recover();
   running.restore(saved.assignments, saved.reports);
   running.start();
   return running;
 }
 
 class WorkerImpl implements Worker {
+  readonly backups: BackupRunner;
   readonly #options: WorkerOptions;
   readonly #store: StateStore;
   readonly #abort = new AbortController();
@@ -204,6 +208,7 @@ class WorkerImpl implements Worker {
       directories: options.directories,
       socket: options.socket,
       describe: () => this.#describeOnce(),
+      isReplacing: (volume) => this.backups.isReplacing(volume),
       awaitSecretsAndConfigs: (task, until) => this.#awaitSecretsAndConfigs(task, until),
       assignments: () => this.#assignments,
     });
@@ -223,6 +228,18 @@ class WorkerImpl implements Worker {
       openPorts: options.openPorts,
       onReport: (report) => this.#onReport(report),
       onForget: () => this.#save(),
+    });
+    this.backups = new BackupRunner({
+      ...sharedOptions,
+      directory: join(options.daemonStateDir ?? options.stateDir, "backup"),
+      secretDirectory: join(options.directories.secrets, "backup"),
+      environment: process.env,
+      findContainer: (task) => {
+        const { container } = this.#executor.records.get(task)?.context ?? {};
+        return container?.state === "running" ? container.id : undefined;
+      },
+      prepareContainer: (task, until) => this.#actions.preparePlan(task, until),
+      removeTaskFiles: (task) => this.#actions.taskFiles.remove(task),
     });
     this.#connected = new ConnectedContainerWatcher(
       engine,
@@ -277,6 +294,7 @@ class WorkerImpl implements Worker {
       topics: {
         ...this.#channels.topics,
         ...this.#usage.topics,
+        ...this.backups.topics,
         ...this.#imageStore.topics,
         ...this.#dataPlaneSync.topics,
         ...this.#proxy?.topics,
@@ -397,6 +415,7 @@ class WorkerImpl implements Worker {
     await this.#stop({ containersStay: false });
     await this.#proxy?.remove();
     await removeContainers(this.#options.engine, this.#options.log);
+    await this.backups.remove();
     await this.#actions.taskFiles.keepOnly(new Set());
   }
 
@@ -419,6 +438,7 @@ class WorkerImpl implements Worker {
       this.#dataPlaneSync.idle(),
       this.#proxy?.stop(),
       this.#logs.idle(),
+      this.backups.idle(),
       this.#imageStore.stop(),
     ]);
     clearTimeout(this.#saving);
@@ -430,6 +450,8 @@ class WorkerImpl implements Worker {
     const changes = this.#applyAssignments(assignments);
     if (first || changes.some(({ kind }) => kind === "image" || kind === "blob" || kind === "self"))
       this.#imageStore.update(this.#assignments);
+    if (first || (this.#hasCompleteSet && changes.some(({ kind }) => kind === "backupJob")))
+      this.backups.update([...this.#assignments.values()].filter((item) => item.kind === "backupJob"));
     if (first || changes.some(isProxyItem)) this.#proxy?.update(this.#assignments);
     this.#notify();
     this.#save();
@@ -502,6 +524,7 @@ class WorkerImpl implements Worker {
         if (isFirst) for (const report of this.#reports()) this.#session.report(report);
         this.#health.markAvailable("engine"); // Resume the session only after the containers have been checked, because earlier reports may be stale.
         this.#runInBackground(this.#cleanUp());
+        this.backups.cleanUp();
         this.#recording ??= this.#usage.run().catch((error: unknown) => this.#options.onFatal(error));
       },
       onLost: (reason) => this.#health.markUnavailable("engine", reason),
@@ -520,7 +543,7 @@ class WorkerImpl implements Worker {
   async #cleanUp(): Promise<void> {
     if (!this.#hasCompleteSet) return;
     await this.#openPorts(); // Retries connecting containers to the gateway network, in case that failed when their ports were published.
-    await this.#actions.taskFiles.keepOnly(new Set(this.#executor.records.keys()));
+    await this.#actions.taskFiles.keepOnly(new Set([...this.#executor.records.keys(), ...this.backups.scratchTaskIds]));
     const needed = (): ReadonlySet<string> | undefined => this.#actions.neededNetworks(this.#activeAssignments());
     if (needed() !== undefined) await this.#actions.networks.removeUnused((name) => needed()?.has(name) ?? true);
   }

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../base/clock.ts";
-import { isEngineError } from "../../../base/docker/error.ts";
+import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
 import { defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
@@ -36,6 +36,8 @@ export interface ContainerActionsOptions {
   readonly imageStore?: Pick<NodeImageStore, "serve">;
   describe(): Promise<NodeDescription>;
   assignments(): Assignments;
+  /** Whether a restore is replacing the volume's data. */
+  isReplacing(volume: string): boolean;
   /** Resolves when the leader has no more secrets or configs to send for this task. Throws the signal's reason. */
   awaitSecretsAndConfigs(task: TaskItem, signal: AbortSignal): Promise<void>;
 }
@@ -81,6 +83,8 @@ export class ContainerActions {
       });
     const plan = await this.#addHostsFile(await this.#plan(task, remappedRoot), task.id, remappedRoot);
     const { hostname } = await this.#options.describe();
+    const replaced = plan.spec.ContainerSpec.Mounts?.find(({ Source = "" }) => this.#options.isReplacing(Source));
+    if (replaced !== undefined) throw new EngineError("away", `volume ${replaced.Source} is being restored`);
     await this.#volumes.reconcile({ plan, task, hostname, assignments: this.#options.assignments() });
     for (const { network } of plan.networking.attachments) await this.networks.ensure(network);
     try {
@@ -97,6 +101,12 @@ export class ContainerActions {
       this.networks.invalidate();
       throw error;
     }
+  }
+
+  /** Like `prepare`, but also writes the task's files and returns the plan for a container that is not a task. */
+  async preparePlan(task: TaskItem, signal: AbortSignal): Promise<ContainerPlan> {
+    await this.prepare(task, signal, () => undefined);
+    return await this.#plan(task, (await this.#options.engine.info()).remappedRoot);
   }
 
   /** Creates the networks for a standalone container, and returns its network settings. */

@@ -4,6 +4,7 @@ import type { Writable } from "node:stream";
 import type { Clock, Instant } from "../../../../base/clock.ts";
 import { wait } from "../../../../base/io/wait.ts";
 import { completeTag, type Snapshot } from "../../../../model/backup/job.ts";
+import type { VolumeDirectory } from "../../volumes/local-directory.ts";
 import { removeStaleLocks } from "./locks.ts";
 import { isLocked, isMissingRepository, ResticError, type ResticMessage } from "./output.ts";
 import type { Write } from "./process.ts";
@@ -25,8 +26,7 @@ export interface BackupResult {
 export type OnProgress = (bytes: number, totalBytes: number | undefined) => void;
 
 export interface VolumeBackup {
-  /** The volume's mount point. */
-  readonly directory: string;
+  readonly directory: VolumeDirectory;
   readonly tags: readonly string[];
   /** restic does not read files whose metadata is the same in this snapshot. Without a parent, restic reads all files. */
   readonly parent: string | undefined;
@@ -135,7 +135,7 @@ export class Repository {
   }
 
   /** Restores the snapshot's files into a volume's mount point. */
-  async restore(id: string, directory: string, onProgress: OnProgress): Promise<void> {
+  async restore(id: string, directory: VolumeDirectory, onProgress: OnProgress): Promise<void> {
     const { restic, signal } = this.#options;
     const sparse = restic.minorVersion >= 15 ? ["--sparse"] : [];
     await restic.run({

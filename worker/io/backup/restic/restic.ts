@@ -1,11 +1,12 @@
 import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdir, mkdtemp, rm, stat, writeFile } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Writable } from "node:stream";
 import { promisify } from "node:util";
 import { getErrorMessage } from "../../../../base/error.ts";
 import { getTargetKind, type RepositoryAccess } from "../../../../model/backup/target.ts";
+import type { VolumeDirectory } from "../../volumes/local-directory.ts";
 import { type AccessSettings, buildAccessSettings } from "./access.ts";
 import { formatErrorLine, parseMessage, ResticError, type ResticMessage } from "./output.ts";
 import { runSupervised, type Write } from "./process.ts";
@@ -21,7 +22,7 @@ export interface ResticOptions {
 export interface ResticCommand {
   readonly args: readonly string[];
   /** A volume's mount point. restic runs in its parent directory, and cannot follow symbolic links inside the volume. */
-  readonly volume?: string;
+  readonly volume?: VolumeDirectory;
   readonly input?: (write: Write, signal: AbortSignal) => Promise<void>;
   readonly output?: Writable;
   /** Receives the JSON messages of both standard output and standard error. */
@@ -36,13 +37,16 @@ const errorLinesMax = 8;
 /**
  * restic stores symbolic links without following them, but it opens files by path. A running container could replace a
  * directory with a link between two of those calls. The `nosymfollow` mount prevents that, in restic's own mount
- * namespace. It needs Linux 5.10 and util-linux 2.37, and older hosts get a plain bind mount.
+ * namespace. Unlike with `confineToVolume`, restic keeps its PID, which identifies the owner of a repository lock.
  */
-const confineScript = [
-  'mount --bind "$1" "$1" || exit',
-  'mount -o remount,bind,nosymfollow "$1" 2>/dev/null',
-  'shift; exec "$@"',
-].join("\n");
+const confineScript = `set -e
+mount --no-mtab --bind "$1" "$1"
+mount --no-mtab -o remount,bind,nosymfollow,nodev "$1"
+case $(findmnt --noheadings --output VFS-OPTIONS --mountpoint "$1") in
+  *nosymfollow*) shift; exec "$@" ;;
+esac
+echo "the nosymfollow mount option is not supported: Linux 5.10 and util-linux 2.37 or later are required" >&2
+exit 125`;
 
 /** The host's restic, with the credentials for one repository. */
 export class Restic {
@@ -98,7 +102,7 @@ export class Restic {
     const details = (): string => this.#redact(errors.join("; "));
     // Only root can mount. skeind always runs as root, but unit tests may not.
     const isConfined = volume !== undefined && process.getuid?.() === 0;
-    const confine = isConfined ? ["unshare", "--mount", "sh", "-c", confineScript, "sh", `./${basename(volume)}`] : [];
+    const confine = isConfined ? ["unshare", "--mount", "sh", "-c", confineScript, "sh", volume] : [];
     const exitCode = await runSupervised({
       argv: [...confine, "restic", "--cleanup-cache", ...this.#settings.flags, ...args],
       env: this.#settings.env,

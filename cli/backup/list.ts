@@ -1,0 +1,154 @@
+import type { BackupStatus, BackupSummary, RunSummary } from "../../model/backup/api.ts";
+import { command, usageError } from "../command.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
+import { type Listing, printList } from "../template/list.ts";
+import { formatApproximateDuration } from "../text/duration.ts";
+import { formatBytes } from "../text/size.ts";
+import { formatDowntime, getSubject, runsPath } from "./wait.ts";
+
+const listUsage = "backup ls [OPTIONS] [SERVICE]";
+const formatFlag = stringFlag("Format output: 'table', 'json' or a Go template such as '{{.ID}}'");
+
+export const list = command({
+  usage: listUsage,
+  summary: "List backups",
+  about:
+    "List the complete backups of a service or of the cluster state, newest first. The list is read from the target. " +
+    "Without arguments, show the last good backup and the problems of every service that has backups.",
+  examples: [
+    ["skein backup ls", "Check that all backups are recent"],
+    ["skein backup ls shop_db", "List the backups of a service"],
+  ],
+  next: "skein backup restore --backup ID SERVICE",
+  flags: {
+    cluster: boolFlag("List the backups of the cluster state (requires --target)"),
+    target: stringFlag("Target to read (default: the target in the service's labels)"),
+    format: formatFlag,
+    quiet: boolFlag("Only display IDs", "q"),
+  },
+  arguments: { min: 0, max: 1 },
+  run: async ({ api, terminal, now }, values, [service]) => {
+    const { cluster = false, target } = values;
+    if (cluster && (service !== undefined || target === undefined))
+      throw usageError("skein: specify either a service, or both --cluster and --target", listUsage, 1);
+    if (cluster || service !== undefined) {
+      const query = { service, target, cluster: cluster ? "true" : undefined };
+      const backups = await api.get<readonly BackupSummary[]>("/skein/v1/backups/snapshots", query);
+      printList(terminal, buildBackupListing(backups, now()), values);
+      return 0;
+    }
+    const statuses = await api.get<readonly BackupStatus[]>("/skein/v1/backups");
+    const selected = statuses.filter(({ Target }) => target === undefined || Target === target);
+    printList(terminal, buildStatusListing(selected, now()), values);
+    return 0;
+  },
+});
+
+export const runs = command({
+  usage: "backup runs [OPTIONS] [SERVICE]",
+  summary: "List recent backup, restore and verification runs",
+  about: "List the unfinished and the recent runs, newest first, with their progress or error.",
+  examples: [
+    ["skein backup runs", "List the runs of all services"],
+    ["skein backup runs --format '{{.State}} {{.Message}}' shop_db", "Show why a backup failed"],
+  ],
+  next: "skein backup cancel RUN",
+  flags: { format: formatFlag, quiet: boolFlag("Only display IDs", "q") },
+  arguments: { min: 0, max: 1 },
+  run: async ({ api, terminal, now }, values, [service]) => {
+    printList(terminal, buildRunListing(await api.get<readonly RunSummary[]>(runsPath, { service }), now()), values);
+    return 0;
+  },
+});
+
+function buildStatusListing(statuses: readonly BackupStatus[], now: number): Listing {
+  return {
+    titles: {
+      ID: "ID",
+      Name: "NAME",
+      Target: "TARGET",
+      Mode: "MODE",
+      Schedule: "SCHEDULE",
+      Keep: "KEEP",
+      NextRunAt: "NEXT RUN",
+      LastGood: "LAST GOOD",
+      LastVerified: "LAST VERIFIED",
+      Problems: "PROBLEMS",
+    },
+    table: "{{.Name}}\t{{.Target}}\t{{.Mode}}\t{{.Schedule}}\t{{.LastGood}}\t{{.LastVerified}}\t{{.Problems}}",
+    rows: statuses.map((status) => ({
+      ID: status.Service ?? "",
+      Name: status.Service ?? "(cluster state)",
+      Target: status.Target,
+      Mode: status.Mode ?? "",
+      Schedule: status.Schedule === undefined ? "" : `${status.Schedule}${status.Suspended ? " (suspended)" : ""}`,
+      Keep: status.Keep ?? "",
+      NextRunAt: status.NextRunAt ?? "",
+      LastGood: formatAge(status.LastGoodAt, now),
+      LastVerified: formatAge(status.LastVerifiedAt, now),
+      Problems: status.Problems.join("; "),
+    })),
+  };
+}
+
+function buildBackupListing(backups: readonly BackupSummary[], now: number): Listing {
+  return {
+    titles: {
+      ID: "ID",
+      Name: "NAME",
+      CreatedAt: "CREATED AT",
+      Created: "CREATED",
+      Mode: "MODE",
+      Image: "IMAGE",
+      Repository: "REPOSITORY",
+      Snapshots: "SNAPSHOTS",
+    },
+    table: "{{.ID}}\t{{.Name}}\t{{.CreatedAt}}\t{{.Created}}\t{{.Mode}}\t{{.Snapshots}}",
+    rows: backups.map((backup) => ({
+      ID: backup.ID,
+      Name: getSubject(backup),
+      CreatedAt: backup.CreatedAt,
+      Created: formatAge(backup.CreatedAt, now),
+      Mode: backup.Mode ?? "",
+      Image: backup.Image ?? "",
+      Repository: backup.Repository,
+      Snapshots: backup.Snapshots.map(
+        ({ ID, Volume }) => `${Volume === undefined ? "" : `${Volume}=`}${ID.slice(0, 8)}`,
+      ).join(", "),
+    })),
+  };
+}
+
+function buildRunListing(summaries: readonly RunSummary[], now: number): Listing {
+  return {
+    titles: {
+      ID: "ID",
+      Kind: "KIND",
+      Name: "NAME",
+      Target: "TARGET",
+      Node: "NODE",
+      State: "STATE",
+      Created: "CREATED",
+      Size: "SIZE",
+      Downtime: "DOWNTIME",
+      Message: "MESSAGE",
+    },
+    table: "{{.ID}}\t{{.Kind}}\t{{.Name}}\t{{.Node}}\t{{.State}}\t{{.Created}}\t{{.Size}}\t{{.Downtime}}\t{{.Message}}",
+    rows: summaries.map((run) => ({
+      ID: run.ID,
+      Kind: run.Kind,
+      Name: getSubject(run),
+      Target: run.Target,
+      Node: run.Hostname ?? "",
+      State: run.State,
+      Created: formatAge(run.CreatedAt, now),
+      Size: run.Bytes === undefined ? "" : formatBytes(run.Bytes),
+      Downtime: run.DowntimeMs === undefined ? "" : formatDowntime(run.DowntimeMs),
+      Message: run.Error ?? run.Message ?? "",
+    })),
+  };
+}
+
+function formatAge(time: string | undefined, now: number): string {
+  return time === undefined ? "never" : `${formatApproximateDuration(now - Date.parse(time))} ago`;
+}

@@ -1,0 +1,111 @@
+import { createInterface } from "node:readline/promises";
+import type { Service } from "../../model/api/responses.ts";
+import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
+import { type Context, command, usageError } from "../command.ts";
+import { CliError } from "../error.ts";
+import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
+import { waitForServices } from "../service/wait.ts";
+import { formatApproximateDuration } from "../text/duration.ts";
+import { optionalField } from "../text/strings.ts";
+import { backupFlags, startRuns, toRunRequest } from "./run.ts";
+import { runFlags, waitForRuns } from "./wait.ts";
+
+const restoreFlags = {
+  ...backupFlags,
+  "dry-run": boolFlag("Show the backup and its age, and change nothing"),
+  yes: boolFlag("Do not prompt for confirmation on a terminal", "y"),
+  ...runFlags,
+};
+
+export const restore = command({
+  usage: "backup restore [OPTIONS] SERVICE",
+  summary: "Restore a service's volumes from a backup",
+  about:
+    "Restore a backup into new volumes while the service keeps running. Then stop the task, switch it to the restored data, and " +
+    "start it again. The previous data is kept in volumes named VOLUME.before-RUN, until you remove them.",
+  examples: [
+    ["skein backup restore shop_db", "Restore the newest backup"],
+    ["skein backup restore --backup k3v9 shop_db", "Restore a backup that 'skein backup ls shop_db' lists"],
+  ],
+  next: "check the data, and then remove the previous volumes with 'docker volume rm' on their node",
+  flags: restoreFlags,
+  arguments: { min: 1, max: 1 },
+  run: (context, values, [service = ""]) =>
+    restoreService(context, { service, action: "restore", request: toRunRequest(values) }, values),
+});
+
+const recoverUsage = "service recover --from-backup [OPTIONS] SERVICE";
+
+export const recover = command({
+  usage: recoverUsage,
+  summary: "Start a service from a backup after its node was lost",
+  about:
+    "Restore a backup on another node, and start the service there. Changes that were made after the backup are lost, so the " +
+    "command first shows the age of the backup. The node that has the data must be down or removed. Make sure that it is " +
+    "really off, because a node that is only disconnected still runs the old task.",
+  examples: [
+    ["skein service recover --from-backup --dry-run shop_db", "Show how old the data would be"],
+    ["skein service recover --from-backup --node w2 shop_db", "Start the service on w2 from the newest backup"],
+  ],
+  next: "skein service ps SERVICE",
+  flags: {
+    "from-backup": boolFlag("Restore the data from a backup (required)"),
+    node: stringFlag("Node that receives the data (default: the eligible node with the fewest tasks)"),
+    ...restoreFlags,
+  },
+  arguments: { min: 1, max: 1 },
+  run: (context, values, [service = ""]) => {
+    if (values["from-backup"] !== true) throw usageError("skein: the flag --from-backup is required", recoverUsage, 1);
+    const request = { ...toRunRequest(values), ...optionalField("Node", values.node) };
+    return restoreService(context, { service, action: "recover", request }, values);
+  },
+});
+
+async function restoreService(
+  context: Context,
+  {
+    service,
+    action,
+    request,
+  }: { readonly service: string; readonly action: "restore" | "recover"; readonly request: RunRequest },
+  values: FlagValues<typeof restoreFlags>,
+): Promise<number> {
+  const { api, terminal } = context;
+  const { Plan: plan, Warnings } = await startRuns(context, service, action, { ...request, DryRun: true });
+  if (plan === undefined) throw new CliError("invalid response from daemon: the restore plan is missing");
+  const isPrompted = terminal.isInteractive && process.stdin.isTTY && values.yes !== true;
+  const printsOnlyIds = (values.quiet === true || values.detach === true) && values["dry-run"] !== true;
+  (printsOnlyIds ? terminal.warn : terminal.print)(formatPlan(plan));
+  if (values["dry-run"] === true) return 0;
+  if (isPrompted && !(await confirm(context))) throw new CliError("Canceled. Nothing was changed.");
+  // The request names the backup and the node, so that the plan cannot change after the user has seen it.
+  const confirmed = { ...request, Backup: plan.Backup.ID, ...(action === "recover" && { Node: plan.NodeID }) };
+  const { Runs } = await startRuns(context, service, action, confirmed, Warnings);
+  const exitCode = await waitForRuns(context, Runs, values);
+  if (exitCode !== 0 || values.detach === true) return exitCode;
+  const { ID, UpdateStatus } = await api.get<Service>(`/services/${encodeURIComponent(service)}`);
+  return await waitForServices(context, [{ id: ID, olderUpdate: UpdateStatus?.StartedAt }], {
+    quiet: values.quiet,
+    skipsMonitor: true,
+  });
+}
+
+function formatPlan({ Backup, AgeSeconds, Hostname, Volumes, Abandons }: NonNullable<RunResponse["Plan"]>): string {
+  const age = formatApproximateDuration(AgeSeconds * 1_000).toLowerCase();
+  const lines = [
+    `Backup ${Backup.ID} was made at ${Backup.CreatedAt}, so its data is ${age} old.`,
+    `The restore replaces ${Volumes.join(", ")} on ${Hostname}. The service will not have the changes that were made since then.`,
+    ...(Abandons.length === 0
+      ? []
+      : [`The data on ${Abandons.join(", ")} is abandoned, and is not used again if the node returns.`]),
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+async function confirm({ signal }: Context): Promise<boolean> {
+  const reader = createInterface({ input: process.stdin, output: process.stdout });
+  // Ctrl-C and the end of input reject the prompt.
+  const reply = await reader.question("Continue? [y/N] ", { signal }).catch(() => "");
+  reader.close();
+  return /^y(es)?$/i.test(reply.trim());
+}

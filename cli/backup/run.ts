@@ -1,0 +1,117 @@
+import type { RunRequest, RunResponse } from "../../model/backup/api.ts";
+import { type Context, command, usageError } from "../command.ts";
+import { boolFlag, stringFlag, uintFlag } from "../flag.ts";
+import { forEachName } from "../for-each-name.ts";
+import { optionalField } from "../text/strings.ts";
+import { printWarnings, runFlags, runsPath, waitForRuns } from "./wait.ts";
+
+/** The flags that select a stored backup. */
+export const backupFlags = {
+  backup: stringFlag("ID of the backup, or a unique prefix (default: the newest backup)"),
+  slot: uintFlag("Number of the replica, if the service has several"),
+  target: stringFlag("Target that has the backup (default: the target in the service's labels)"),
+};
+
+const runUsage = "backup run [OPTIONS] [SERVICE]";
+
+export const run = command({
+  usage: runUsage,
+  summary: "Back up a service or the cluster state now",
+  about:
+    "Back up the volumes of a service as its skein.backup labels specify, and wait until the backup is complete. " +
+    "With --cluster and --target, back up the cluster state instead.",
+  examples: [
+    ["skein backup run shop_db", "Back up every replica of a service"],
+    ["skein backup run --cluster --target offsite", "Back up the cluster state"],
+  ],
+  next: "skein backup ls SERVICE",
+  flags: {
+    slot: uintFlag("Back up only this replica"),
+    cluster: boolFlag("Back up the cluster state"),
+    target: stringFlag("Target for the cluster state"),
+    ...runFlags,
+  },
+  arguments: { min: 0, max: 1 },
+  run: async (context, values, [service]) => {
+    const { cluster, target, slot } = values;
+    if (cluster !== true && service !== undefined && target === undefined)
+      return await waitForRuns(
+        context,
+        (await startRuns(context, service, "backup", optionalField("Slot", slot))).Runs,
+        values,
+      );
+    if (cluster !== true || target === undefined || (service ?? slot) !== undefined)
+      throw usageError("skein: specify either a service, or both --cluster and --target", runUsage, 1);
+    const { Runs, Warnings } = await context.api.post<RunResponse>(
+      `/skein/v1/backups/targets/${encodeURIComponent(target)}/backup`,
+    );
+    printWarnings(context, Warnings);
+    return await waitForRuns(context, Runs, values);
+  },
+});
+
+export const verify = command({
+  usage: "backup verify [OPTIONS] SERVICE",
+  summary: "Test a backup by restoring it into scratch volumes",
+  about:
+    "Restore a backup into scratch volumes. If the service has the label skein.backup.verify-command, start a copy of the " +
+    "service without a network on these volumes, and run the command in it. The service and its data are not affected.",
+  examples: [
+    ["skein backup verify shop_db", "Verify the newest backup"],
+    ["skein backup verify --backup k3v9 shop_db", "Verify an older backup"],
+  ],
+  next: "set the label skein.backup.verify to a cron schedule to verify backups regularly",
+  flags: { ...backupFlags, ...runFlags },
+  arguments: { min: 1, max: 1 },
+  run: async (context, values, [service = ""]) =>
+    await waitForRuns(context, (await startRuns(context, service, "verify", toRunRequest(values))).Runs, values),
+});
+
+export const cancel = command({
+  usage: "backup cancel RUN [RUN...]",
+  summary: "Cancel one or more runs",
+  about:
+    "Cancel backup, restore or verification runs. A paused or stopped task resumes with the data that it had before.",
+  examples: [
+    ["skein backup cancel k3v9x1m2p7q4w8r5t6y0z1a2b", "Cancel a run"],
+    ["skein backup cancel $(skein backup run --detach shop_db)", "Start a backup and cancel it"],
+  ],
+  next: "skein backup runs",
+  flags: {},
+  arguments: { min: 1 },
+  run: (context, _, ids) =>
+    forEachName(context, ids, async (id) => {
+      await context.api.post(`${runsPath}/${encodeURIComponent(id)}/cancel`);
+      return id;
+    }),
+});
+
+export function toRunRequest(values: {
+  readonly backup: string | undefined;
+  readonly slot: number | undefined;
+  readonly target: string | undefined;
+}): RunRequest {
+  return {
+    ...optionalField("Backup", values.backup),
+    ...optionalField("Slot", values.slot),
+    ...optionalField("Target", values.target),
+  };
+}
+
+/** Prints the warnings of the response, except for those in `shown`. */
+export async function startRuns(
+  context: Context,
+  service: string,
+  action: "backup" | "verify" | "restore" | "recover",
+  body: RunRequest,
+  shown: readonly string[] = [],
+): Promise<RunResponse> {
+  const response = await context.api.post<RunResponse>(`/skein/v1/services/${encodeURIComponent(service)}/${action}`, {
+    body,
+  });
+  printWarnings(
+    context,
+    response.Warnings.filter((warning) => !shown.includes(warning)),
+  );
+  return response;
+}

@@ -1,0 +1,202 @@
+import { resolve } from "node:path";
+import { getErrorMessage } from "../../base/error.ts";
+import type { TargetRequest, TargetSummary } from "../../model/backup/api.ts";
+import { ApiError } from "../api/client.ts";
+import { type Context, command, usageError } from "../command.ts";
+import { CliError } from "../error.ts";
+import { boolFlag, type FlagValues, stringFlag } from "../flag.ts";
+import { removeEach } from "../for-each-name.ts";
+import { readFileLimited } from "../read-limited.ts";
+import { printList } from "../template/list.ts";
+import { optionalField } from "../text/strings.ts";
+import { readTargetKey } from "./password.ts";
+import { printWarnings } from "./wait.ts";
+
+const path = "/skein/v1/backups/targets";
+
+/** Secrets are read from files or the environment, so that they appear in no process list or shell history. */
+const settingFlags = {
+  "access-key-id": stringFlag("S3 access key ID"),
+  "secret-key-file": stringFlag("File with the S3 secret access key"),
+  region: stringFlag("S3 region"),
+  "ca-cert": stringFlag("File with the certificate of the private CA of the S3 server"),
+  "ssh-key": stringFlag("File with the SSH private key for SFTP, without a passphrase"),
+  "known-hosts": stringFlag("File with the host key of the SFTP server, in the known_hosts format"),
+  "cluster-schedule": stringFlag('Also back up the cluster state, on this cron schedule in UTC (such as "@daily")'),
+  "cluster-keep": stringFlag('Retention policy for the cluster state (such as "7d/4w/6m") (default: keep all)'),
+  "skip-check": boolFlag("Do not check that the target is reachable"),
+};
+
+export const add = command({
+  usage: "backup target add [OPTIONS] NAME URL",
+  summary: "Add a backup target",
+  about:
+    "Add a place to store backups. URL is s3:https://HOST/BUCKET[/PREFIX], sftp:USER@HOST:PATH, sftp://USER@HOST:PORT//PATH, or " +
+    "a directory that is mounted on every node. The S3 keys default to $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY. " +
+    "Without --key-file, a new encryption key is generated and printed once.",
+  examples: [
+    [
+      "skein backup target add offsite s3:https://s3.example.com/backups",
+      "Add an S3 bucket, with the keys from the environment",
+    ],
+    [
+      "skein backup target add --ssh-key id_ed25519 --known-hosts known_hosts nas sftp:backup@nas:skein",
+      "Add an SFTP server",
+    ],
+  ],
+  next: "store the key outside the cluster, and set the label skein.backup.to=NAME on a service",
+  flags: { ...settingFlags, "key-file": stringFlag("File with the encryption key to use (AGE-SECRET-KEY-…)") },
+  arguments: { min: 2, max: 2 },
+  run: async (context, values, [name = "", url = ""]) => {
+    const { api, terminal, environment, directory } = context;
+    const { Credentials, ...settings } = readSettings(values, context);
+    const defaults = url.startsWith("s3:") && {
+      ...optionalField("AccessKeyId", environment["AWS_ACCESS_KEY_ID"]),
+      ...optionalField("SecretAccessKey", environment["AWS_SECRET_ACCESS_KEY"]),
+    };
+    const credentials = { ...defaults, ...Credentials };
+    if (defaults && !(credentials.AccessKeyId && credentials.SecretAccessKey))
+      throw new CliError(
+        "an S3 target needs keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use --access-key-id and --secret-key-file",
+      );
+    if (url.startsWith("sftp:") && !(credentials.SshKey && credentials.KnownHosts))
+      throw new CliError('an SFTP target needs --ssh-key and --known-hosts: "ssh-keyscan HOST" prints the host key');
+    const keyFile = values["key-file"];
+    const key =
+      keyFile === undefined
+        ? await (await import("age-encryption")).generateX25519Identity()
+        : readTargetKey(keyFile, directory);
+    const printKey = (): void => {
+      if (keyFile === undefined) terminal.print(formatKeyNotice(key));
+    };
+    const body: TargetRequest = { ...settings, Name: name, URL: url, Key: key, Credentials: credentials };
+    const response = await api
+      .post<{ readonly Warnings: readonly string[] }>(path, { body })
+      .catch((error: unknown) => {
+        // Without a response, the target may exist, and no later command can show its key.
+        if (!(error instanceof ApiError) || error.status >= 500) printKey();
+        throw error;
+      });
+    printWarnings(context, response.Warnings);
+    terminal.printLine(name);
+    printKey();
+    return 0;
+  },
+});
+
+const updateUsage = "backup target update [OPTIONS] NAME";
+
+export const update = command({
+  usage: updateUsage,
+  summary: "Update a backup target",
+  about:
+    "Change the URL, the credentials or the cluster state schedule of a target. The encryption key cannot be changed.",
+  examples: [
+    [
+      "skein backup target update --cluster-schedule @daily --cluster-keep 7d/4w offsite",
+      "Back up the cluster state every day",
+    ],
+    ["skein backup target update --access-key-id NEW_ID --secret-key-file secret.txt offsite", "Rotate the S3 keys"],
+  ],
+  next: "skein backup target ls",
+  flags: { ...settingFlags, url: stringFlag("New URL. Existing backups are not copied") },
+  arguments: { min: 1, max: 1 },
+  run: async (context, values, [name = ""]) => {
+    const body: TargetRequest = { ...readSettings(values, context), ...optionalField("URL", values.url) };
+    if (Object.keys(body).length === 0)
+      throw usageError("skein: specify at least one setting to change", updateUsage, 1);
+    const { Warnings } = await context.api.post<{ readonly Warnings: readonly string[] }>(
+      `${path}/${encodeURIComponent(name)}/update`,
+      { body },
+    );
+    printWarnings(context, Warnings);
+    context.terminal.printLine(name);
+    return 0;
+  },
+});
+
+export const list = command({
+  usage: "backup target ls [OPTIONS]",
+  summary: "List backup targets",
+  about: "List the backup targets and the services that use them. Credentials and keys are never shown.",
+  examples: [
+    ["skein backup target ls", "List all targets"],
+    ["skein backup target ls --format '{{.Name}} {{.URL}}'", "Show the URL of each target"],
+  ],
+  next: "skein backup ls",
+  flags: {
+    format: stringFlag("Format output: 'table', 'json' or a Go template such as '{{.URL}}'"),
+    quiet: boolFlag("Only display names", "q"),
+  },
+  arguments: { min: 0, max: 0 },
+  run: async ({ api, terminal }, values) => {
+    const rows = (await api.get<readonly TargetSummary[]>(path)).map((target) => ({
+      ID: target.Name,
+      Name: target.Name,
+      URL: target.URL,
+      Services: target.Services.join(", "),
+      ClusterSchedule: target.ClusterSchedule ?? "",
+      ClusterKeep: target.ClusterKeep ?? "",
+    }));
+    const titles = {
+      ID: "ID",
+      Name: "NAME",
+      URL: "URL",
+      Services: "SERVICES",
+      ClusterSchedule: "CLUSTER SCHEDULE",
+      ClusterKeep: "CLUSTER KEEP",
+    };
+    printList(terminal, { titles, table: "{{.Name}}\t{{.URL}}\t{{.ClusterSchedule}}\t{{.Services}}", rows }, values);
+    return 0;
+  },
+});
+
+export const remove = command({
+  usage: "backup target rm NAME [NAME...]",
+  summary: "Remove one or more backup targets",
+  about:
+    "Remove targets that no service uses. Their backups are not deleted, but the cluster no longer has their keys.",
+  examples: [
+    ["skein backup target rm offsite", "Remove a target"],
+    ["skein backup target rm $(skein backup target ls -q)", "Remove all targets"],
+  ],
+  next: "skein backup target ls",
+  flags: {},
+  arguments: { min: 1 },
+  run: (context, _, names) =>
+    removeEach(context, names, (name) => context.api.delete(`${path}/${encodeURIComponent(name)}`)),
+});
+
+function readSettings(values: FlagValues<typeof settingFlags>, { directory }: Context): TargetRequest {
+  const read = (flag: "secret-key-file" | "ca-cert" | "ssh-key" | "known-hosts"): string | undefined => {
+    const file = values[flag];
+    try {
+      return file && readFileLimited(resolve(directory, file), file).toString().trim();
+    } catch (error) {
+      throw new CliError(`failed to read --${flag} ${file}: ${getErrorMessage(error)}`);
+    }
+  };
+  const credentials = {
+    ...optionalField("AccessKeyId", values["access-key-id"]),
+    ...optionalField("SecretAccessKey", read("secret-key-file")),
+    ...optionalField("Region", values.region),
+    ...optionalField("CaCertificate", read("ca-cert")),
+    ...optionalField("SshKey", read("ssh-key")),
+    ...optionalField("KnownHosts", read("known-hosts")),
+  };
+  return {
+    ...(Object.keys(credentials).length > 0 && { Credentials: credentials }),
+    ...optionalField("ClusterSchedule", values["cluster-schedule"]),
+    ...optionalField("ClusterKeep", values["cluster-keep"]),
+    ...optionalField("SkipCheck", values["skip-check"]),
+  };
+}
+
+function formatKeyNotice(key: string): string {
+  return `
+If the cluster is lost, the backups can be restored only with this key. It is shown only once.
+Store it outside the cluster, for example in a password manager:
+
+    ${key}
+`;
+}

@@ -1,0 +1,90 @@
+import { setTimeout } from "node:timers/promises";
+import type { RunResponse, RunSummary } from "../../model/backup/api.ts";
+import type { Context } from "../command.ts";
+import { boolFlag } from "../flag.ts";
+import { createRedrawer } from "../terminal.ts";
+import { escapeLine } from "../text/escape.ts";
+import { formatBytes } from "../text/size.ts";
+import { truncate } from "../text/table.ts";
+
+export const runsPath = "/skein/v1/backups/runs";
+const pollMs = 250;
+
+export const runFlags = {
+  detach: boolFlag("Print the run IDs and exit instead of waiting", "d"),
+  quiet: boolFlag("Print only the run IDs and errors", "q"),
+};
+
+export function printWarnings({ terminal }: Context, warnings: readonly string[]): void {
+  for (const warning of warnings) terminal.warn(`Warning: ${warning}\n`);
+}
+
+/** Shows the progress of the runs until they have ended. Returns 1 if any run failed. */
+export async function waitForRuns(
+  context: Context,
+  ids: RunResponse["Runs"],
+  { detach, quiet }: { readonly detach?: boolean | undefined; readonly quiet?: boolean | undefined },
+): Promise<number> {
+  const { api, terminal, signal } = context;
+  if (detach === true || quiet === true) for (const id of ids) terminal.printLine(id);
+  if (detach === true) return 0;
+  const redraw = createRedrawer(terminal);
+  const runs = new Map<string, RunSummary>();
+  const isPending = (id: string): boolean => !/^(complete|failed)$/.test(runs.get(id)?.State ?? "");
+  try {
+    for (;;) {
+      for (const id of ids.filter(isPending)) {
+        const before = runs.get(id);
+        const run = await api.get<RunSummary>(`${runsPath}/${id}`);
+        runs.set(id, run);
+        const isNewStep = isPending(id) && run.Message !== undefined && run.Message !== before?.Message;
+        if (quiet !== true && !terminal.isInteractive && isNewStep)
+          terminal.printLine(`${getSubject(run)}: ${run.Message}`);
+      }
+      const pending = [...runs.values()].filter(({ ID }) => isPending(ID));
+      if (quiet !== true && terminal.isInteractive)
+        redraw(pending.map((run) => truncate(escapeLine(formatProgress(run)), terminal.width - 1)));
+      if (pending.length === 0) break;
+      await setTimeout(pollMs, undefined, { signal });
+    }
+  } catch (error) {
+    terminal.warn(
+      `The operation continues in the cluster. To cancel it, run: skein backup cancel ${ids.filter(isPending).join(" ")}\n`,
+    );
+    throw error;
+  }
+  for (const run of runs.values()) {
+    if (run.State === "failed") terminal.warn(`${getSubject(run)}: ${run.Kind} ${run.ID} failed: ${run.Error}\n`);
+    else if (quiet !== true) terminal.printLine(formatResult(run));
+  }
+  return [...runs.values()].some(({ State }) => State === "failed") ? 1 : 0;
+}
+
+export function getSubject({ Service, Slot }: Pick<RunSummary, "Service" | "Slot">): string {
+  return Service === undefined ? "cluster state" : Slot === 0 ? Service : `${Service}.${Slot}`;
+}
+
+function formatProgress(run: RunSummary): string {
+  const { Message = run.State, Bytes, TotalBytes } = run;
+  const total = TotalBytes ? ` of ${formatBytes(TotalBytes)}` : "";
+  return `${getSubject(run)}: ${Message}${Bytes ? ` (${formatBytes(Bytes)}${total})` : ""}`;
+}
+
+function formatResult(run: RunSummary): string {
+  const { ID, Kind, Backup, Hostname, Bytes, AddedBytes, DowntimeMs, PreviousVolumes = [] } = run;
+  const details = [
+    ...(Bytes === undefined ? [] : [formatBytes(Bytes)]),
+    ...(AddedBytes === undefined ? [] : [`${formatBytes(AddedBytes)} new`]),
+    ...(DowntimeMs === undefined ? [] : [`downtime ${formatDowntime(DowntimeMs)}`]),
+  ];
+  const outcome =
+    Kind === "backup"
+      ? `backup ${ID} is complete`
+      : `backup ${Backup} was ${Kind === "verify" ? "verified" : "restored"} on ${Hostname}`;
+  const previous = PreviousVolumes.length === 0 ? "" : `; the previous data is kept in ${PreviousVolumes.join(", ")}`;
+  return `${getSubject(run)}: ${outcome}${details.length === 0 ? "" : ` (${details.join(", ")})`}${previous}`;
+}
+
+export function formatDowntime(ms: number): string {
+  return `${(ms / 1_000).toFixed(1)}s`;
+}

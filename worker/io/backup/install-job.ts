@@ -1,0 +1,120 @@
+import { lstat, mkdir, opendir, rename } from "node:fs/promises";
+import { dirname } from "node:path";
+import { getErrorMessage } from "../../../base/error.ts";
+import { syncDirectory } from "../../../base/io/durable-directory.ts";
+import { wait } from "../../../base/io/wait.ts";
+import type { InstallJob } from "../../../model/backup/job.ts";
+import { stackLabel } from "../../../model/labels/affinity.ts";
+import type { Engine } from "../../engine/engine.ts";
+import { unlessMissing } from "../state/journal.ts";
+import type { JobContext, JobResult } from "./context.ts";
+import type { DirectorySwap, InstallRecord } from "./store.ts";
+import { getMountPoint } from "./volume.ts";
+
+const retryMs = 5_000;
+
+/**
+ * Moves restored data into the service's volumes by renaming directories. The plan is on disk before the first rename,
+ * so a restarted skeind finishes it. The job ends only when all volumes have the new data, or all have their old data.
+ */
+export async function installVolumes(
+  id: string,
+  job: InstallJob,
+  context: JobContext,
+  onWait: (reason: string) => void,
+): Promise<JobResult> {
+  const { engine, store, signal } = context;
+  const record = store.installs.get(id) ?? (await planInstall(job, engine));
+  for (;;) {
+    let failure: unknown;
+    try {
+      store.installs.set(id, record);
+      await store.save();
+      await applySwaps(record);
+      return { previousVolumes: record.previousVolumes };
+    } catch (error) {
+      failure = error;
+    }
+    try {
+      for (const swap of record.swaps) await undoSwap(swap);
+      // The failure may be reported only when a restarted skeind would no longer apply the plan.
+      store.installs.delete(id);
+      await store.save();
+    } catch (error) {
+      store.installs.set(id, record);
+      onWait(`failed to switch the volumes: ${getErrorMessage(error)}`);
+      await wait(retryMs, signal);
+      continue;
+    }
+    await removeCreated(engine, record.createdVolumes);
+    throw new Error(`failed to switch the volumes, which still have their data: ${getErrorMessage(failure)}`);
+  }
+}
+
+/** Performs the renames that have not happened yet. */
+export async function applySwaps({ swaps }: InstallRecord): Promise<void> {
+  for (const { current, currentInode, staged, stagedInode, previous } of swaps) {
+    if ((await readInode(current)) !== stagedInode) {
+      if ((await readInode(staged)) !== stagedInode) throw new Error(`${staged} no longer has the restored data`);
+      if (previous !== undefined && (await readInode(current)) === currentInode) await move(current, previous);
+      await move(staged, current);
+    }
+  }
+}
+
+async function undoSwap({ current, currentInode, staged, stagedInode, previous }: DirectorySwap): Promise<void> {
+  if ((await readInode(current)) === stagedInode) await move(current, staged);
+  if (previous === undefined) await mkdir(current, { recursive: true });
+  else if ((await readInode(previous)) === currentInode) await move(previous, current);
+}
+
+async function planInstall({ volumes, stack }: InstallJob, engine: Engine): Promise<InstallRecord> {
+  const swaps: DirectorySwap[] = [];
+  const previousVolumes: string[] = [];
+  const createdVolumes: string[] = [];
+  const ensureUnused = async (name: string, mayCreate: boolean): Promise<string> => {
+    const volume = await engine.volume(name);
+    const user = volume?.users.find(({ state }) => state === "running");
+    if (user !== undefined) throw new Error(`volume ${name} is in use by container ${user.name}: stop that container`);
+    if (volume === undefined && mayCreate) {
+      await engine.createVolume(name, stack === undefined ? {} : { [stackLabel]: stack });
+      createdVolumes.push(name);
+    }
+    return await getMountPoint(engine, name);
+  };
+  try {
+    for (const { name, stagingName, previousName } of volumes) {
+      const staged = await ensureUnused(stagingName, false);
+      const current = await ensureUnused(name, true);
+      const previous = (await isEmpty(current)) ? undefined : await ensureUnused(previousName, true);
+      if (previous !== undefined) previousVolumes.push(previousName);
+      const [stagedInode = "", currentInode = ""] = await Promise.all([staged, current].map(readInode));
+      swaps.push({ current, currentInode, staged, stagedInode, ...(previous !== undefined && { previous }) });
+    }
+  } catch (error) {
+    await removeCreated(engine, createdVolumes);
+    throw error;
+  }
+  return { swaps, previousVolumes, createdVolumes };
+}
+
+/** The volumes are empty, so a failed removal matters less than the error that caused it. */
+async function removeCreated(engine: Engine, names: readonly string[]): Promise<void> {
+  for (const name of names) await engine.removeVolume(name).catch(() => undefined);
+}
+
+/** The kernel rejects the rename unless the destination is missing or an empty directory, so no data is overwritten. */
+async function move(from: string, to: string): Promise<void> {
+  await rename(from, to);
+  await syncDirectory(dirname(to));
+  await syncDirectory(dirname(from));
+}
+
+async function readInode(path: string): Promise<string | undefined> {
+  return (await unlessMissing(lstat(path, { bigint: true })))?.ino.toString();
+}
+
+async function isEmpty(directory: string): Promise<boolean> {
+  for await (const _ of await opendir(directory)) return false;
+  return true;
+}

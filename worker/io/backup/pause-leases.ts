@@ -1,0 +1,94 @@
+import { isEngineError } from "../../../base/docker/error.ts";
+import { formatWaitTime } from "../../../base/duration.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import type { Engine, Pause } from "../../engine/engine.ts";
+import type { BackupStore } from "./store.ts";
+
+/**
+ * Pauses containers so that they always resume. The engine client's watchdog unpauses a container if skeind dies or the
+ * time limit expires. A lease on disk covers the remaining case, in which the watchdog is killed too.
+ */
+export class PauseLeases {
+  readonly #engine: Engine;
+  readonly #store: BackupStore;
+  /** The containers that a running job has paused, or is about to pause. */
+  readonly #held = new Set<string>();
+
+  constructor(engine: Engine, store: BackupStore) {
+    this.#engine = engine;
+    this.#store = store;
+  }
+
+  /** Runs `work` while the containers are paused. Throws if any container was unpaused before `work` had finished. */
+  async whilePaused<Result>(
+    containerIds: readonly string[],
+    { maxMs, signal }: { readonly maxMs: number; readonly signal: AbortSignal },
+    work: (signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    if (containerIds.some((id) => this.#held.has(id))) throw new Error("another backup has paused the task");
+    const pauses = new Map<string, Pause>();
+    const expiry = new AbortController();
+    const expire = (): void => expiry.abort(createExpiryError(maxMs));
+    let working: Promise<Result> | undefined;
+    let result: Result;
+    let stayedPaused: boolean;
+    for (const id of containerIds) this.#held.add(id);
+    try {
+      for (const id of containerIds) {
+        signal.throwIfAborted();
+        const pause = await this.#pause(id, maxMs);
+        pauses.set(id, pause);
+        pause.ended.addEventListener("abort", expire, { once: true });
+      }
+      const paused = AbortSignal.any([signal, expiry.signal]);
+      working = work(paused);
+      // The containers resume immediately after a cancellation, although restic needs some time to exit.
+      result = await abortable(working, paused);
+    } finally {
+      const results = await Promise.all([...pauses].map(([id, pause]) => this.#unpause(id, pause)));
+      stayedPaused = results.every((wasPaused) => wasPaused);
+      for (const id of containerIds) this.#held.delete(id);
+      await working?.catch(() => undefined); // The error has already been thrown.
+      await this.#store.save().catch(() => undefined); // A lease for a container that is not paused does no harm.
+    }
+    if (!stayedPaused) throw new Error("the task was unpaused or stopped before the backup had read all files");
+    return result;
+  }
+
+  /** Unpauses the containers whose leases belong to no running job. Returns whether any lease was removed. */
+  async releaseAbandoned(): Promise<boolean> {
+    const abandoned = [...this.#store.paused].filter((id) => !this.#held.has(id));
+    for (const id of abandoned) {
+      if (!this.#held.has(id)) await this.#engine.unpause(id);
+      if (!this.#held.has(id)) this.#store.paused.delete(id);
+    }
+    return abandoned.length > 0;
+  }
+
+  async #pause(id: string, maxMs: number): Promise<Pause> {
+    this.#store.paused.add(id);
+    try {
+      await this.#store.save();
+      return await this.#engine.pause(id, maxMs);
+    } catch (error) {
+      // Unless the outcome is unknown, this job has not paused the container. A user's own pause must stay.
+      if (!isEngineError(error, "away")) this.#store.paused.delete(id);
+      throw new Error(`failed to pause the task: ${getErrorMessage(error)}`);
+    }
+  }
+
+  /** If the engine is unavailable, the lease stays, and `releaseAbandoned` unpauses the container later. */
+  async #unpause(id: string, pause: Pause): Promise<boolean> {
+    const wasPaused = await pause.unpause().catch(() => undefined);
+    if (wasPaused !== undefined) this.#store.paused.delete(id);
+    return wasPaused === true;
+  }
+}
+
+function createExpiryError(maxMs: number): Error {
+  return new Error(
+    `the backup needed to pause the task for more than ${formatWaitTime(maxMs)}, so the task was resumed: ` +
+      "raise skein.backup.max-downtime, or back up a dump with skein.backup.command",
+  );
+}

@@ -1,0 +1,51 @@
+import { constants } from "node:fs";
+import { lstat, open, readdir, realpath } from "node:fs/promises";
+import type { Instant } from "../../../base/clock.ts";
+import { unlessMissing } from "../state/journal.ts";
+
+/*
+ * restic skips a file whose size and timestamps are the same as in the parent snapshot. That is wrong if the parent was
+ * taken while the application ran: timestamps are coarse, and a write through mmap updates them only if the page was
+ * clean. Files that were in use during such a pass therefore get a new change time (ctime) before the final pass. Paths
+ * are buffers, because file names need not be UTF-8.
+ */
+
+const slash = Buffer.from("/");
+
+/** Returns the regular files whose change time is `since` or later. Does not cross file systems. */
+export async function findRecentFiles(root: string, since: Instant, signal: AbortSignal): Promise<readonly Buffer[]> {
+  const { dev } = await lstat(root);
+  const found: Buffer[] = [];
+  const directories: Buffer[] = [await realpath(root, "buffer")];
+  for (let directory = directories.pop(); directory !== undefined; directory = directories.pop()) {
+    // The application may remove or replace files during the walk.
+    for (const name of await readdir(directory, "buffer").catch(() => [])) {
+      signal.throwIfAborted();
+      const path = Buffer.concat([directory, slash, name]);
+      const stats = await lstat(path).catch(() => undefined);
+      if (stats?.dev !== dev) continue;
+      if (stats.isDirectory()) directories.push(path);
+      else if (stats.isFile() && stats.ctimeMs >= since) found.push(path);
+    }
+  }
+  return found;
+}
+
+/** Updates the change time of the files, and nothing else. Call this while the application is paused or stopped. */
+export async function markChanged(paths: readonly Buffer[], signal: AbortSignal): Promise<void> {
+  for (const path of paths) {
+    signal.throwIfAborted();
+    // If part of the path has become a symbolic link, the path may lead out of the volume.
+    const resolved = await realpath(path, "buffer").catch(() => undefined);
+    if (resolved?.equals(path) !== true || (await unlessMissing(lstat(path)))?.isFile() !== true) continue;
+    const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    try {
+      await file.chmod((await file.stat()).mode & 0o7777);
+    } catch (error) {
+      // An immutable file has not changed, and an append-only file has a new size.
+      if ((error as NodeJS.ErrnoException).code !== "EPERM") throw error;
+    } finally {
+      await file.close();
+    }
+  }
+}

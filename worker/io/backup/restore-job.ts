@@ -1,0 +1,111 @@
+import { execFile } from "node:child_process";
+import { lstat, readdir, rename } from "node:fs/promises";
+import { join } from "node:path";
+import { Transform } from "node:stream";
+import { promisify } from "node:util";
+import { type BackupJobItem, dumpFileName, type RestoreJob } from "../../../model/backup/job.ts";
+import type { VolumeDirectory } from "../volumes/local-directory.ts";
+import { awaitAll, type BackupHost, type JobContext, type JobResult } from "./context.ts";
+import type { Repository } from "./restic/repository.ts";
+import { removeScratchContainer, withScratchContainer } from "./scratch-container.ts";
+import type { BackupStore } from "./store.ts";
+import { checkExit } from "./stream-jobs.ts";
+import { getMountPoint, runLabel } from "./volume.ts";
+
+/** Restores a backup into new staging volumes. A repeated job starts again with empty volumes. */
+export async function restoreBackup(
+  { runId, scratchTask }: BackupJobItem,
+  job: RestoreJob,
+  repository: Repository,
+  context: JobContext,
+): Promise<JobResult> {
+  const { engine, signal, onProgress } = context;
+  const directories = await createStagingVolumes(runId, job, context);
+  let bytes = 0;
+  for (const [index, { snapshot }] of job.volumes.entries()) {
+    const directory = directories[index];
+    if (snapshot === undefined || directory === undefined) continue;
+    const before = bytes;
+    await repository.restore(snapshot.id, directory, (restored, total) => {
+      bytes = before + restored;
+      onProgress(bytes, total === undefined ? undefined : before + total);
+    });
+    await promoteRestoredRoot(directory);
+  }
+  const { dump, checkCommand } = job;
+  const loadDump = async (containerId: string | undefined): Promise<void> => {
+    if (dump === undefined) return;
+    const stream = new Transform({
+      transform(chunk: Buffer, _encoding, done) {
+        bytes += chunk.length;
+        onProgress(bytes, undefined);
+        done(null, chunk);
+      },
+    });
+    const failed = new AbortController();
+    const loading = AbortSignal.any([signal, failed.signal]);
+    const consume = async (): Promise<void> => {
+      if (containerId !== undefined && dump.command !== undefined)
+        checkExit("restore", await engine.exec(containerId, { command: dump.command, input: stream, signal: loading }));
+      stream.resume(); // restic verifies the data only by reading it.
+    };
+    // If restic fails, the command is killed before its input ends, so it never takes part of a dump for all of it.
+    const steps = [repository.dump(dump.snapshot.id, dumpFileName, stream, loading), consume()];
+    await Promise.all(steps.map((step) => step.catch((error: unknown) => failed.abort(error))));
+    failed.signal.throwIfAborted();
+  };
+  if (dump?.command === undefined && checkCommand === undefined) await loadDump(undefined);
+  else {
+    if (scratchTask === undefined) throw new Error("the job has a command, but no task to run it in");
+    const scratch = { runId, task: scratchTask, volumes: job.volumes, keepsData: dump?.command !== undefined };
+    await withScratchContainer(scratch, context, async (containerId) => {
+      await loadDump(containerId);
+      if (checkCommand !== undefined)
+        checkExit("check", await engine.exec(containerId, { command: checkCommand, signal }));
+    });
+  }
+  // restic does not flush the files that it restores. A power loss after the switch must not leave them empty.
+  if (directories.length > 0) await promisify(execFile)("sync", ["-f", ...directories], { signal });
+  return bytes === 0 ? {} : { bytes };
+}
+
+/** Removes a run's scratch container and staging volumes. */
+export async function removeStaging(host: BackupHost, store: BackupStore, runId: string): Promise<void> {
+  await removeScratchContainer(host, runId);
+  for (const name of store.staging.get(runId) ?? []) await host.engine.removeVolume(name);
+  store.staging.delete(runId);
+}
+
+/** Returns the mount points. */
+async function createStagingVolumes(
+  runId: string,
+  job: RestoreJob,
+  context: JobContext,
+): Promise<readonly VolumeDirectory[]> {
+  const { engine, store } = context;
+  await removeStaging(context, store, runId);
+  const names = job.volumes.map(({ stagingName }) => stagingName);
+  // Staging volumes are removed later, so an existing volume must never become a staging volume.
+  for (const name of names)
+    if ((await engine.volume(name)) !== undefined)
+      throw new Error(`failed to create the staging volume ${name}: it already exists`);
+  store.staging.set(runId, names);
+  await store.save();
+  return await awaitAll(
+    names.map(async (name) => {
+      await engine.createVolume(name, { [runLabel]: runId });
+      return await getMountPoint(engine, name);
+    }),
+  );
+}
+
+/** A snapshot contains the volume's root as a directory. That directory replaces the mount point, with all its metadata. */
+async function promoteRestoredRoot(directory: string): Promise<void> {
+  const [name, ...others] = await readdir(directory);
+  const root = join(directory, name ?? "");
+  // A symbolic link in place of the root would give the service access to any directory of the host.
+  if (name === undefined || others.length > 0 || !(await lstat(root)).isDirectory())
+    throw new Error("the snapshot is not a backup of a volume: it must contain exactly one directory");
+  await rename(root, `${directory}.restored`);
+  await rename(`${directory}.restored`, directory);
+}

@@ -1,0 +1,266 @@
+import { rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { getErrorMessage } from "../../../base/error.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import {
+  type BackupJobItem,
+  backupJobTopic,
+  backupListTopic,
+  backupStateTopic,
+  type JobPoll,
+  type JobReport,
+  type Snapshot,
+  type SnapshotQuery,
+  type StateChunk,
+} from "../../../model/backup/job.ts";
+import type { RepositoryAccess } from "../../../model/backup/target.ts";
+import type { Log } from "../log.ts";
+import type { Topics } from "../session/reply.ts";
+import type { BackupHost, JobContext, JobResult } from "./context.ts";
+import { applySwaps, installVolumes } from "./install-job.ts";
+import { PauseLeases } from "./pause-leases.ts";
+import { Repository, type RepositoryOptions } from "./restic/repository.ts";
+import { Restic, type ResticOptions } from "./restic/restic.ts";
+import { removeStaging, restoreBackup } from "./restore-job.ts";
+import { getScratchName } from "./scratch-container.ts";
+import { StateUpload } from "./state-upload.ts";
+import { BackupStore } from "./store.ts";
+import { backUpDump, backUpState } from "./stream-jobs.ts";
+import { backUpVolumes } from "./volumes-job.ts";
+
+export interface BackupRunnerOptions extends BackupHost, Omit<ResticOptions, "cacheDirectory"> {
+  /** A directory on disk, for pause leases, job reports and restic's cache. It is created by the first job. */
+  readonly directory: string;
+  readonly log: Log;
+  /** Aborts when skeind stops. */
+  readonly signal: AbortSignal;
+}
+
+interface ActiveJob {
+  readonly runId: string;
+  readonly cancellation: AbortController;
+  readonly ended: Promise<void>;
+  readonly progress: { bytes?: number; totalBytes?: number | undefined; message?: string | undefined };
+}
+
+const listTimeoutMs = 45_000;
+const errorLengthMax = 3_000;
+
+/** Runs the backup jobs that the leader assigns to this node. See model/backup/job.ts for the protocol. */
+export class BackupRunner {
+  readonly topics: Topics = {
+    // The casts are safe because the leader serialized the same types.
+    [backupJobTopic]: (poll) => this.#poll(poll as JobPoll),
+    [backupListTopic]: (query) => this.#list(query as SnapshotQuery),
+    [backupStateTopic]: async (chunk) => this.#getUpload((chunk as StateChunk).id).add(chunk as StateChunk),
+  };
+  readonly #options: BackupRunnerOptions;
+  readonly #store: BackupStore;
+  readonly #leases: PauseLeases;
+  readonly #active = new Map<string, ActiveJob>();
+  readonly #uploads = new Map<string, StateUpload>();
+  readonly #cleaner = new CoalescedJob(() => this.#removeLeftovers());
+  /** Undefined until a leader has sent the complete assignments. Until then, no job counts as canceled. */
+  #items: ReadonlyMap<string, BackupJobItem> | undefined;
+  #itemsChanged = Promise.withResolvers<void>();
+
+  constructor(options: BackupRunnerOptions) {
+    this.#options = options;
+    this.#store = new BackupStore(options.directory);
+    this.#leases = new PauseLeases(options.engine, this.#store);
+  }
+
+  /** Call this before any task starts, so that no task sees the volumes of an interrupted install job. */
+  async recover(): Promise<void> {
+    try {
+      await rm(this.#options.secretDirectory, { recursive: true, force: true });
+      await this.#store.load();
+      for (const record of this.#store.installs.values()) await applySwaps(record);
+    } catch (error) {
+      this.#options.log("error", "failed to resume backup jobs", { reason: getErrorMessage(error) });
+    }
+  }
+
+  /** The task IDs under which the secrets and configs of scratch containers are stored. */
+  get scratchTaskIds(): readonly string[] {
+    return [...this.#store.staging.keys()].map(getScratchName);
+  }
+
+  /** Whether an install job is replacing the volume's directory, so that no container may mount the volume. */
+  isReplacing(volume: string): boolean {
+    const swaps = [...this.#store.installs.values()].flatMap((record) => record.swaps);
+    return swaps.some(({ current }) => basename(dirname(current)) === volume);
+  }
+
+  /** Sets all jobs that are assigned to this node, and cancels all other jobs. */
+  update(items: readonly BackupJobItem[]): void {
+    const before = this.#items;
+    this.#items = new Map(items.map((item) => [item.id, item]));
+    for (const id of before?.keys() ?? []) if (!this.#items.has(id)) this.#uploads.delete(id);
+    for (const [id, { cancellation }] of this.#active)
+      if (!this.#items.has(id)) cancellation.abort(new Error("the job was canceled"));
+    this.#itemsChanged.resolve();
+    this.#itemsChanged = Promise.withResolvers();
+    this.cleanUp();
+  }
+
+  /** Unpauses containers and removes staging volumes that no job needs. The worker calls this periodically. */
+  cleanUp(): void {
+    if (this.#store.isEmpty || this.#options.signal.aborted) return;
+    this.#cleaner.request().catch((error: unknown) => {
+      this.#options.log("warn", "failed to clean up after a backup job", { reason: getErrorMessage(error) });
+    });
+  }
+
+  /** Resolves when no job is running. */
+  async idle(): Promise<void> {
+    await Promise.all([...this.#active.values()].map(({ ended }) => ended));
+    await this.#cleaner.idle();
+  }
+
+  /** Removes the staging volumes, the reports and restic's cache. Call this after the worker has stopped. */
+  async remove(): Promise<void> {
+    this.#items = new Map();
+    await this.#cleaner.request();
+    await rm(this.#options.directory, { recursive: true, force: true });
+  }
+
+  async #poll({ id, repository, waitMs }: JobPoll): Promise<JobReport> {
+    const waiting = withTimeout(waitMs, this.#options.signal, async (signal) => {
+      while (this.#items?.has(id) !== true) await abortable(this.#itemsChanged.promise, signal);
+      const item = this.#items.get(id);
+      if (item === undefined || this.#store.reports.has(id) || this.#options.signal.aborted) return;
+      await abortable((this.#active.get(id) ?? this.#start(item, repository)).ended, signal);
+    });
+    await waiting.catch(() => undefined); // The wait has timed out, so the reply has the job's progress.
+    const { bytes, totalBytes, message } = this.#active.get(id)?.progress ?? {};
+    return (
+      this.#store.reports.get(id) ?? {
+        state: "running",
+        ...(bytes !== undefined && { bytes }),
+        ...(totalBytes !== undefined && { totalBytes }),
+        ...(message !== undefined && { message }),
+      }
+    );
+  }
+
+  #start(item: BackupJobItem, access: RepositoryAccess): ActiveJob {
+    const { id, runId } = item;
+    const { log } = this.#options;
+    const cancellation = new AbortController();
+    const signal = AbortSignal.any([cancellation.signal, this.#options.signal]);
+    const progress: ActiveJob["progress"] = {};
+    // A canceled job may still have a lock or a staging volume.
+    const canceled = [...this.#active.values()].filter((job) => job.cancellation.signal.aborted);
+    const finish = async (): Promise<void> => {
+      try {
+        await Promise.all(canceled.map(({ ended }) => ended));
+        this.#store.reports.set(id, { state: "complete", ...(await this.#run(item, access, progress, signal)) });
+        this.#store.installs.delete(id);
+      } catch (error) {
+        // After a restart of skeind, the job runs again.
+        if (signal.aborted) return;
+        const reason = getErrorMessage(error).slice(0, errorLengthMax);
+        this.#store.reports.set(id, { state: "failed", error: reason });
+        // The reason is not logged, because it can contain the output of the user's command.
+        log("warn", "backup job failed", { run: runId, job: item.job.kind });
+      }
+      await this.#store.save().catch((error: unknown) => {
+        log("error", "failed to save the result of a backup job", { reason: getErrorMessage(error) });
+      });
+    };
+    const ended = finish().finally(() => {
+      this.#active.delete(id);
+      this.#uploads.delete(id);
+      this.cleanUp();
+    });
+    const job = { runId, cancellation, ended, progress };
+    this.#active.set(id, job);
+    return job;
+  }
+
+  async #run(
+    item: BackupJobItem,
+    access: RepositoryAccess,
+    progress: ActiveJob["progress"],
+    signal: AbortSignal,
+  ): Promise<JobResult> {
+    const { id, job } = item;
+    const onWait = (reason: string | undefined): void => {
+      progress.message = reason === undefined ? undefined : `waiting: ${reason}`;
+    };
+    const onProgress = (bytes: number, totalBytes: number | undefined): void => {
+      Object.assign(progress, { bytes, totalBytes });
+    };
+    const context: JobContext = { ...this.#options, store: this.#store, leases: this.#leases, signal, onProgress };
+    if (job.kind === "install") return await installVolumes(id, job, context, onWait);
+    return await this.#withRepository(access, { signal, onWait }, async (repository) => {
+      switch (job.kind) {
+        case "volumes":
+          return await backUpVolumes(job, repository, context);
+        case "dump":
+          return await backUpDump(job, repository, context);
+        case "state":
+          return await backUpState(job, await this.#getUpload(id).read(signal), repository, context);
+        case "restore":
+          return await restoreBackup(item, job, repository, context);
+        case "commit":
+          await repository.commit(job.snapshotIds);
+          return {};
+        case "forget":
+          await repository.forget(job.snapshotIds);
+          return {};
+        default:
+          throw new Error("this node does not support the job: upgrade Skein on the node");
+      }
+    });
+  }
+
+  async #list({ repository: access, tags }: SnapshotQuery): Promise<{ readonly snapshots: readonly Snapshot[] }> {
+    const snapshots = await withTimeout(listTimeoutMs, this.#options.signal, (signal) =>
+      this.#withRepository(access, { signal, onWait: () => undefined }, (repository) => repository.list(tags)),
+    );
+    return { snapshots: (snapshots ?? []).map(({ id, tags }) => ({ id, tags })) };
+  }
+
+  async #withRepository<Result>(
+    access: RepositoryAccess,
+    options: Pick<RepositoryOptions, "signal" | "onWait">,
+    work: (repository: Repository) => Promise<Result>,
+  ): Promise<Result> {
+    const { directory, clock } = this.#options;
+    const restic = await Restic.open(access, { ...this.#options, cacheDirectory: join(directory, "cache") });
+    try {
+      return await work(new Repository({ ...options, restic, clock }));
+    } finally {
+      await restic.close();
+    }
+  }
+
+  #getUpload(id: string): StateUpload {
+    const upload = this.#uploads.get(id) ?? new StateUpload();
+    this.#uploads.set(id, upload);
+    return upload;
+  }
+
+  async #removeLeftovers(): Promise<void> {
+    const { reports, installs, staging } = this.#store;
+    let hasChanged = await this.#leases.releaseAbandoned();
+    const isNeeded = (id: string): boolean => this.#items === undefined || this.#items.has(id) || this.#active.has(id);
+    for (const id of reports.keys()) if (!isNeeded(id)) hasChanged = reports.delete(id);
+    for (const [id, record] of installs) {
+      if (isNeeded(id)) continue;
+      await applySwaps(record); // If this fails, the staging volumes must stay.
+      hasChanged = installs.delete(id);
+    }
+    for (const runId of staging.keys()) {
+      const jobs = [...(this.#items?.values() ?? []), ...this.#active.values()];
+      if (this.#items === undefined || jobs.some((job) => job.runId === runId)) continue;
+      await removeStaging(this.#options, this.#store, runId);
+      hasChanged = true;
+    }
+    if (hasChanged) await this.#store.save();
+  }
+}

@@ -1,0 +1,27 @@
+import { abortable } from "../../../base/io/abortable.ts";
+import type { StateChunk } from "../../../model/backup/job.ts";
+
+/** Collects the chunks of an encrypted cluster state backup. The leader holds that state in memory anyway. */
+export class StateUpload {
+  #chunks: Buffer[] = [];
+  #length = 0;
+  readonly #complete = Promise.withResolvers<readonly Buffer[]>();
+
+  add({ offset, data, isLast }: StateChunk): void {
+    if (offset === 0) {
+      this.#chunks = [];
+      this.#length = 0;
+    }
+    if (offset !== this.#length)
+      throw new Error(`expected the chunk at offset ${this.#length}, but received ${offset}`);
+    const chunk = Buffer.from(data, "base64");
+    this.#chunks.push(chunk);
+    this.#length += chunk.length;
+    if (isLast) this.#complete.resolve([...this.#chunks]);
+  }
+
+  /** Resolves when the last chunk has arrived. */
+  read(signal: AbortSignal): Promise<readonly Buffer[]> {
+    return abortable(this.#complete.promise, signal);
+  }
+}

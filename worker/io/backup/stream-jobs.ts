@@ -1,0 +1,48 @@
+import { type DumpJob, dumpFileName, type StateJob, stateFileName } from "../../../model/backup/job.ts";
+import type { ExecResult } from "../../engine/engine.ts";
+import type { JobContext, JobResult } from "./context.ts";
+import type { Write } from "./restic/process.ts";
+import type { Repository } from "./restic/repository.ts";
+
+/** Stores the output of the dump command. The repository gets no snapshot unless the command exits with 0. */
+export function backUpDump(job: DumpJob, repository: Repository, context: JobContext): Promise<JobResult> {
+  return backUpFile({ fileName: dumpFileName, tags: job.tags }, repository, context, async (write, signal) => {
+    const containerId = context.findContainer(job.taskId);
+    if (containerId === undefined) throw new Error("the dump command cannot run, because the task is not running");
+    let bytes = 0;
+    const onOutput = (chunk: Uint8Array): Promise<void> => {
+      bytes += chunk.length;
+      return write(chunk);
+    };
+    checkExit("dump", await context.engine.exec(containerId, { command: job.command, onOutput, signal }));
+    if (bytes === 0) throw new Error("the dump command wrote nothing: it must write the dump to standard output");
+  });
+}
+
+export function backUpState(
+  job: StateJob,
+  chunks: readonly Uint8Array[],
+  repository: Repository,
+  context: JobContext,
+): Promise<JobResult> {
+  return backUpFile({ fileName: stateFileName, tags: job.tags }, repository, context, async (write) => {
+    for (const chunk of chunks) await write(chunk);
+  });
+}
+
+export function checkExit(purpose: "dump" | "restore" | "check", { exitCode, messages }: ExecResult): void {
+  if (exitCode === 0) return;
+  const hint = exitCode === 126 && messages === "" ? ": the image must contain sh" : "";
+  throw new Error(`the ${purpose} command exited with code ${exitCode}${messages === "" ? hint : `: ${messages}`}`);
+}
+
+async function backUpFile(
+  file: { readonly fileName: string; readonly tags: readonly string[] },
+  repository: Repository,
+  { onProgress }: JobContext,
+  produce: (write: Write, signal: AbortSignal) => Promise<void>,
+): Promise<JobResult> {
+  await repository.listOrCreate(file.tags);
+  const { snapshotId, ...sizes } = await repository.backUpStream({ ...file, onProgress }, produce);
+  return { snapshotIds: [snapshotId], ...sizes };
+}

@@ -1,0 +1,152 @@
+import { completeTag, type VolumesJob } from "../../../model/backup/job.ts";
+import type { Engine, VolumeUser } from "../../engine/engine.ts";
+import { Semaphore } from "../executor/semaphore.ts";
+import type { VolumeDirectory } from "../volumes/local-directory.ts";
+import { awaitAll, type JobContext, type JobResult } from "./context.ts";
+import { findRecentFiles, markChanged } from "./recent-files.ts";
+import type { BackupResult, Repository, StoredSnapshot, VolumeBackup } from "./restic/repository.ts";
+import { getMountPoint } from "./volume.ts";
+
+/** The tag of a snapshot that was taken while the application ran. Files changed since that Unix time may be stale. */
+const liveTagPrefix = "live-since=";
+const firstPassTag = "first-pass";
+/** Twice the time for which Linux keeps a page dirty. A write to a dirty mapped page changes no timestamp. */
+const dirtyPageMs = 60_000;
+const parallelVolumesMax = 4;
+
+/** A volume, and the snapshot with which restic compares its files. */
+interface Source {
+  readonly name: string;
+  readonly directory: VolumeDirectory;
+  readonly tags: readonly string[];
+  readonly parent: string | undefined;
+  /** Set if the parent snapshot may have stale content for files that changed after this time. */
+  readonly liveSince: number | undefined;
+}
+
+export async function backUpVolumes(job: VolumesJob, repository: Repository, context: JobContext): Promise<JobResult> {
+  const { engine, clock, leases, signal } = context;
+  const volumes = await Promise.all(
+    job.volumes.map(async (volume) => ({ ...volume, directory: await getMountPoint(engine, volume.name) })),
+  );
+  // Replicas on different nodes have volumes with the same path.
+  const sourceTag = `source=${await engine.volumeStore.id()}`;
+  const snapshots = await repository.listOrCreate([sourceTag]);
+  const sources = volumes.map(({ name, tags, directory }): Source => {
+    return { name, directory, tags: [...tags, sourceTag], ...findParent(snapshots, directory) };
+  });
+  const run = (list: readonly Source[], options: Pick<VolumeBackup, "tolerates" | "signal">) =>
+    runPass(list, options, repository, context);
+  const startedAt = clock.now();
+  const live = sources.map((source) => {
+    const liveSince = Math.min(source.liveSince ?? startedAt, startedAt - dirtyPageMs);
+    return { ...source, liveSince, tags: [...source.tags, `${liveTagPrefix}${Math.floor(liveSince / 1_000)}`] };
+  });
+  if (job.pause === undefined && job.isExclusive !== true)
+    return summarize(
+      await repository.whenUnlocked(() => run(live, { tolerates: job.isWarmUp ? "all" : "deleted", signal })),
+    );
+
+  const findContainers = (): readonly string[] =>
+    (job.pause?.taskIds ?? []).flatMap((id) => context.findContainer(id) ?? []);
+  const tagged = live.map((source) => ({ ...source, tags: [...source.tags, firstPassTag] }));
+  const firstPass =
+    findContainers().length === 0 ? [] : await repository.whenUnlocked(() => run(tagged, { tolerates: "all", signal }));
+  const final = sources.map((source, index) => {
+    const parent = firstPass[index]?.snapshotId;
+    return parent === undefined ? source : { ...source, parent, liveSince: live[index]?.liveSince };
+  });
+  const recentFiles = await awaitAll(
+    final.map(async ({ directory, liveSince }) =>
+      liveSince === undefined ? [] : await findRecentFiles(directory, liveSince, signal),
+    ),
+  );
+  return await repository.whenUnlocked(async () => {
+    const containers = findContainers();
+    const listWriters = async (): Promise<readonly string[]> =>
+      job.isExclusive ? await checkWriters(engine, sources, containers) : [];
+    const writers = await listWriters();
+    const pausedAt = clock.monotonic();
+    const results = await leases.whilePaused(containers, { maxMs: job.pause?.maxMs ?? 0, signal }, async (paused) => {
+      await markChanged(recentFiles.flat(), paused);
+      return await run(final, { tolerates: "none", signal: paused });
+    });
+    const pausedMs = Math.round(clock.monotonic() - pausedAt);
+    if ((await listWriters()).some((id) => !writers.includes(id)))
+      throw new Error("another container used the volume during the backup");
+    return { ...summarize(results, firstPass), ...(containers.length > 0 && { pausedMs }) };
+  });
+}
+
+/** An uncommitted final pass is never a parent, because the task may have resumed before that pass ended. */
+function findParent(snapshots: readonly StoredSnapshot[], directory: string): Pick<Source, "parent" | "liveSince"> {
+  const findLiveTag = ({ tags }: StoredSnapshot): string | undefined =>
+    tags.find((tag) => tag.startsWith(liveTagPrefix));
+  const parent = snapshots.findLast(
+    (snapshot) =>
+      snapshot.paths.includes(directory) &&
+      (snapshot.tags.includes(completeTag) || findLiveTag(snapshot) !== undefined),
+  );
+  const tag = parent && findLiveTag(parent);
+  return {
+    parent: parent?.id,
+    liveSince: tag === undefined ? undefined : 1_000 * Number(tag.slice(liveTagPrefix.length)),
+  };
+}
+
+/** Backs up the volumes in parallel, which keeps a pause short. */
+function runPass(
+  sources: readonly Source[],
+  options: Pick<VolumeBackup, "tolerates" | "signal">,
+  repository: Repository,
+  context: JobContext,
+): Promise<readonly BackupResult[]> {
+  const slots = new Semaphore(parallelVolumesMax);
+  const done = sources.map(() => 0);
+  const totals = sources.map(() => 0);
+  return awaitAll(
+    sources.map((source, index) => {
+      const onProgress = (bytes: number, totalBytes = 0): void => {
+        done[index] = bytes;
+        totals[index] = totalBytes;
+        context.onProgress(sum(done), sum(totals));
+      };
+      return slots.run(() => repository.backUpVolume({ ...source, ...options, onProgress }));
+    }),
+  );
+}
+
+/**
+ * Throws if a container other than `paused` can write to a volume. Returns the containers that have run with write
+ * access, so that the caller also detects a container that starts and exits between two calls.
+ */
+async function checkWriters(
+  engine: Engine,
+  sources: readonly Source[],
+  paused: readonly string[],
+): Promise<readonly string[]> {
+  const writers: VolumeUser[] = [];
+  for (const { name } of sources) {
+    const users = ((await engine.volume(name))?.users ?? []).filter(({ isReadOnly }) => isReadOnly !== true);
+    const running = users.find(({ id, state }) => state === "running" && !paused.includes(id));
+    if (running !== undefined) {
+      throw new Error(
+        `container ${running.name} can write to volume ${name} during the backup: stop it, mount the volume read-only in it, or set skein.backup.mode=live`,
+      );
+    }
+    writers.push(...users.filter(({ state }) => state !== "created"));
+  }
+  return writers.map(({ id }) => id);
+}
+
+function summarize(results: readonly BackupResult[], firstPass: readonly BackupResult[] = []): JobResult {
+  return {
+    snapshotIds: results.map(({ snapshotId }) => snapshotId),
+    bytes: sum(results.map(({ bytes }) => bytes)),
+    addedBytes: sum([...firstPass, ...results].map(({ addedBytes }) => addedBytes)),
+  };
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
+}
