@@ -32,6 +32,7 @@ export async function startDaemons(
 function buildEngineCommand(host: HostPlan): readonly string[] {
   const settings = `${host.engineDirectory}/daemon.json`;
   return [
+    ...(host.engineEnvironment === undefined ? [] : ["env", ...host.engineEnvironment]),
     "dockerd",
     ...(host.engineDirectory !== undefined && existsSync(settings) ? [`--config-file=${settings}`] : []),
     `--data-root=${host.stateDirectory}/docker`,

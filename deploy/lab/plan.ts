@@ -22,6 +22,8 @@ export interface HostPlan {
   readonly skeinLog: string;
   /** Environment variables for skeind only, as NAME=VALUE. */
   readonly agentEnvironment?: readonly string[];
+  /** Environment variables for the engine only, as NAME=VALUE. */
+  readonly engineEnvironment?: readonly string[];
   readonly engineLog: string;
   /** The directory with the engine binaries. Undefined means the installed engine. */
   readonly engineDirectory?: string;
