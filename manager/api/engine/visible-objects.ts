@@ -2,8 +2,11 @@ import { asId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
 import type { View } from "../../../model/cluster/view.ts";
+import { getEngineImageName, isEngineImageName } from "../../../model/image/engine-name.ts";
+import { findTaskImage } from "../../../model/image/lookup.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import type { Network } from "../../../model/network/network.ts";
+import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
 import { isNamedAfter, listStacks } from "../../authz/rbac/stack-owner.ts";
 import { isOfOwnStack, isVisible, VisibleView } from "../../authz/rbac/visible-view.ts";
@@ -90,7 +93,14 @@ export class VisibleObjects {
     const rows = this.#rows();
     if (rows === undefined) return new Set();
     const services = [...new VisibleView(this.caller, rows).services()];
-    return new Set(services.flatMap(({ spec }) => toEngineImageNames(spec.TaskTemplate.ContainerSpec.Image)));
+    const getNames = ({ spec: { TaskTemplate: spec, Labels: serviceLabels } }: Service): readonly string[] => {
+      const { Image } = spec.ContainerSpec;
+      const stored = findTaskImage(rows, { spec, serviceLabels });
+      // Any deployer can put the engine's name of another stack's stored image into a spec.
+      const names = toEngineImageNames(Image).filter((name) => !isEngineImageName(name));
+      return stored === undefined ? names : [...names, getEngineImageName(Image, stored.id)];
+    };
+    return new Set(services.flatMap(getNames));
   }
 
   #isVisibleNetwork(network: Network | undefined): boolean {
