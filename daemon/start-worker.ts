@@ -91,6 +91,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       attachmentOf: (container, signal) => worker.attachmentOf(container, signal),
       reportContainer: (container) => worker.reportContainer(container),
       hostPorts: () => worker.hostPorts(),
+      keepBlobCopy: (source) => worker.keepBlobCopy(source),
       switchLeader: (leader) => worker.switchLeader(leader),
       stop: () => worker.stop(),
       leave: async () => {

@@ -42,7 +42,10 @@ export async function sendBlob(stream: Duplex, source: AsyncIterable<Uint8Array>
 }
 
 /** Writes each chunk after the previous chunk has been flushed, so the source may reuse its buffer. Does not end the stream. */
-export async function writeChunks(stream: Writable, source: AsyncIterable<Uint8Array>): Promise<void> {
+export async function writeChunks(
+  stream: Writable,
+  source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<void> {
   for await (const chunk of source) {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     // A stream that closes during a write does not always call that write's callback.

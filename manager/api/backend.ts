@@ -83,6 +83,8 @@ export interface NodeBackend {
   connectToEngine(node: NodeId): Duplex;
   /** Like `ManagerBackend.openChannel`, but also works on a follower. Also throws NO_LEADER or NOT_MANAGER. */
   openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex>;
+  /** Passes a blob through, and keeps it in this node's image store for a few minutes if there is space. */
+  keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
   /** Returns the local manager if it considers itself the leader, without confirming that with a quorum. */
   presumedLeader(): PresumedLeader | undefined;
   /** The rows that this node's manager has applied so far. Undefined on workers, and outside of a swarm. */

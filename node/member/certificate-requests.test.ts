@@ -118,6 +118,7 @@ async function startMember(identity: Identity): Promise<WorkerContext> {
         attachmentOf: noTask,
         reportContainer: noTask,
         hostPorts: () => new Map(),
+        keepBlobCopy: (source) => source,
         switchLeader: () => undefined,
         stop: noop,
         leave: noop,

@@ -105,6 +105,10 @@ export class Member {
     return this.certificates.trust;
   }
 
+  keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    return this.#worker?.keepBlobCopy(source) ?? source;
+  }
+
   /** Undefined on workers, and while the manager is starting. */
   get manager(): Manager | undefined {
     return this.#manager;

@@ -26,7 +26,8 @@ interface WorkerContext {
 }
 
 /** A handle to the running worker. */
-export interface WorkerHandle extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts"> {
+export interface WorkerHandle
+  extends Pick<Worker, "attachedTask" | "attachmentOf" | "reportContainer" | "hostPorts" | "keepBlobCopy"> {
   /** The manager addresses last received from a leader. */
   managers(): readonly string[];
   /** Moves the worker's session to the given leader, which this node's Raft instance has just detected. */

@@ -345,6 +345,10 @@ export class SwarmNode implements NodeBackend {
     return await manager.openChannel(node, request, signal);
   }
 
+  keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    return this.#membership.kind === "member" ? this.#membership.member.keepBlobCopy(source) : source;
+  }
+
   presumedLeader(): PresumedLeader | undefined {
     const membership = this.#membership;
     return membership.kind === "member" && !membership.member.certificates.isExpired

@@ -108,6 +108,8 @@ export interface Worker {
   reportContainer(container: StandaloneContainer): Promise<void>;
   /** Returns the host-mode ports of running containers, by container ID. */
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]>;
+  /** See `NodeImageStore.keepCopy`. */
+  keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
   /** Moves the session to `leader` immediately. */
   switchLeader(leader: string): void;
   /** Closes the session and stops all watchers. Containers are not affected. */
@@ -349,6 +351,10 @@ class WorkerImpl implements Worker {
 
   managers(): readonly string[] {
     return this.#session.managers;
+  }
+
+  keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    return this.#imageStore.keepCopy(source);
   }
 
   switchLeader(leader: string): void {

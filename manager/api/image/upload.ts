@@ -34,12 +34,13 @@ const layerTypes = { none: mediaTypes.tarLayer, gzip: mediaTypes.gzipLayer, zstd
 export async function uploadLayer(context: LocalContext, call: Call): Promise<ApiResponse> {
   const stack = parseStack(call);
   const diffId = parseDiffId(call.query.get("diffId"), "diffId");
-  const { upload: source, signal } = call;
-  if (source === undefined)
+  const { upload, signal } = call;
+  if (upload === undefined)
     throw new SkeinError("BAD_REQUEST", { reason: `the Content-Type of a layer must be ${layerContentType}` });
   const selection = await bufferResponse(context.cluster(toInternalCall(call, "GET", uploadNodePath)));
   if (selection.status !== 200) return selection;
   const node = JSON.parse(selection.body.toString("utf8")) as UploadNode; // The cast is safe because a manager wrote the response.
+  const source = node.id === context.node.state().nodeId ? upload : context.node.keepBlobCopy(upload);
   const receipt = await uploadBlob(context.node, { node, request: { computeDiffId: true }, source, signal });
   const { digest, size, compression = "none" } = receipt;
   if (receipt.diffId !== diffId) {

@@ -107,6 +107,10 @@ export class FakeNode implements NodeBackend {
 
   async reportContainer(): Promise<void> {}
 
+  keepBlobCopy(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+    return source;
+  }
+
   hostPorts(): ReadonlyMap<string, readonly PortConfig[]> {
     return new Map();
   }

@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { startDaemons } from "../../../deploy/lab/daemons.ts";
-import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
+import { downloadContainerdEngine } from "../../../deploy/setup/newer-engine.ts";
 import { docker, engine, eventually, lab, splitLines } from "../harness/cluster.ts";
 import { busyboxLayer, type Layer, pushImage, randomLayer } from "./generated-image.ts";
 
@@ -63,7 +63,9 @@ function readReceivedBytes(host: string): number {
 
 async function listLoopbackPorts(host: string): Promise<readonly string[]> {
   const { stdout } = await lab.exec(host, ["ss", "-Hltnp", "src", "127.0.0.1"]);
-  return splitLines(stdout).flatMap((line) => (/dockerd|containerd/.test(line) ? [] : (/127\.0\.0\.1:\d+/.exec(line) ?? [])));
+  return splitLines(stdout).flatMap((line) =>
+    /dockerd|containerd/.test(line) ? [] : (/127\.0\.0\.1:\d+/.exec(line) ?? []),
+  );
 }
 
 afterAll(() => lab.down());
@@ -134,7 +136,9 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     for (const [index, reference] of [name, id, id.slice(7, 19)].entries()) {
       const options = ["--no-resolve-image", "--label", "com.docker.stack.namespace=other"];
       await create(`other_${index}`, reference, other, ...options);
-      expect(await awaitTasks(`other_${index}`), reference).toEqual([expect.stringMatching(/^Rejected.*No such image/)]);
+      expect(await awaitTasks(`other_${index}`), reference).toEqual([
+        expect.stringMatching(/^Rejected.*No such image/),
+      ]);
       await docker("m1", "service", "rm", `other_${index}`);
     }
   });

@@ -46,7 +46,10 @@ const call = (path: string, method = "GET", headers = {}) =>
 const getErrorCode = ({ body }: { readonly body: string }): string => JSON.parse(body).errors[0].code;
 
 test("responds to the API version check", async () => {
-  expect(await call("/v2/")).toMatchObject({ status: 200, headers: { "docker-distribution-api-version": "registry/2.0" } });
+  expect(await call("/v2/")).toMatchObject({
+    status: 200,
+    headers: { "docker-distribution-api-version": "registry/2.0" },
+  });
 });
 
 test.each([

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
@@ -51,7 +52,10 @@ describe("uploads", () => {
 
   test("rejects a layer when its gzip data is truncated", async () => {
     const upload = node.upload(gzipSync(base).subarray(0, 1_000), { computeDiffId: true });
-    await expect(upload).rejects.toMatchObject({ code: "BAD_REQUEST", message: expect.stringContaining("not valid gzip") });
+    await expect(upload).rejects.toMatchObject({
+      code: "BAD_REQUEST",
+      message: expect.stringContaining("not valid gzip"),
+    });
   });
 
   test("leaves no file when the upload is interrupted", async () => {
@@ -82,6 +86,22 @@ describe("uploads", () => {
     }
     await expect(node.upload(endless())).rejects.toThrow(/no space left on device.*skein image rm/);
     expect(node.listPartialFiles()).toEqual([]);
+  });
+
+  test.each([
+    ["keeps a copy of a relayed upload", 1e9, true],
+    ["relays an upload without a copy when the disk is full", -1, false],
+  ])("%s", async (_, capacity, isKept) => {
+    node.capacity = capacity;
+    const { digest } = await first.upload(node.store.keepCopy(Readable.from([base, top])));
+    const content = Buffer.concat([base, top]);
+    expect([digest, isIntact(node, content)]).toEqual([digestOf(content), isKept]);
+  });
+
+  test("keeps no copy of a relayed upload that is interrupted", async () => {
+    for await (const _ of node.store.keepCopy(Readable.from([base, top]))) break;
+    await node.restart();
+    expect(await node.store.blobs.list()).toEqual([]);
   });
 
   test.each([
@@ -255,7 +275,10 @@ describe("copies", () => {
     };
     node.assign(image.item([first], isTarget));
     await node.awaitState("complete");
-    expect([node.requests.map((request) => request.offset), isIntact(node, layer)]).toEqual([[undefined, offset], true]);
+    expect([node.requests.map((request) => request.offset), isIntact(node, layer)]).toEqual([
+      [undefined, offset],
+      true,
+    ]);
   });
 
   test("finds and repairs a corrupt blob that no node reads within a day", async () => {

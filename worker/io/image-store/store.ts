@@ -1,5 +1,7 @@
+import { addAbortSignal, PassThrough } from "node:stream";
 import type { Clock, MonotonicTime } from "../../../base/clock.ts";
 import { getErrorMessage, SkeinError } from "../../../base/error.ts";
+import { writeChunks } from "../../../base/io/blob-channel.ts";
 import { CoalescedJob } from "../../../base/io/coalesced-job.ts";
 import type { BlobDescriptor } from "../../../model/image/image.ts";
 import type { ImageItem } from "../../../model/image/items.ts";
@@ -150,6 +152,29 @@ export class NodeImageStore {
     }
   }
 
+  /**
+   * Passes a blob through, and stores it for the grace period. A manager that relays an upload then need not download
+   * the layer again for its own tasks. A failure to store the blob does not affect the reader.
+   */
+  async *keepCopy(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    const { log, signal } = this.#options;
+    const copy = addAbortSignal(signal, new PassThrough()).on("error", () => undefined); // The write reports the error.
+    const written = this.#track(this.blobs.write(copy, {})).catch((error: unknown) => {
+      copy.destroy();
+      log("debug", "failed to keep a copy of an uploaded layer", { reason: getErrorMessage(error) });
+    });
+    try {
+      for await (const chunk of source) {
+        yield chunk;
+        if (!copy.destroyed) await writeChunks(copy, [chunk]).catch(() => undefined);
+      }
+      copy.end();
+      await written;
+    } finally {
+      copy.destroy();
+    }
+  }
+
   /** Deletes expired blobs, fetches lost blobs, and verifies the blobs if that is due. */
   maintain(): Promise<void> {
     return this.#maintenance.request();
@@ -190,7 +215,7 @@ export class NodeImageStore {
     }, maintenanceMs);
   }
 
-  async #track(work: Promise<void>): Promise<void> {
+  async #track(work: Promise<unknown>): Promise<void> {
     this.#unfinished.add(work);
     await work.finally(() => this.#unfinished.delete(work));
   }

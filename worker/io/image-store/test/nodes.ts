@@ -53,7 +53,14 @@ export function sampleImage(...layers: readonly Buffer[]): SampleImage {
   return {
     digest,
     contents: [manifest, config, ...layers],
-    item: (sources, options) => ({ kind: "image", digest, mediaType, blobs, sources: sources.map(({ id }) => id), ...options }),
+    item: (sources, options) => ({
+      kind: "image",
+      digest,
+      mediaType,
+      blobs,
+      sources: sources.map(({ id }) => id),
+      ...options,
+    }),
   };
 }
 
@@ -102,7 +109,7 @@ export class TestNode {
     this.store.update(new Map([self, ...items].map((item) => [getItemKey(item), item])));
   }
 
-  async upload(source: Buffer | AsyncIterable<Buffer>, body: object = {}): Promise<BlobReceipt> {
+  async upload(source: Buffer | AsyncIterable<Uint8Array>, body: object = {}): Promise<BlobReceipt> {
     const stream = await this.accept({ kind: putBlobChannel, body }, true, this.#abort.signal);
     return await sendBlob(stream, Buffer.isBuffer(source) ? Readable.from([source]) : source);
   }
