@@ -1,3 +1,4 @@
+import { unescape as unescapePath } from "node:querystring";
 import { resolveStoredImage } from "../../../model/image/lookup.ts";
 import {
   type BufferedResponse,
@@ -36,7 +37,10 @@ export async function inspectStoredImage(
   // A cluster without stored images needs no request to the leader.
   const [first] = context.node.appliedRows()?.images() ?? [];
   if (first === undefined) return undefined;
-  const query = new URLSearchParams({ name, stack: call.query.get("stack") ?? getDefaultStack(call) ?? "" });
+  const query = new URLSearchParams({
+    name: unescapePath(name),
+    stack: call.query.get("stack") ?? getDefaultStack(call) ?? "",
+  });
   const response = await bufferResponse(context.cluster(toInternalCall(call, "GET", `${path}?${query}`)));
   return response.status === 404 ? undefined : response;
 }

@@ -28,7 +28,7 @@ export async function pushImage(manager: ManagerBackend, call: Call): Promise<Ap
   const staged = findPushedImage(manager.view(), push) ?? (await storeDocuments(manager, push, stack, signal));
   const { digest } = staged;
   await manager.submit({ kind: "stageImage", stack, ...staged, ...getPrivilege(caller) }, signal);
-  const { holders, failure } = await waitForCopies(manager, { stack, digest, name }, signal);
+  const { holders, failure } = await waitForCopies(manager, { stack, name, ...staged }, signal);
   if (failure !== undefined) {
     // The uploaded files may be the cause, so the next push must not rely on them.
     await manager.submit(
@@ -97,9 +97,8 @@ async function storeDocuments(
   return { digest, content, seeds: [...seeds] };
 }
 
-interface PushTarget {
+interface PushTarget extends StagedImage {
   readonly stack: string;
-  readonly digest: string;
   readonly name: string;
 }
 
@@ -111,7 +110,7 @@ interface CopyResult {
 /** Has no timeout while a node is fetching, because a large image can take any time. */
 async function waitForCopies(
   manager: ManagerBackend,
-  { stack, digest, name }: PushTarget,
+  { stack, digest, name, seeds }: PushTarget,
   outer: AbortSignal,
 ): Promise<CopyResult> {
   const done = new AbortController();
@@ -126,7 +125,14 @@ async function waitForCopies(
         throw new SkeinError("CONFLICT", { reason: `image ${name} was removed during the push: push it again` });
       const holders = listAvailableHolders(view, image);
       if (holders.length >= getRequiredCopies(view)) return { holders };
-      const failure = describeStall(view, image);
+      // After a leader change, the targets' errors mean nothing until the seeds have reconnected or are down.
+      const isReconnecting = seeds.some((id) => view.node(id)?.status.state === "unknown");
+      const failure = isReconnecting ? undefined : describeStall(view, image);
+      const lostSeed = seeds.find((id) => !isStoreAvailable(view.node(id)));
+      if (failure !== undefined && lostSeed !== undefined && holders.length === 0) {
+        const reason = `failed to push image ${name}: node ${getNodeName(view, lostSeed)} failed during the push; push the image again`;
+        throw new SkeinError("CONFLICT", { reason });
+      }
       if (!isWatching) return { holders, failure: failure ?? "the nodes did not store the image" };
       if (failure === undefined) clearTimeout(failureTimer);
       failureTimer =

@@ -1,12 +1,10 @@
-import { readdirSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { rmSync } from "node:fs";
 import { gzipSync } from "node:zlib";
-import { afterEach, expect, test, vi } from "vitest";
-import { BlobFetcher } from "../../../worker/io/image-store/fetcher.ts";
+import { expect, test } from "vitest";
 import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { useTestCluster } from "../harness/hooks.ts";
 import { joinSwarm, startSwarm } from "../harness/rotation.ts";
-import { PushClient, sha256 } from "./push-client.ts";
+import { getBlobDirectory, hasLayer, PushClient, sha256 } from "./push-client.ts";
 
 /* Pushes and repairs with real nodes that fail. */
 
@@ -14,11 +12,6 @@ let cluster: TestCluster;
 useTestCluster((made) => {
   cluster = made;
 });
-afterEach(() => void vi.restoreAllMocks());
-
-const getBlobDirectory = ({ stateDir }: TestNode): string => join(stateDir, "images/blobs/sha256");
-const hasLayer = (node: TestNode, layer: string): boolean =>
-  readdirSync(getBlobDirectory(node)).includes(sha256(gzipSync(layer)).slice("sha256:".length));
 
 async function listHolders(client: PushClient): Promise<string> {
   const [image] = await client.list().then((images) => (Array.isArray(images) ? images : []));
@@ -89,39 +82,3 @@ test("records nothing when the client disconnects during an upload", async () =>
   expect(await client.listMissing(["base"])).toEqual(["base"]);
   await client.push("app:1", ["base"]);
 });
-
-test("keeps the old tag until two nodes have the image, and completes the push after a leader change", async () => {
-  const [leader, follower, third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
-  await until("three managers", async () => {
-    const { body } = await leader.request("GET", "/nodes");
-    return body.every((node) => node.ManagerStatus?.Reachability === "reachable");
-  });
-  const client = new PushClient(follower.socket);
-  const old = await client.push("app:1", ["base"]);
-  await client.uploadMissing(["base", "new"]);
-  const { promise: isResumed, resolve: resume } = Promise.withResolvers<void>();
-  const { fetch } = BlobFetcher.prototype;
-  const stalled = vi.spyOn(BlobFetcher.prototype, "fetch").mockImplementation(async function (
-    this: BlobFetcher,
-    ...values
-  ) {
-    await isResumed;
-    return await fetch.apply(this, values);
-  });
-  const pushed = client.commit("app:1", ["base", "new"], { "idempotency-key": "0123456789abcdef" });
-  await until("the second copy to start", async () => stalled.mock.calls.length > 0);
-  expect((await client.list()).find(({ Tags }) => Tags.includes("app:1"))?.Digest).toBe(old);
-
-  // The only node with the new layer is gone, so the client must upload that layer again.
-  await leader.stop();
-  resume();
-  await until("the old leader to be down", async () => {
-    const { body } = await follower.request("GET", "/nodes");
-    return Array.isArray(body) && body.some(({ Status }) => Status.State === "down");
-  });
-  expect(await client.listMissing(["base", "new"])).toEqual(["new"]);
-  const digest = await client.push("app:1", ["base", "new"]);
-  expect(digest).not.toBe(old);
-  expect([hasLayer(follower, "new"), hasLayer(third, "new")]).toEqual([true, true]);
-  expect([200, 409, 503]).toContain((await pushed).status);
-}, 60_000);

@@ -1,5 +1,7 @@
 import { createHash } from "node:crypto";
+import { readdirSync } from "node:fs";
 import { type ClientRequest, request } from "node:http";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { expect } from "vitest";
@@ -9,6 +11,10 @@ import type { TestNode } from "../harness/cluster.ts";
 type Reply = Awaited<ReturnType<TestNode["request"]>>;
 
 export const sha256 = (data: string | Buffer): string => `sha256:${createHash("sha256").update(data).digest("hex")}`;
+
+export const getBlobDirectory = ({ stateDir }: TestNode): string => join(stateDir, "images/blobs/sha256");
+export const hasLayer = (node: TestNode, layer: string): boolean =>
+  readdirSync(getBlobDirectory(node)).includes(sha256(gzipSync(layer)).slice("sha256:".length));
 
 /** Returns the config of an image whose layers are these strings, in base64. */
 export function createConfig(layers: readonly string[], architecture = "amd64"): string {

@@ -34,7 +34,7 @@ async function connect(caller: Caller): Promise<PushClient> {
 beforeAll(async () => {
   [, follower] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   engine.replyTo = (path) =>
-    path.endsWith("/distribution/postgres:17/json")
+    decodeURIComponent(path).includes("/distribution/postgres:17/json")
       ? { status: 200, value: { Descriptor: { digest: registryDigest } } }
       : { status: 403, value: { message: "denied" } };
   await engine.listen(follower.engineSocket);
@@ -79,14 +79,15 @@ const listDigests = async (client: PushClient): Promise<readonly string[]> =>
 describe("names", () => {
   test("pins a service to a pushed image, and follows the tag in an update", async () => {
     const first = await admin.push("docker.io/library/site", ["site 1"]);
-    expect(await resolve(admin, "site:latest")).toBe(first);
+    expect(await resolve(admin, "site%3Alatest")).toBe(first);
     await create(admin, "site", "site");
     expect(await getTaskTemplate("site")).toMatchObject({
       ContainerSpec: { Image: `site:latest@${first}` },
       Placement: { Platforms: [{ OS: "linux", Architecture: "amd64" }] },
     });
+    const { Version } = (await admin.request("GET", "/services/site")).body;
     await update(admin, "site", "site");
-    expect((await admin.request("GET", "/services/site")).body.PreviousSpec).toBeUndefined();
+    expect((await admin.request("GET", "/services/site")).body.Version).toEqual(Version);
     const second = await admin.push("site", ["site 2"]);
     await update(admin, "site", "site");
     expect(await getImage("site")).toBe(`site:latest@${second}`);

@@ -1,0 +1,77 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { BlobFetcher } from "../../../worker/io/image-store/fetcher.ts";
+import { type TestCluster, type TestNode, until } from "../harness/cluster.ts";
+import { useTestCluster } from "../harness/hooks.ts";
+import { startSwarm } from "../harness/rotation.ts";
+import { hasLayer, PushClient } from "./push-client.ts";
+
+/* Failures during a push. These tests wait for real timeouts: the reconnect grace period and the nodes' retries. */
+
+let cluster: TestCluster;
+useTestCluster((made) => {
+  cluster = made;
+});
+afterEach(() => void vi.restoreAllMocks());
+
+const getTagged = async (client: PushClient): Promise<string | undefined> =>
+  (await client.list()).find(({ Tags }) => Tags.includes("app:1"))?.Digest;
+
+test("keeps the old tag when the leader fails with the only copy of a layer, and requests only that layer again", async () => {
+  const [leader, follower, third] = (await startSwarm(cluster, 3, 0)) as [TestNode, TestNode, TestNode];
+  await until("three managers", async () => {
+    const { body } = await leader.request("GET", "/nodes");
+    return body.every((node) => node.ManagerStatus?.Reachability === "reachable");
+  });
+  const client = new PushClient(follower.socket);
+  const old = await client.push("app:1", ["base"]);
+  await new PushClient(leader.socket).uploadMissing(["base", "new"]);
+  const { promise: isResumed, resolve: resume } = Promise.withResolvers<void>();
+  const { fetch } = BlobFetcher.prototype;
+  const stalled = vi.spyOn(BlobFetcher.prototype, "fetch").mockImplementation(async function (
+    this: BlobFetcher,
+    ...values
+  ) {
+    await isResumed;
+    return await fetch.apply(this, values);
+  });
+  const commit = () => client.commit("app:1", ["base", "new"]);
+  const interrupted = commit();
+  await until("the second copy to start", async () => stalled.mock.calls.length > 0);
+  const stopped = leader.stop();
+  expect((await interrupted).status).toBe(503);
+  resume();
+  await stopped;
+
+  const retried = await until("a response from the new leader", async () => {
+    const reply = await commit();
+    return reply.status !== 503 && reply;
+  });
+  expect(retried.status, retried.body.message).toBe(409);
+  expect(await getTagged(client)).toBe(old);
+  expect(await client.listMissing(["base", "new"])).toEqual(["new"]);
+  expect(await client.push("app:1", ["base", "new"])).toBe(await getTagged(client));
+  expect([hasLayer(follower, "new"), hasLayer(third, "new")]).toEqual([true, true]);
+}, 120_000);
+
+test("fails with the node's error when the second node cannot store the image, and succeeds once it can", async () => {
+  const [manager] = (await startSwarm(cluster, 1, 1)) as [TestNode];
+  const client = new PushClient(manager.socket);
+  const failing = vi.spyOn(BlobFetcher.prototype, "fetch").mockRejectedValue(new Error("no space left on device"));
+  await client.uploadMissing(["base"]);
+  const { status, body } = await client.commit("app:1", ["base"]);
+  expect([status, body.message]).toEqual([
+    500,
+    expect.stringMatching(/^failed to push image app:1: node .*no space left/),
+  ]);
+  expect(await getTagged(client)).toBeUndefined();
+  failing.mockRestore();
+  expect(await client.push("app:1", ["base"])).toBe(await getTagged(client));
+}, 120_000);
+
+test("acknowledges a push with a warning when the only other node is down", async () => {
+  const [manager, worker] = (await startSwarm(cluster, 1, 1)) as [TestNode, TestNode];
+  const client = new PushClient(manager.socket);
+  await worker.stop();
+  await client.uploadMissing(["base"]);
+  expect((await client.commit("app:1", ["base"])).body.Warnings).toEqual([expect.stringContaining("only node")]);
+}, 120_000);
