@@ -111,6 +111,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
         "Continue a canary or blue-green update",
         async () => (await import("./service/commands/promote.ts")).promote,
       ),
+      move: entry(
+        "Move a service and its volumes to another node",
+        async () => (await import("./service/commands/move.ts")).move,
+      ),
       rebalance: entry(
         "Rebalance tasks across nodes",
         async () => (await import("./service/commands/rebalance.ts")).rebalance,

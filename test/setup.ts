@@ -20,6 +20,8 @@ const forAll = [
   tcpdump,
   requirements.age,
   requirements.restic,
+  requirements.rsync,
+  requirements.attr,
   requirements.curl,
   requirements.pebble,
   requirements.knot,

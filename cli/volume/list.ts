@@ -55,7 +55,9 @@ export const list = command({
 
 const unavailableStatuses = { unreachable: "node unreachable", missing: "missing", removed: "node removed" } as const;
 
-function formatStatus({ Availability, Content, Stale, Chosen, Tasks }: VolumeCopy): string {
+function formatStatus({ Availability, Content, Stale, Chosen, Tasks, Superseded, Reserved }: VolumeCopy): string {
+  if (Reserved) return "reserved";
+  if (Superseded) return "old copy";
   if (Stale) return "abandoned";
   if (Availability !== "available") return unavailableStatuses[Availability];
   if (Tasks.length > 0 || Content === "mounted") return "in use";

@@ -18,7 +18,7 @@ export function formatControlFile({ version, architecture, installedKb, maintain
     `Installed-Size: ${installedKb}`,
     // The first three dependencies are for Node.js. HAProxy has no minimum version here, because Debian 11 ships 2.2 and
     // can still run everything except routes.
-    "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10), haproxy, passwd",
+    "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10), haproxy, passwd, rsync",
     // Used by encrypted networks. wireguard-go is needed only if the kernel lacks WireGuard.
     "Suggests: wireguard-tools, wireguard-go",
     "Section: admin",

@@ -88,6 +88,8 @@ export const requirements = {
     "libfaketime",
     "libfaketime",
   ]),
+  rsync: defineRequirement("rsync", "volume moves", ["rsync", "rsync", "rsync", "rsync"]),
+  attr: defineRequirement("setfattr", "volume move tests", ["attr", "attr", "attr", "attr"]),
   restic: defineRequirement("restic", "volume backups", ["restic", "restic", "restic", "restic"]),
   ssh: defineRequirement("ssh", "SFTP backup targets", [
     "openssh-client",

@@ -19,7 +19,7 @@ export interface RootTree extends Kernel, Distribution {
 
 const packages = [
   ["systemd-sysv", "udev", "kmod", "dbus", "busybox-static", "apparmor"],
-  ["docker.io", "libstdc++6", "iproute2", "nftables", "iptables", "wireguard-tools", "haproxy"],
+  ["docker.io", "libstdc++6", "iproute2", "nftables", "iptables", "wireguard-tools", "haproxy", "rsync"],
 ].flat();
 
 /** Documentation and hardware drivers, which would account for half of the image size. */

@@ -50,6 +50,7 @@ import { outageRoutes } from "./routes/skein/outage.ts";
 import { rebalanceRoutes } from "./routes/skein/rebalance.ts";
 import { serviceActionRoutes } from "./routes/skein/service-action.ts";
 import { serviceHistoryRoutes } from "./routes/skein/service-history.ts";
+import { serviceMoveRoutes } from "./routes/skein/service-move.ts";
 import { statusRoutes } from "./routes/skein/status.ts";
 import { usageRoutes } from "./routes/skein/usage.ts";
 import { clusterSwarmRoutes, localSwarmRoutes } from "./routes/swarm.ts";
@@ -170,6 +171,7 @@ export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions,
     ...serviceHistoryRoutes(),
     ...auditRoutes(),
     ...rebalanceRoutes(),
+    ...serviceMoveRoutes(),
     ...doctorRoutes(clock, random),
     ...explainRoutes(),
     ...outageRoutes(),

@@ -12,6 +12,7 @@ import type { Service } from "../../model/service/service.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 import { getContainerDnsNames, isAwaitingPorts } from "../../model/task/dns-names.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
+import { isMoveActive } from "../../model/volume/move.ts";
 import { getNetworks, referenceKey } from "../store/index.ts";
 import type { IndexedView } from "../store/reads.ts";
 import { getRoutes } from "../store/routes.ts";
@@ -146,6 +147,7 @@ export class AssignmentChanges {
 
   #collectServiceChange(row: Service | undefined, before: Service | undefined): void {
     for (const service of [row, before]) {
+      if (isMoveActive(service?.move)) this.own.add(service.move.to);
       if (service === undefined || serviceFingerprint(row) === serviceFingerprint(before)) continue;
       this.#markService(
         service.id,

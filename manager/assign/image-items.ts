@@ -6,6 +6,7 @@ import { findTaskImage, getSpecDigest } from "../../model/image/lookup.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { TaskItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
+import { listIncomingTasks } from "../../model/volume/move.ts";
 import type { IndexedView } from "../store/reads.ts";
 
 /** Adds the digest of the stored image that the task may pull, if there is such an image. */
@@ -21,7 +22,9 @@ export function buildImageItems(
   activeTasks: readonly Task[],
 ): readonly (ImageItem | BlobItem)[] {
   if (node.description?.hasImageStore !== true) return [];
-  const used = activeTasks.flatMap((task) => findTaskImage(view, task) ?? []);
+  // The target of a volume move pulls the image before it has a task.
+  const incoming = listIncomingTasks(view.find("service", "trait", "moving"), node.id);
+  const used = [...activeTasks, ...incoming].flatMap((task) => findTaskImage(view, task) ?? []);
   const images = new Set([...view.find("image", "node", node.id), ...used]);
   return [
     ...[...images].map((image) => imageItem(image, node.id)),
@@ -50,5 +53,6 @@ export function findImageNodes(view: IndexedView, changed: readonly StoredImage[
   for (const { spec, nodeId } of view.tasks()) {
     if (nodeId !== undefined && digests.has(getSpecDigest(spec))) nodes.add(nodeId);
   }
+  for (const { move } of view.find("service", "trait", "moving")) if (move?.to !== undefined) nodes.add(move.to);
   return nodes;
 }

@@ -3,6 +3,7 @@ import { findTaskImage } from "../../model/image/lookup.ts";
 import type { GetBlobRequest } from "../../model/image/node-protocol.ts";
 import type { ChannelAuthorizer } from "../../model/node/channel.ts";
 import { isTerminal } from "../../model/task/task.ts";
+import { listIncomingTasks } from "../../model/volume/move.ts";
 
 /** A node may fetch only the blobs of images that it must store or that its tasks use. */
 export const authorizeBlobDownload: ChannelAuthorizer = (view, { from, to, body }) => {
@@ -12,6 +13,7 @@ export const authorizeBlobDownload: ChannelAuthorizer = (view, { from, to, body 
   if (!listSources(image).includes(to)) return false;
   return (
     image.targets.includes(from) ||
-    [...view.tasksOfNode(from)].some((task) => findTaskImage(view, task) === image && !isTerminal(task))
+    [...view.tasksOfNode(from)].some((task) => findTaskImage(view, task) === image && !isTerminal(task)) ||
+    listIncomingTasks(view.services(), from).some((task) => findTaskImage(view, task) === image)
   );
 };

@@ -3,12 +3,14 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import { getBlobChannel } from "../../model/image/node-protocol.ts";
 import type { ChannelAuthorizer, ChannelRequest } from "../../model/node/channel.ts";
+import { moveDataChannel } from "../../model/volume/move-protocol.ts";
 import { authorizeBlobDownload } from "./blob-channel.ts";
+import { authorizeMoveData } from "./move-channel.ts";
 
 /** The kinds of channel that one node may open to another node. Unlisted kinds are denied. */
 export const channelAuthorizers: Record<string, ChannelAuthorizer> = {
   [getBlobChannel]: authorizeBlobDownload,
-  // One line per kind.
+  [moveDataChannel]: authorizeMoveData,
 };
 
 /** Throws FORBIDDEN unless the cluster state allows the channel. */

@@ -29,6 +29,7 @@ import { createService, removeService, updateService } from "./service/service.t
 import { restartService, stopService } from "./service/stop.ts";
 import { enforceSizeLimits } from "./size-limits.ts";
 import { forgetVolume, rejectRemovalWithData, reportVolumes, useVolume } from "./volume.ts";
+import { advanceMove, cancelMove, moveService, noteBlockedMove, releaseVolume } from "./volume-move/commands.ts";
 
 /**
  * Executes a command and writes its changes to `draft`. If it throws SkeinError, the draft must be discarded, so
@@ -108,6 +109,16 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return removeSecretOrConfig(draft, command.kind === "removeSecret" ? "secret" : "config", command.id);
     case "reportVolumes":
       return reportVolumes(draft, command, context);
+    case "moveService":
+      return moveService(draft, command, context);
+    case "cancelMove":
+      return cancelMove(draft, command, context);
+    case "advanceMove":
+      return advanceMove(draft, command, context);
+    case "noteBlockedMove":
+      return noteBlockedMove(draft, command, context);
+    case "releaseVolume":
+      return releaseVolume(draft, command);
     case "useVolume":
       return useVolume(draft, command, context);
     case "forgetVolume":

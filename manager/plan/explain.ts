@@ -14,6 +14,7 @@ import { isAvailable, type Task } from "../../model/task/task.ts";
 import { getRejectionReasons } from "../../scheduler/filter.ts";
 import { Host } from "../../scheduler/host.ts";
 import { buildRequirements } from "../../scheduler/place.ts";
+import { staysDuringDrain } from "../volume/move-checks.ts";
 import { resolveAffinityRules } from "./index/affinity-rules.ts";
 import { ClusterIndex } from "./index/cluster-index.ts";
 import { isPlacedAlone } from "./index/waiting-group.ts";
@@ -45,7 +46,13 @@ export function explainService(view: View, service: Service): readonly NodeFit[]
   });
 }
 
-function createNodeEvaluator(view: View, service: Service): (node: Node) => NodeFit {
+/** Returns a function that lists why the scheduler would reject a node for the next task, apart from its volumes. */
+export function createPlacementCheck(view: View, service: Service): (node: Node) => readonly string[] {
+  const { requirements, clusterIndex } = getNextTaskRequirements(view, service);
+  return (node) => getRejectionReasons(requirements, clusterIndex.fleet.get(node.id) ?? new Host(node));
+}
+
+function getNextTaskRequirements(view: View, service: Service) {
   const clusterIndex = new ClusterIndex(view);
   const serviceLoad = clusterIndex.serviceLoad(view, service.id);
   const neighbours = resolveAffinityRules(service, clusterIndex.affinityLookup(view));
@@ -63,6 +70,11 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
     },
     serviceLoad,
   );
+  return { requirements, clusterIndex, serviceLoad };
+}
+
+function createNodeEvaluator(view: View, service: Service): (node: Node) => NodeFit {
+  const { requirements, clusterIndex, serviceLoad } = getNextTaskRequirements(view, service);
   const { kind } = getMode(service.spec.Mode);
   const isGlobal = kind === "global" || kind === "global-job";
   const awaiting = getSlotsAwaitingVolumeNode(service, view);
@@ -92,10 +104,16 @@ function createNodeEvaluator(view: View, service: Service): (node: Node) => Node
 }
 
 /** Explains why the service's tasks are still running on a drained node. */
-function explainPendingDrain({ spec }: Service, node: Node, running: readonly Task[]): readonly string[] {
+function explainPendingDrain(service: Service, node: Node, running: readonly Task[]): readonly string[] {
+  const { spec, move } = service;
   const waits = node.spec.Availability === "drain" && node.status.state !== "down" && !isImmediateDrain(node);
   if (!waits || running.length === 0) return [];
   const subject = running.length === 1 ? "the task keeps running" : `${running.length} tasks keep running`;
+  if (running.some((task) => staysDuringDrain(service, task, node))) {
+    const failure =
+      move?.state === "failed" && move.from === node.id ? ` (the last attempt failed: ${move.error})` : "";
+    return [`${subject} until the volumes have been moved${failure}`];
+  }
   if (startsReplacementFirst(spec)) return [`${subject} until replacement tasks are running`];
   return [`${subject} until the running replicas exceed ${minAvailableLabel}=${spec.Labels[minAvailableLabel] ?? ""}`];
 }

@@ -4,14 +4,17 @@ import { addToCount } from "../../base/collections.ts";
 import { asId, type Id, type NodeId } from "../../base/id.ts";
 import { times } from "../../base/limit.ts";
 import { getServiceSettings } from "../../model/labels/settings.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { OutageCause, ServiceOutage } from "../../model/node/outage.ts";
 import { isReplica } from "../../model/release/hold.ts";
 import { getMode } from "../../model/service/service.ts";
 import type { ServiceSpec } from "../../model/service/spec.ts";
 import { isAssigned, isLive, type Task } from "../../model/task/task.ts";
+import { movesOnDrain } from "../../model/volume/move-labels.ts";
 import { createDraft, type Draft } from "../store/draft.ts";
 import type { IndexedView } from "../store/reads.ts";
+import { chooseMoveTarget } from "./drain-moves.ts";
 import { findFaultyRows } from "./fault/faulty-rows.ts";
 import { plan } from "./plan.ts";
 import { Quarantine } from "./quarantine/quarantine.ts";
@@ -33,11 +36,20 @@ export function simulateOutage(
   if (lost.length === 0) return [];
   const after = planWithoutNode(view, withOutage(assertPresent(view.node(nodeId), "the node"), cause, now), now);
   return [...Map.groupBy(lost, ({ serviceId }) => serviceId)].map(([serviceId, tasks]) => {
-    const { spec } = assertPresent(view.service(serviceId), "the task's service");
+    const service = assertPresent(view.service(serviceId), "the task's service");
+    const { spec } = service;
     const outage = { serviceId, tasks: tasks.length, moves: new Map<NodeId, number>() };
     if (getMode(spec.Mode).kind.startsWith("global"))
       return { ...outage, reasons: ["global tasks are not rescheduled"] };
     const reasons = new Set<string>();
+    if (cause === "drain" && movesOnDrain(spec) && hasNodeVolumes(spec.TaskTemplate)) {
+      for (const { slot } of tasks) {
+        const target = chooseMoveTarget(view, service, { slot, from: nodeId });
+        if ("error" in target) reasons.add(target.error);
+        else addToCount(outage.moves, target.nodeId, 1);
+      }
+      return { ...outage, reasons: [...reasons] };
+    }
     for (const replacement of findReplacements(tasks, after)) {
       if (replacement === undefined) reasons.add(explainNoReplacement(spec, cause));
       else if (replacement.nodeId === undefined || !isAssigned(replacement))

@@ -12,6 +12,8 @@ import { listActiveSpecs } from "../../model/release/hold.ts";
 import type { Service } from "../../model/service/service.ts";
 import type { PortConfig, TaskSpec } from "../../model/service/spec.ts";
 import { isTerminal, type Task } from "../../model/task/task.ts";
+import { isMoveActive } from "../../model/volume/move.ts";
+import { movesOnDrain } from "../../model/volume/move-labels.ts";
 import type { Keys } from "./table.ts";
 
 /** The secondary indexes of each table. An index maps a row to zero or more keys. */
@@ -133,7 +135,7 @@ function publishedPorts(service: Service): readonly PortConfig[] {
 /** Service categories that must be found quickly when a node changes, or that affect every node. */
 function getTraits(
   service: Service,
-): readonly ("everywhere" | "balanced" | "ingress" | "routed" | "backedUp" | "removed")[] {
+): readonly ("everywhere" | "balanced" | "ingress" | "routed" | "moving" | "movable" | "backedUp" | "removed")[] {
   if (service.removedAt !== undefined) return ["removed"];
   const { Global, GlobalJob } = service.spec.Mode;
   const published = service.endpoint.ports.some((port) => port.PublishMode === "ingress");
@@ -141,6 +143,8 @@ function getTraits(
     ...(Global === undefined && GlobalJob === undefined ? [] : (["everywhere"] as const)),
     ...(getServiceSettings(service.spec).isRebalancedAlone ? (["balanced"] as const) : []),
     ...(backupLabel.to in service.spec.Labels ? (["backedUp"] as const) : []),
+    ...(isMoveActive(service.move) ? (["moving"] as const) : []),
+    ...(movesOnDrain(service.spec) ? (["movable"] as const) : []),
     ...(published ? (["ingress"] as const) : []),
     ...(getServiceSettings(service.spec).routes.length > 0 ? (["routed"] as const) : []),
   ];

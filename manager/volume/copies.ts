@@ -187,3 +187,22 @@ export function getVolumeStoreBinding(view: View, task: Task, nodeId: NodeId): P
   const report = service !== undefined && followsVolumes(service) ? view.volumeReport(nodeId) : undefined;
   return report === undefined ? {} : { volumeStoreId: report.storeId };
 }
+
+export function findLatestVolumeNode(tasks: readonly Task[]): NodeId | undefined {
+  const newest = tasks
+    .filter((task) => getVolumeNode(task) !== undefined)
+    .reduce<Task | undefined>((last, task) => (last === undefined || isNewer(task, last) ? task : last), undefined);
+  return newest === undefined ? undefined : getVolumeNode(newest);
+}
+
+/**
+ * Returns the node on which the task ran or, if it never ran, the node that it was pinned to. If the data has been moved
+ * since, returns the node that has it now.
+ */
+export function getVolumeNode(task: Task): NodeId | undefined {
+  return task.movedTo ?? (task.status.runningAt === undefined ? task.homeId : task.nodeId);
+}
+
+function isNewer(left: Task, right: Task): boolean {
+  return left.meta.createdAt === right.meta.createdAt ? left.id > right.id : left.meta.createdAt > right.meta.createdAt;
+}

@@ -9,6 +9,12 @@ export interface VolumeCopy {
   readonly Content: VolumeContent;
   /** True if a user has marked this copy as abandoned. */
   readonly Stale: boolean;
+  /** True if a move or a restore has replaced this copy. No task mounts it. */
+  readonly Superseded?: boolean;
+  /** True while a move is copying to this node, or has failed and is being cleaned up. */
+  readonly Reserved?: boolean;
+  /** When the copy that a move has left behind is deleted. */
+  readonly ExpiresAt?: string;
   /** True if a user has selected this copy for future tasks, and no task has used the copy yet. */
   readonly Chosen: boolean;
   /** In bytes. Absent if the node could not measure the volume. */
@@ -33,4 +39,30 @@ export interface VolumeDetails {
 /** The response of `POST /skein/v1/volumes/{name}/use` and `…/forget`. */
 export interface VolumeDecision {
   readonly Warnings: readonly string[];
+}
+
+/** The response of `GET /skein/v1/services/{id}/move`. */
+export interface ServiceMove {
+  readonly ID: string;
+  readonly Slot: number;
+  readonly Volumes: readonly string[];
+  /** Hostnames. `To` is absent if a drain found no target. */
+  readonly From: string;
+  readonly To?: string;
+  readonly State: "copying" | "switching" | "completed" | "failed";
+  readonly StartedAt: string;
+  /** When the task was asked to stop. */
+  readonly StoppedAt?: string;
+  readonly EndedAt?: string;
+  readonly Error?: string;
+  /** Absent until the source has measured the volumes, and after the move has ended. Sizes are in bytes. */
+  readonly Progress?: {
+    readonly Size: number;
+    /** 0 while the target is being prepared. */
+    readonly Pass: number;
+    readonly PassSize: number;
+    readonly PassDone: number;
+    /** The estimated duration of the copy while the task is stopped. Known after the second pass. */
+    readonly ExpectedCopyMs?: number;
+  };
 }

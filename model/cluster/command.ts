@@ -9,6 +9,7 @@ import type { TagCheck } from "../service/follow.ts";
 import type { SecretOrConfigSpec } from "../service/secret.ts";
 import type { NetworkAttachmentConfig, PortConfig, ServiceSpec } from "../service/spec.ts";
 import type { PortBinding } from "../task/standalone.ts";
+import type { MoveCommand } from "../volume/move.ts";
 import type { Grant } from "./access.ts";
 import type { Alert } from "./alert.ts";
 import type { DeniedRequest } from "./audit.ts";
@@ -164,6 +165,7 @@ type CommandKind =
   | { readonly kind: "removeConfig"; readonly id: ConfigId }
   /** Issued by the leader when a node replies with its list of volumes. */
   | { readonly kind: "reportVolumes"; readonly nodeId: NodeId; readonly inventory: VolumeInventory }
+  | MoveCommand
   | { readonly kind: "useVolume"; readonly name: string; readonly nodeId: NodeId; readonly allowEmpty: boolean }
   | { readonly kind: "forgetVolume"; readonly name: string; readonly nodeId: NodeId }
   /** Creates the grant, or replaces the existing grant with the same name. */

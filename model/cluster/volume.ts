@@ -40,11 +40,11 @@ export interface Volume extends ReportedVolume {
   readonly reservedBy?: string;
   /** Set on the copy that a move has left behind, which is deleted at this time. */
   readonly expiresAt?: Instant;
-  /** Identifies the directory of the copy that a move has left behind, so that a recreated volume is never deleted. */
-  readonly directoryId?: string;
+  /** Describes the files that a move has left behind. A copy that has changed since the move is never deleted. */
+  readonly fingerprint?: string;
 }
 
-const abandonmentFields = ["isStale", "supersededAt", "reservedBy", "expiresAt", "directoryId"] as const;
+const abandonmentFields = ["isStale", "supersededAt", "reservedBy", "expiresAt", "fingerprint"] as const;
 
 /** Returns the copy as an ordinary copy, which tasks may mount and which is never deleted. */
 export function withoutAbandonment(copy: Volume): Volume {
@@ -52,11 +52,11 @@ export function withoutAbandonment(copy: Volume): Volume {
 }
 
 /** Returns the fields that keep tasks away from the copy. A reservation is omitted, because it refers to a node ID. */
-export function getAbandonment({ isStale, supersededAt, expiresAt, directoryId }: Volume): Partial<Volume> {
+export function getAbandonment({ isStale, supersededAt, expiresAt, fingerprint }: Volume): Partial<Volume> {
   return {
     ...(isStale === true && { isStale }),
     ...(supersededAt !== undefined && { supersededAt }),
-    ...(expiresAt !== undefined && directoryId !== undefined && { expiresAt, directoryId }),
+    ...(expiresAt !== undefined && fingerprint !== undefined && { expiresAt, fingerprint }),
   };
 }
 

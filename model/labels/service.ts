@@ -7,6 +7,7 @@ import { rejectConflictingRoutes } from "../http/claims.ts";
 import { httpLabelPrefix, isHttpLabel, parseRoutes } from "../http/route.ts";
 import { canaryLabels } from "../release/canary.ts";
 import { releaseLabels } from "../release/release-command.ts";
+import { volumeMoveKeepLabel, volumeMoveLabel } from "../volume/move-labels.ts";
 import { affinityLabels } from "./affinity.ts";
 import { autoscaleLabels } from "./autoscale.ts";
 import { followLabel } from "./follow.ts";
@@ -142,6 +143,8 @@ const rules: ReadonlyMap<string, Rule> = new Map(
     [labelNames.stableAfter]: duration,
     [labelNames.onLost]: oneOf("replace", "keep", "fence"),
     [labelNames.lostAfter]: duration,
+    [volumeMoveLabel]: oneOf("on", "off"),
+    [volumeMoveKeepLabel]: duration,
     [stoppedLabel]: oneOf("true", "false"),
     [stickyLabel]: oneOf("client-ip", "off"),
     [publishIpv6Label]: oneOf("auto", "relay"),

@@ -9,6 +9,7 @@ import { validateSchedule } from "../labels/schedule.ts";
 import { validateMinAvailable } from "../labels/update-order.ts";
 import { validateVolumeAffinity } from "../labels/volume-affinity.ts";
 import { validateReleaseLabels } from "../release/validate.ts";
+import { validateVolumeMove } from "../volume/move-labels.ts";
 import type { ServiceSpec } from "./spec.ts";
 
 /**
@@ -31,6 +32,7 @@ export function validateSchedulingSettings(
     throw invalid(`label ${routeLabel}: a job cannot have HTTP routes; use the mode replicated or global`);
   validateFollow(spec);
   validateVolumeAffinity(spec);
+  validateVolumeMove(spec);
   parseBackupPolicy(spec);
   validateAffinity(spec);
   validateMinAvailable(spec);

@@ -4,6 +4,7 @@ import type { Meta } from "../cluster/meta.ts";
 import type { ScaleState } from "../labels/autoscale.ts";
 import type { UpdateHold } from "../release/hold.ts";
 import type { StandaloneState } from "../task/standalone.ts";
+import type { VolumeMove } from "../volume/move.ts";
 import type { FollowState } from "./follow.ts";
 import type { SlotHold } from "./hold.ts";
 import type { JobRuns } from "./job-run.ts";
@@ -36,6 +37,8 @@ export interface Service {
   readonly runs?: JobRuns;
   /** Maps each replica slot that currently has no task to the node that stores the slot's volume data. */
   readonly homes?: Readonly<Record<string, NodeId>>;
+  /** The current or last move of the service's volumes. */
+  readonly move?: VolumeMove;
   /** The slots that are kept stopped while their volumes are copied or replaced. */
   readonly holds?: readonly SlotHold[];
   /** Registry credentials as the client sent them (X-Registry-Auth, base64url); never shown to clients. */

@@ -16,6 +16,7 @@ import { readsPerSecond } from "./reads.ts";
 import { swarmComparisons } from "./swarm-comparison.ts";
 import { throughput } from "./throughput.ts";
 import { timeToRunning } from "./time-to-running.ts";
+import { volumeMoves } from "./volumes.ts";
 
 /*
  * `npm run bench` measures the results in docs/internals/benchmarks.md on a lab of three managers and two workers.
@@ -36,7 +37,7 @@ export type Benchmarks = readonly (readonly [string, Benchmark])[];
 
 const steps = createStepPrinter(process.stdout);
 const words = process.argv.slice(2);
-const selected = words.filter((arg) => !arg.startsWith("rounds="));
+const selected = words.filter((arg) => !arg.includes("="));
 const rounds = Number(words.find((arg) => arg.startsWith("rounds="))?.slice("rounds=".length) ?? 3);
 const skeinBenchmarks: Benchmarks = [
   ["idle cost", idleCost],
@@ -46,6 +47,7 @@ const skeinBenchmarks: Benchmarks = [
   ["leader loss", leaderLoss],
   ["worker loss", workerLoss],
   ["programs", countProcesses],
+  ["volumes", volumeMoves(words)],
   ["ingress: requests", requestsPerCpuSecond(rounds)],
   ["ingress: routes", manyRoutes],
 ];

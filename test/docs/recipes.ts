@@ -243,6 +243,17 @@ export const recipes: readonly Recipe[] = [
     ],
   },
   {
+    matches: /^skein service move db --to w2/,
+    needsLab: true,
+    before: [
+      createVolumeWithData("w1", "moving_data"),
+      waitForCopies("moving_data", 1),
+      `${createService} --name db --mount src=moving_data,dst=/data ${idleContainer}`,
+      waitUntilRunning("db"),
+    ],
+    after: ["on w2 retry sh -c 'docker exec $(docker ps -q -f name=^db.1) grep w1 /data/origin'"],
+  },
+  {
     matches: /--volume db_data:/,
     needsLab: true,
     before: [

@@ -41,6 +41,7 @@ export const featureFiles = toPaths([
   "networking/dns-truncation",
   "networking/standalone-containers",
   "services/volumes",
+  "services/volume-move",
   "ingress/https",
 ]);
 

@@ -41,6 +41,7 @@ import { type SavedState, StateStore } from "./state/store.ts";
 import { DiskMonitor } from "./usage/disk-monitor.ts";
 import { UsageRecorder } from "./usage/recorder.ts";
 import { listRunningTasks } from "./usage/sampler.ts";
+import { VolumeMoveHandler } from "./volumes/move/handler.ts";
 import { VolumeReporter } from "./volumes/reporter.ts";
 
 export interface WorkerOptions {
@@ -139,6 +140,7 @@ class WorkerImpl implements Worker {
   readonly #store: StateStore;
   readonly #abort = new AbortController();
   readonly #channels: Channels;
+  readonly #volumeMoves: VolumeMoveHandler;
   readonly #dataPlaneSync: DataPlaneSync;
   readonly #proxy: ProxyController | undefined;
   readonly #actions: ContainerActions;
@@ -215,6 +217,12 @@ class WorkerImpl implements Worker {
       assignments: () => this.#assignments,
     });
     for (const [image, at] of saved.images) this.#actions.images.pulled.set(image, at);
+    this.#volumeMoves = new VolumeMoveHandler({
+      engine,
+      channels: this.#channels,
+      pullImage: (task, until) => this.#actions.images.ensure(task, until),
+    });
+    this.#channels.register(this.#volumeMoves.channelHandlers);
     this.#imageCleaner = new ImageCleaner({
       engine,
       log,
@@ -295,6 +303,7 @@ class WorkerImpl implements Worker {
       logs: this.#logs,
       topics: {
         ...this.#channels.topics,
+        ...this.#volumeMoves.topics,
         ...this.#usage.topics,
         ...this.backups.topics,
         ...this.#imageStore.topics,
@@ -445,6 +454,7 @@ class WorkerImpl implements Worker {
       this.#proxy?.stop(),
       this.#logs.idle(),
       this.backups.idle(),
+      this.#volumeMoves.idle(),
       this.#imageStore.stop(),
     ]);
     clearTimeout(this.#saving);

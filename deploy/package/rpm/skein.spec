@@ -14,7 +14,7 @@ Release: 1
 Summary: Docker Swarm mode, rebuilt
 License: Apache-2.0
 AutoReqProv: no
-Requires: glibc >= 2.28, libgcc, libstdc++, iproute, nftables, iptables, systemd, haproxy, util-linux
+Requires: glibc >= 2.28, libgcc, libstdc++, iproute, nftables, iptables, systemd, haproxy, util-linux, rsync, findutils
 Requires(post): shadow-utils
 # Not "docker", which podman-docker provides too.
 Requires: (docker-ce >= 3:20.10 or moby-engine >= 20.10)

@@ -34,6 +34,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     GET /skein/v1/status  GET /skein/v1/live       GET /skein/v1/access/whoami
     GET /skein/v1/services/{}/runs                 GET /skein/v1/services/{}/history
     GET /skein/v1/routes   GET /skein/v1/routes/traffic   GET /skein/v1/services/{}/access-log
+    GET /skein/v1/services/{}/move
     GET /skein/v1/services/{}/explain              GET /skein/v1/services/{}/rebalance`,
   deploy: `
     POST /auth                      GET /distribution/{}/json
@@ -48,6 +49,7 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/services/{}/recover   POST /skein/v1/backups/runs/{}/cancel
     POST /skein/v1/images  DELETE /skein/v1/images  POST /skein/v1/images/missing  POST /skein/v1/images/layers
     POST /skein/v1/services/{}/stop      POST /skein/v1/services/{}/start      POST /skein/v1/services/{}/restart
+    POST /skein/v1/services/{}/move      DELETE /skein/v1/services/{}/move
     POST /skein/v1/services/{}/rollback  POST /skein/v1/services/{}/rebalance`,
   admin: `
     POST /swarm/init       POST /swarm/join          POST /swarm/leave       POST /swarm/update

@@ -317,3 +317,29 @@ describe("secrets of routes", () => {
     for (const spec of [routed("shop_admin_key"), mounted]) expect(create(deployer, spec)).toThrow("the admin role");
   });
 });
+
+describe("volume moves", () => {
+  const mount = (Source: string): ServiceSpec =>
+    withContainer({ Mounts: [{ Type: "volume", Source, Target: "/data" }] });
+  const move = (caller: Caller, id: string) => () =>
+    authorizeCommand(caller, { kind: "moveService", id: asId(id), nodeId: asId("w2") }, cluster.view());
+
+  test("allows a limited deployer to move only its own services and volumes", () => {
+    cluster.put("service", sample.service("own", mount("shop_data")));
+    cluster.put("service", sample.service("mixed", { ...mount("shop_admin_data"), Name: "shop_mixed" }));
+    expect(move(shopDeployer, "own")).not.toThrow();
+    expect(move(shopDeployer, "other")).toThrow("not found");
+    expect(move(shopDeployer, "mixed")).toThrow("permission to move volume shop_admin_data");
+    expect(move(deployer, "mixed")).not.toThrow();
+  });
+
+  test("rejects the label skein.volume-move on a service that mounts another stack's volume", () => {
+    const spec = mount("shop_admin_data");
+    cluster.put("service", sample.service("mixed", spec));
+    const labeled = { ...spec, Labels: { ...spec.Labels, "skein.volume-move": "on" } };
+    const update = { kind: "updateService", version: 0, rollback: false, registryAuthFrom: "spec" } as const;
+    expect(() =>
+      authorizeCommand(shopDeployer, { ...update, id: asId("mixed"), spec: labeled }, cluster.view()),
+    ).toThrow("permission to move volume");
+  });
+});

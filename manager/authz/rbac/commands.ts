@@ -17,6 +17,7 @@ import { getRollbackTarget } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ContainerSpec, ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { movesOnDrain } from "../../../model/volume/move-labels.ts";
 import { coversStack } from "./images.ts";
 import { listNetworkPrivileges, listServicePrivileges } from "./privileges.ts";
 import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks } from "./stack-owner.ts";
@@ -36,6 +37,10 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
     case "rollBackService":
       authorizeSpec(caller, command, rows);
       break;
+    case "moveService":
+      requireMovableVolumes(caller, requireService(rows, command.id).spec, rows);
+      break;
+    case "cancelMove":
     case "removeService":
     case "stopService":
     case "restartService":
@@ -111,6 +116,8 @@ function authorizeSpec(caller: Caller, command: SpecCommand, rows: Views): void 
   if (spec === undefined) return;
   if (before === undefined) requireOwnStack(caller, "service", spec, rows.all);
   else requireOwnLabels(caller, "service", spec); // An update cannot rename a service, so only its labels need checking.
+  if (movesOnDrain(spec) && (before === undefined || !movesOnDrain(before.spec)))
+    requireMovableVolumes(caller, spec, rows);
   authorizeSpecContents(caller, spec, { ...rows, ...(before !== undefined && { before: before.spec }) });
   if (backupLabels.some((label) => spec.Labels[label] !== before?.spec.Labels[label]))
     requireOwnData(caller, spec, rows.all);
@@ -125,6 +132,21 @@ function requireOwnData(caller: Caller, { Labels, TaskTemplate }: ServiceSpec, a
   );
   if (foreign !== undefined)
     throw permissionError(caller, `permission to back up or restore volume ${foreign}, which is not in its stack`);
+}
+
+/** An admin may have given the service a volume of another stack. Only an admin may move such a volume. */
+function requireMovableVolumes(caller: Caller, spec: ServiceSpec, { all, visible }: Views): void {
+  if (caller.stacks === undefined) return;
+  const stacks = listStacks(all);
+  for (const source of getNodeVolumeSources(spec.TaskTemplate)) {
+    const copies = [...all.volumesNamed(source)];
+    const isOwn =
+      copies.length > 0
+        ? copies.every(({ id }) => visible.volume(id) !== undefined)
+        : isOwnVolume(spec.Labels[stackLabel] ?? "", source, stacks);
+    if (!isOwn)
+      throw permissionError(caller, `permission to move volume ${source}, which is not in the granted stacks`);
+  }
 }
 
 function getResultingSpec(command: SpecCommand, before: Service | undefined): ServiceSpec | undefined {

@@ -54,6 +54,7 @@ const routesByRole = {
     "GET /skein/v1/services/:id/history",
     "GET /skein/v1/services/:id/explain",
     "GET /skein/v1/services/:id/rebalance",
+    "GET /skein/v1/services/:id/move",
   ],
   deploy: [
     "POST /services/create",
@@ -65,6 +66,8 @@ const routesByRole = {
     "POST /skein/v1/services/:id/restart",
     "POST /skein/v1/services/:id/promote",
     "POST /skein/v1/services/:id/rebalance",
+    "POST /skein/v1/services/:id/move",
+    "DELETE /skein/v1/services/:id/move",
     "POST /skein/v1/services/:id/backup",
     "POST /skein/v1/services/:id/verify",
     "POST /skein/v1/services/:id/restore",

@@ -43,6 +43,8 @@ const auditedCommands = {
   createConfig: { table: "config", cliCommand: "config create" },
   updateConfig: { table: "config", cliCommand: "config update" },
   removeConfig: { table: "config", cliCommand: "config rm" },
+  moveService: { table: "service", cliCommand: "service move" },
+  cancelMove: { table: "service", cliCommand: "service move --cancel" },
   useVolume: { table: "volume", cliCommand: "volume use" },
   forgetVolume: { table: "volume", cliCommand: "volume forget" },
   tagImage: { table: "image", cliCommand: "image push" },
@@ -142,6 +144,7 @@ export function describeCommandChanges(
       return "force" in command && command.force === true ? ["forced"] : [command.reason ?? []].flat();
     case "updateNode":
       return describeNodeChanges((before as Rows["node"] | undefined)?.spec, command.spec);
+    case "moveService":
     case "useVolume":
     case "forgetVolume": {
       const node = view.node(command.nodeId);

@@ -61,6 +61,7 @@ import { post } from "../monitoring/webhook.ts";
 import { followTags } from "../registry/follow-loop.ts";
 import { checkRegistryTag } from "../registry/tag-source.ts";
 import type { Store } from "../store.ts";
+import { MoveLoop } from "../volume-move/loop.ts";
 import { AsyncQueue } from "./async-queue.ts";
 import { LeaderLoop, type LoopOptions } from "./loop.ts";
 import { RepeatedUpdates } from "./repeated-updates.ts";
@@ -136,6 +137,7 @@ export class Leader implements ManagerBackend {
         this.#startAlerts();
         this.#startCanaryMonitor();
         this.#startCertificates();
+        this.#startVolumeMoves();
         this.#images.start();
         this.#startBackups();
       },
@@ -419,6 +421,21 @@ export class Leader implements ManagerBackend {
       onFatal,
       signal: this.#shutdown.signal,
     });
+  }
+
+  #startVolumeMoves(): void {
+    const { store, clock, log, onFatal } = this.#options;
+    new MoveLoop({
+      view: () => store.state,
+      clock,
+      log,
+      submit: (command, signal) => this.submit(command, signal),
+      questionsOf: (node) => this.questionsOf(node),
+      openChannel: (node, request, signal) => this.openChannel(node, request, signal),
+      onCommit: (listener) => store.onCommit(listener),
+      onFatal,
+      signal: this.#shutdown.signal,
+    }).start();
   }
 
   #startAlerts(): void {

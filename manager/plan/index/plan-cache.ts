@@ -1,6 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { asId } from "../../../base/id.ts";
 import { isMeshEncrypted } from "../../../model/network/encryption.ts";
+import { movesOnDrain } from "../../../model/volume/move-labels.ts";
 import type { Draft, Write } from "../../store/draft.ts";
 import type { IndexedView } from "../../store/reads.ts";
 import { PlanErrors } from "../fault/plan-errors.ts";
@@ -108,6 +109,9 @@ function updateIndex(clusterIndex: ClusterIndex, write: Write): void {
       return;
     case "service":
       clusterIndex.changeService(write.before, write.after);
+      // The label lets tasks start on a drained node.
+      if (write.before && write.after && movesOnDrain(write.before.spec) !== movesOnDrain(write.after.spec))
+        clusterIndex.queue.wake("all");
       clusterIndex.queue.wakeVolumeUsers();
       return;
     case "volume":

@@ -11,7 +11,7 @@ import { isLive, isSuccessor, type Task } from "../../../model/task/task.ts";
 import { allocatePort } from "../../../overlay-net/ipam/published-port.ts";
 import { type Explanation, noAddressLeft } from "../../../scheduler/filter.ts";
 import { claimGenericResources, getName } from "../../../scheduler/generic-resources.ts";
-import type { Host } from "../../../scheduler/host.ts";
+import { Host } from "../../../scheduler/host.ts";
 import { getDemand, getHostPorts } from "../../../scheduler/load.ts";
 import { buildRequirements, confirmPlacement, type Group, place } from "../../../scheduler/place.ts";
 import { PlacementFailure } from "../../../scheduler/placement-failure.ts";
@@ -19,6 +19,7 @@ import type { ServiceLoad } from "../../../scheduler/service-load.ts";
 import type { Draft } from "../../store/draft.ts";
 import { isPortTaken } from "../../store/published-ports.ts";
 import { followsVolumes, getVolumeStoreBinding } from "../../volume/copies.ts";
+import { staysDuringDrain } from "../../volume/move-checks.ts";
 import { resolveAffinityRules } from "../index/affinity-rules.ts";
 import { getNetworksWithoutVirtualIp } from "../index/missing-virtual-ips.ts";
 import type { PlanContext } from "../index/plan-context.ts";
@@ -270,7 +271,7 @@ class Placer {
         // Exclude the task itself from the service's live tasks on its node.
         const explanation = confirmPlacement(
           taskGroup,
-          host,
+          this.#ignoreDrain(task, host),
           (node) => serviceLoad.liveOn(node) - Number(node === task.nodeId),
         );
         const next =
@@ -287,6 +288,15 @@ class Placer {
       this.#group.open.delete(id);
     }
     return true;
+  }
+
+  /** A drain that moves a task's volumes must not leave the slot empty if the task or the move fails. */
+  #ignoreDrain(task: Task, host: Host): Host {
+    const { node } = host;
+    const isPinnedToDrained = task.homeId !== undefined && node.spec.Availability === "drain";
+    const service = isPinnedToDrained ? this.#draft.service(task.serviceId) : undefined;
+    if (service === undefined || !staysDuringDrain(service, task, node)) return host;
+    return new Host({ ...node, spec: { ...node.spec, Availability: "active" } }, host.load, host.number);
   }
 
   #getOldestTask(): Task {

@@ -10,7 +10,14 @@ import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isLive, type Task } from "../../../model/task/task.ts";
 import type { Host } from "../../../scheduler/host.ts";
 import type { Draft } from "../../store/draft.ts";
-import { followsVolumes, formatAbandonHint, getTemplateNode, getVolumeNames } from "../../volume/copies.ts";
+import {
+  findLatestVolumeNode,
+  followsVolumes,
+  formatAbandonHint,
+  getTemplateNode,
+  getVolumeNames,
+  getVolumeNode,
+} from "../../volume/copies.ts";
 import { type VolumeLocation, VolumeLocator } from "../../volume/locator.ts";
 import type { PlanContext } from "../index/plan-context.ts";
 import type { SlotKey } from "../index/slot-index.ts";
@@ -184,22 +191,3 @@ export function describeVolumeNode(slots: readonly number[], node: Node | undefi
 }
 
 const availabilities = { active: undefined, pause: ", which is paused", drain: ", which is drained" } as const;
-
-function findLatestVolumeNode(tasks: readonly Task[]): NodeId | undefined {
-  const newest = tasks
-    .filter((task) => getVolumeNode(task) !== undefined)
-    .reduce<Task | undefined>((last, task) => (last === undefined || isNewer(task, last) ? task : last), undefined);
-  return newest === undefined ? undefined : getVolumeNode(newest);
-}
-
-/**
- * Returns the node on which the task ran or, if it never ran, the node that it was pinned to. If the data has been moved
- * since, returns the node that has it now.
- */
-function getVolumeNode(task: Task): NodeId | undefined {
-  return task.movedTo ?? (task.status.runningAt === undefined ? task.homeId : task.nodeId);
-}
-
-function isNewer(left: Task, right: Task): boolean {
-  return left.meta.createdAt === right.meta.createdAt ? left.id > right.id : left.meta.createdAt > right.meta.createdAt;
-}

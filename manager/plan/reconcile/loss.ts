@@ -5,6 +5,7 @@ import { isImmediateDrain, type Node } from "../../../model/node/node.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isAssigned, isTerminal, type Task } from "../../../model/task/task.ts";
 import { getConstraints, satisfiesConstraints } from "../../../scheduler/constraint.ts";
+import { staysDuringDrain } from "../../volume/move-checks.ts";
 import type { Slot } from "../index/slot.ts";
 import { isWaitingForVolumeNode } from "../place/volume-affinity.ts";
 import type { DisruptionBudget } from "./disruption-budget.ts";
@@ -66,7 +67,8 @@ function getLossReason(
   }
   // With the restart condition `none`, nothing would replace this task, so it is left running.
   if (task.spec.RestartPolicy?.Condition !== "none" && isBlockedByUnkillableTask(task, view)) return "down";
-  if (node.spec.Availability === "drain") return isImmediateDrain(node) ? "evicted" : "drained";
+  if (node.spec.Availability === "drain" && !staysDuringDrain(service, task, node))
+    return isImmediateDrain(node) ? "evicted" : "drained";
   if (task.crowded === true) return "crowded";
   if (lacksEncryption(task, node, view)) return "unfit";
   const constraints = getConstraints(task.spec);

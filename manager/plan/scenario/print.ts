@@ -58,7 +58,7 @@ export class Printer {
   volumes(): readonly string[] {
     return [...this.#state().volumes()]
       .map((copy) => {
-        const marks = `${copy.isStale ? " stale" : ""}${copy.isChosen ? " chosen" : ""}`;
+        const marks = `${copy.isStale ? " stale" : ""}${copy.supersededAt ? " superseded" : ""}${copy.isChosen ? " chosen" : ""}`;
         return `${copy.name} on ${copy.nodeId} ${copy.content} ${getAvailability(this.#state(), copy)}${marks}`;
       })
       .sort();

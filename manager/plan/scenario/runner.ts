@@ -18,7 +18,7 @@ import { previewMoves } from "../reconcile/rebalance.ts";
 import { type CycleResult, getVersion, joinCommand, nodeStatus, TestLeader, type TestLeaderOptions } from "./leader.ts";
 import { Printer } from "./print.ts";
 import { networkSpec, serviceSpec } from "./spec.ts";
-import { storeStatus, volumeReport } from "./volumes.ts";
+import { moveCommand, storeStatus, volumeReport } from "./volumes.ts";
 
 /** Interprets the scenario language. Each line runs one planning cycle and prints the changes in its entry. */
 export class ScenarioRunner {
@@ -94,6 +94,7 @@ export class ScenarioRunner {
     use: (name = "", node = "", empty = "") =>
       this.#command({ kind: "useVolume", name, nodeId: asId(node), allowEmpty: empty === "empty" }),
     forget: (name = "", node = "") => this.#command({ kind: "forgetVolume", name, nodeId: asId(node) }),
+    move: (name = "", ...args) => this.#command(moveCommand(this.#service(name), args)),
     volumes: () => this.print.volumes(),
     history: (limit = "5") => this.#history(Number(limit)),
     work: (...nodes) => this.#work(nodes),

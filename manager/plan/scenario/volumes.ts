@@ -3,6 +3,7 @@ import { asId } from "../../../base/id.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Observation } from "../../../model/cluster/observation.ts";
 import { getVolumeStoreId, type VolumeContent, volumeStoreLabel } from "../../../model/cluster/volume.ts";
+import type { Service } from "../../../model/service/service.ts";
 import type { TestLeader } from "./leader.ts";
 
 /** Simulates the status report of a node whose version supports reporting volumes. */
@@ -22,4 +23,16 @@ export function volumeReport(world: TestLeader, name: string, args: readonly str
   });
   const storeId = getVolumeStoreId(world.state.node(nodeId)) ?? name;
   return { kind: "reportVolumes", nodeId, inventory: { storeId, volumes } };
+}
+
+/** Starts a move (`NODE [SLOT]`), or submits a step that the leader would submit (`stop`, `commit` or `fail`). */
+export function moveCommand({ id, move }: Service, [argument = "", slot]: readonly string[]): Command {
+  const steps = {
+    stop: { kind: "stop" },
+    commit: { kind: "commit", fingerprints: [] },
+    fail: { kind: "fail", error: "failed" },
+  } as const;
+  const [, step] = Object.entries(steps).find(([name]) => name === argument) ?? [];
+  if (step !== undefined) return { kind: "advanceMove", id, moveId: move?.id ?? "", step };
+  return { kind: "moveService", id, nodeId: asId(argument), ...(slot !== undefined && { slot: Number(slot) }) };
 }

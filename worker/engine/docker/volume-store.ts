@@ -6,6 +6,7 @@ import type { DockerHttp } from "../../../base/io/docker-client.ts";
 import { isAnonymousName, type ReportedVolume, type VolumeContent } from "../../../model/cluster/volume.ts";
 import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
+import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { VolumeStore } from "../engine.ts";
 import { parseJsonLines } from "./json-lines.ts";
 import type { EventResponse, VolumeResponse } from "./responses.ts";
@@ -95,7 +96,9 @@ export class DockerVolumeStore implements VolumeStore {
 
   async #list(): Promise<readonly ListedVolume[]> {
     const { Volumes } = (await this.#http.call({ path: "/volumes" })) as { Volumes: readonly ListedVolume[] | null };
-    const namedVolumes = (Volumes ?? []).filter(({ Name }) => !isAnonymousName(Name));
+    const namedVolumes = (Volumes ?? []).filter(
+      ({ Name, Labels }) => !isAnonymousName(Name) && Labels?.[stagingLabel] === undefined,
+    );
     this.#directories = new Map(namedVolumes.map((volume) => [volume.Name, getVolumeDirectory(volume)]));
     return namedVolumes;
   }

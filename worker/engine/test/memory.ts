@@ -6,6 +6,7 @@ import { isEngineImageName } from "../../../model/image/engine-name.ts";
 import { isLocalVolume } from "../../../model/labels/volume-affinity.ts";
 import type { EngineAttachment, EngineNetwork } from "../../../model/network/container-networking.ts";
 import type { Mount } from "../../../model/service/spec.ts";
+import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { ContainerStatus, Health } from "../../container.ts";
 import type {
   ContainerEvent,
@@ -384,7 +385,7 @@ export class MemoryEngine implements Engine {
     this.#checkAvailable();
     if (this.#volumes.has(name)) return;
     this.#addVolume(name, { driver: "local", options: {}, labels });
-    this.volumeStore.set(name, "empty");
+    if (!(stagingLabel in labels)) this.volumeStore.set(name, "empty");
   }
 
   #addVolume(name: string, volume: Pick<EngineVolume, "driver" | "options" | "labels">): void {

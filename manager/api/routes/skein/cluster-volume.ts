@@ -9,6 +9,7 @@ import { formatTaskName } from "../../../../model/service/service.ts";
 import { createUserLookup, findMountingTasks, getAvailability, listCopies } from "../../../volume/copies.ts";
 import type { ManagerBackend } from "../../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
+import { formatRfc3339 } from "../../convert/meta.ts";
 import { parseStrictBoolean } from "../../http/query.ts";
 import { findNode } from "../../rows.ts";
 
@@ -141,6 +142,8 @@ function convertCopies(view: View, copies: readonly Volume[], usage: ReadonlyMap
       Availability: getAvailability(view, copy),
       Content: copy.content,
       Stale: copy.isStale === true,
+      ...(copy.supersededAt !== undefined && { [copy.reservedBy === undefined ? "Superseded" : "Reserved"]: true }),
+      ...(copy.expiresAt !== undefined && { ExpiresAt: formatRfc3339(copy.expiresAt) }),
       Chosen: copy.isChosen === true,
       ...(bytes !== undefined && { Size: bytes }),
       ...(copy.stack !== undefined && { Stack: copy.stack }),

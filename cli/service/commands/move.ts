@@ -1,0 +1,104 @@
+import { setTimeout as delay } from "node:timers/promises";
+import type { Service } from "../../../model/api/responses.ts";
+import type { ServiceMove } from "../../../model/api/volume-responses.ts";
+import { type Context, command, usageError } from "../../command.ts";
+import { CliError } from "../../error.ts";
+import { boolFlag, stringFlag } from "../../flag.ts";
+import { createRedrawer } from "../../terminal.ts";
+import { escapeLine } from "../../text/escape.ts";
+import { formatBytes } from "../../text/size.ts";
+import { waitForServices } from "../wait.ts";
+
+const usage = "service move [OPTIONS] SERVICE";
+const pollMs = 200;
+
+export const move = command({
+  usage,
+  summary: "Move a service and its volumes to another node",
+  about:
+    "Copy the service's local volumes to another node while the task runs, stop the task, copy the remaining changes, and " +
+    "start the task on that node. If anything fails before the switch, the task runs on its old node again. The old copy " +
+    "is kept for seven days, and no task mounts it. Without --to, the command follows the current move, or shows the result of the last move.",
+  examples: [
+    ["skein service move db --to w2", "Move a database and its data to w2"],
+    ["skein service move db", "Show the progress of a move that a drain has started"],
+  ],
+  next: "run 'skein volume ls' to list the new and the old copy",
+  flags: {
+    cancel: boolFlag("Cancel the move in progress"),
+    detach: boolFlag("Exit immediately instead of waiting for the move to complete", "d"),
+    quiet: boolFlag("Suppress progress output", "q"),
+    slot: stringFlag("The replica to move, if the service has several replicas"),
+    to: stringFlag("Hostname or ID of the target node"),
+  },
+  arguments: { min: 1, max: 1 },
+  run: async (context, { cancel, detach, quiet, slot, to }, [name = ""]) => {
+    if (cancel === true && to !== undefined) throw usageError("skein: --cancel conflicts with --to", usage, 1);
+    if (slot !== undefined && to === undefined) throw usageError("skein: --slot requires --to", usage, 1);
+    const { api, terminal } = context;
+    const service = await api.get<Service>(`/services/${encodeURIComponent(name)}`);
+    const path = `/skein/v1/services/${service.ID}/move`;
+    if (cancel === true) await api.delete(path);
+    if (to !== undefined) await api.post(path, { query: { node: to, slot } });
+    if (cancel === true || (detach === true && to !== undefined)) {
+      terminal.printLine(name);
+      return 0;
+    }
+    const result = await followMove(context, path, { isQuiet: quiet === true, isOnce: detach === true });
+    const task = `${service.Spec.Name}.${result.Slot}`;
+    if (result.State === "failed")
+      throw new CliError(escapeLine(`failed to move ${task}: ${result.Error}. The data remains on ${result.From}.`));
+    if (result.State !== "completed") return 0;
+    const stoppedMs = Date.parse(result.EndedAt ?? "") - Date.parse(result.StoppedAt ?? "");
+    terminal.printLine(
+      `Moved ${task} from ${result.From} to ${result.To}. Stopping the task and the final copy took ${formatSeconds(stoppedMs)}.`,
+    );
+    if (to === undefined) return 0;
+    const target = { id: service.ID, olderUpdate: service.UpdateStatus?.StartedAt };
+    return waitForServices(context, [target], { quiet });
+  },
+});
+
+/** Shows the progress until the move has ended, and returns its last status. */
+async function followMove(
+  { api, terminal, signal }: Context,
+  path: string,
+  { isQuiet, isOnce }: { readonly isQuiet: boolean; readonly isOnce: boolean },
+): Promise<ServiceMove> {
+  const redraw = createRedrawer(terminal);
+  let lastPrinted = "";
+  try {
+    for (;;) {
+      const status = await api.get<ServiceMove>(path);
+      if (status.State === "completed" || status.State === "failed") return status;
+      // A log file gets a line for each quarter of a pass.
+      const line = describeProgress(status, terminal.isInteractive ? 1 : 25);
+      if (!isQuiet && terminal.isInteractive) redraw([escapeLine(line).slice(0, terminal.width - 1)]);
+      else if (!isQuiet && line !== lastPrinted) terminal.printLine(line);
+      lastPrinted = line;
+      if (isOnce) return status;
+      await delay(pollMs, undefined, { signal });
+    }
+  } catch (error) {
+    if (signal.aborted)
+      terminal.warn("\nInterrupted. The move continues in the background. To cancel it, add --cancel.\n");
+    throw error;
+  }
+}
+
+function describeProgress({ State, To, Progress }: ServiceMove, percentStep: number): string {
+  if (Progress === undefined) return `Checking the volumes and ${To}`;
+  const { Size, Pass, PassSize, PassDone, ExpectedCopyMs } = Progress;
+  const estimate =
+    ExpectedCopyMs === undefined ? "" : `; expected downtime: ${formatSeconds(ExpectedCopyMs)} plus a restart`;
+  if (State === "switching") return `Stopping the task and copying the last changes${estimate}`;
+  if (Pass === 0) return `Preparing ${To} for ${formatBytes(Size)} and pulling the image`;
+  const fraction = PassSize === 0 ? 1 : Math.min(1, PassDone / PassSize);
+  const percent = Math.floor((100 * fraction) / percentStep) * percentStep;
+  const subject = Pass === 1 ? formatBytes(Size) : `changes in ${formatBytes(PassSize)} of files`;
+  return `Copying ${subject} to ${To} (pass ${Pass}): ${percent}%${estimate}`;
+}
+
+function formatSeconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(1)}s`;
+}

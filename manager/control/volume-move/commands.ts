@@ -1,0 +1,149 @@
+import type { Instant } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
+import type { SkeinError } from "../../../base/error.ts";
+import type { CommandResult } from "../../../model/cluster/command.ts";
+import { volumeId, withoutAbandonment } from "../../../model/cluster/volume.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import { findHold } from "../../../model/service/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { type ActiveMove, isMoveActive, type MoveCommand, type VolumeMove } from "../../../model/volume/move.ts";
+import { getKeepMs } from "../../../model/volume/move-labels.ts";
+import type { Draft } from "../../store/draft.ts";
+import {
+  findMoveProblem,
+  findServiceProblem,
+  findSourceProblem,
+  findTargetProblem,
+  getSlotVolumes,
+  hasSlotStopped,
+  listSlots,
+  locateSlotData,
+} from "../../volume/move-checks.ts";
+import { done, precondition, requireRow } from "../check.ts";
+import type { Context } from "../context.ts";
+import { holdSlot, releaseSlots } from "../service/hold.ts";
+import { createCopy, switchVolumes } from "./switch.ts";
+
+type Of<Kind> = MoveCommand & { readonly kind: Kind };
+
+/** Starts a move, and reserves the volume names on the target so that no task mounts an incomplete copy. */
+export function moveService(draft: Draft, command: Of<"moveService">, context: Context): CommandResult {
+  const service = requireRow(draft, "service", command.id);
+  const target = requireRow(draft, "node", command.nodeId);
+  const reject = (cause: string): SkeinError => precondition(`failed to move service ${service.spec.Name}: ${cause}`);
+  const serviceProblem = findServiceProblem(service);
+  if (serviceProblem !== undefined) throw reject(serviceProblem);
+  if (isMoveActive(service.move))
+    throw reject("a move is already in progress: wait for it, or cancel it with --cancel");
+  const slots = listSlots(draft, service);
+  const slot = command.slot ?? (slots.length === 1 ? slots[0] : undefined);
+  if (slot === undefined || !slots.includes(slot))
+    throw reject(`select a replica with --slot (${slots.slice(0, 10).join(", ")}${slots.length > 10 ? ", …" : ""})`);
+  const from = locateSlotData(draft, service, slot);
+  if (from === undefined) throw reject(`no single node has the data of slot ${slot}: see "skein volume ls"`);
+  if (from === target.id) throw reject(`its volumes are already on ${getHostname(target)}`);
+  const plan = { slot, volumes: getSlotVolumes(draft, service, slot, from), from, to: target.id };
+  const problem = findSourceProblem(draft, service, plan) ?? findTargetProblem(draft, service, plan);
+  if (problem !== undefined) throw reject(problem);
+  const { now } = context;
+  const id = context.mint();
+  for (const name of plan.volumes) {
+    const stack = draft.volume(volumeId(from, name))?.stack;
+    const copy = draft.volume(volumeId(target.id, name)) ?? {
+      ...createCopy(draft, target, name, now),
+      ...(stack !== undefined && { stack }),
+    };
+    draft.put("volume", { ...copy, isStale: true, supersededAt: copy.supersededAt ?? now, reservedBy: id });
+  }
+  const { drainAttempt } = command;
+  setMove(draft, service, { ...plan, id, state: "copying", startedAt: now, ...(drainAttempt && { drainAttempt }) });
+  return { id: service.id, warnings: [] };
+}
+
+export function cancelMove(draft: Draft, { id }: Of<"cancelMove">, { now }: Context): CommandResult {
+  const service = requireRow(draft, "service", id);
+  if (!isMoveActive(service.move)) throw precondition(`service ${service.spec.Name} has no move in progress`);
+  failMove(draft, service, service.move, { error: "the move was canceled", now });
+  return done;
+}
+
+/** Throws PRECONDITION if the move has ended, or if the cluster state no longer allows the step. */
+export function advanceMove(draft: Draft, { id, moveId, step }: Of<"advanceMove">, { now }: Context): CommandResult {
+  const service = draft.service(id);
+  const move = service?.move;
+  if (service === undefined || !isMoveActive(move) || move.id !== moveId) {
+    if (step.kind === "fail") return done;
+    throw precondition("the move has ended");
+  }
+  if (step.kind === "fail") {
+    failMove(draft, service, move, { error: step.error, now });
+    return done;
+  }
+  const problem = findMoveProblem(draft, service, move);
+  if (problem !== undefined) throw precondition(problem);
+  if (step.kind === "commit") commitMove(draft, service, move, { fingerprints: step.fingerprints, now });
+  else {
+    holdSlot(draft, id, { owner: moveId, slot: move.slot, reason: "a move" });
+    setMove(draft, service, { ...move, state: "switching", stoppedAt: now });
+  }
+  return done;
+}
+
+/** Changes the owner of the data and releases the slot. The planner starts the new task in the same Raft entry. */
+function commitMove(
+  draft: Draft,
+  service: Service,
+  move: ActiveMove,
+  { fingerprints, now }: { readonly fingerprints: readonly string[]; readonly now: Instant },
+): void {
+  const { slot, volumes: names, from, to } = move;
+  if (findHold(service, slot)?.owner !== move.id || !hasSlotStopped(draft, service, slot))
+    throw precondition("the task has not stopped");
+  switchVolumes(draft, { serviceId: service.id, slot, names, from, to, now });
+  const expiresAt = now + getKeepMs(service.spec);
+  for (const [index, name] of names.entries()) {
+    const copy = requireRow(draft, "volume", volumeId(from, name));
+    draft.put("volume", { ...copy, expiresAt, fingerprint: fingerprints[index] ?? "" });
+  }
+  setMove(draft, service, { ...move, state: "completed", endedAt: now });
+  releaseSlots(draft, service.id, move.id);
+}
+
+/** The reservations remain until the target has deleted what it received (see `releaseVolume`). */
+function failMove(
+  draft: Draft,
+  service: Service,
+  move: ActiveMove,
+  { error, now }: { readonly error: string; readonly now: Instant },
+): void {
+  setMove(draft, service, { ...move, state: "failed", endedAt: now, error });
+  releaseSlots(draft, service.id, move.id);
+}
+
+export function noteBlockedMove(
+  draft: Draft,
+  { id, slot, error }: Of<"noteBlockedMove">,
+  context: Context,
+): CommandResult {
+  const service = requireRow(draft, "service", id);
+  const from = locateSlotData(draft, service, slot);
+  if (from === undefined || isMoveActive(service.move)) return done;
+  const times = { startedAt: context.now, endedAt: context.now };
+  const volumes = getSlotVolumes(draft, service, slot, from);
+  setMove(draft, service, { id: context.mint(), slot, volumes, from, state: "failed", ...times, error });
+  return done;
+}
+
+export function releaseVolume(draft: Draft, { id, moveId, outcome }: Of<"releaseVolume">): CommandResult {
+  const copy = draft.volume(id);
+  // A user may have chosen the copy, or another move may have reserved it, while the node was working.
+  if (copy?.supersededAt === undefined || copy.reservedBy !== moveId) return done;
+  if (outcome === "absent") draft.drop("volume", id);
+  else if (outcome === "modified") draft.put("volume", omit(copy, ["reservedBy", "expiresAt", "fingerprint"]));
+  else draft.put("volume", copy.expiresAt === undefined ? withoutAbandonment(copy) : omit(copy, ["reservedBy"]));
+  return done;
+}
+
+function setMove(draft: Draft, service: Service, move: VolumeMove): void {
+  draft.put("service", { ...(draft.service(service.id) ?? service), move });
+}

@@ -1,0 +1,158 @@
+import { type Instant, never } from "../../../base/clock.ts";
+import { getMinimum } from "../../../base/collections.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { Change } from "../../../model/cluster/view.ts";
+import { holdsData, type Volume } from "../../../model/cluster/volume.ts";
+import type { Service } from "../../../model/service/service.ts";
+import { isMoveActive } from "../../../model/volume/move.ts";
+import { movesOnDrain } from "../../../model/volume/move-labels.ts";
+import type { MoveOperation } from "../../../model/volume/move-protocol.ts";
+import { chooseMoveTarget, findDrainedSlot, getNextAttempt } from "../../plan/drain-moves.ts";
+import { getAvailability } from "../../volume/copies.ts";
+import { parseRemovalOutcome } from "../../volume/move-replies.ts";
+import { acceptsMoves, isInterruption, type MovePort, runOperation } from "./port.ts";
+import { MoveRunner } from "./runner.ts";
+
+/** How often a drain or a cleanup is reconsidered while it waits for a node. */
+const recheckMs = 2_000;
+const retryMs = 30_000;
+/** Limits the effect of a clock jump on the timer. */
+const maxSleepMs = 3_600_000;
+
+/**
+ * Runs the active moves, starts moves for drained nodes, and deletes the data of failed moves and expired copies. It
+ * derives all of its work from the rows, and has no timer while there is nothing to wait for.
+ */
+export class MoveLoop {
+  readonly #port: MovePort;
+  /** The keys of the jobs in progress. */
+  readonly #jobs = new Set<string>();
+  /** The monotonic time before which a failed job is not repeated. */
+  readonly #retryAt = new Map<string, number>();
+  #timer: NodeJS.Timeout | undefined;
+  #isScheduled = false;
+
+  constructor(port: MovePort) {
+    this.#port = port;
+  }
+
+  start(): void {
+    const { signal, onCommit } = this.#port;
+    if (signal.aborted) return;
+    const stopListening = onCommit((changes) => {
+      if (changes.some(({ change }) => this.#isRelevant(change))) this.#schedule();
+    });
+    signal.addEventListener("abort", () => {
+      stopListening();
+      clearTimeout(this.#timer);
+    });
+    this.#reconcile();
+  }
+
+  #isRelevant({ table, row }: Change): boolean {
+    if (table === "service") return row?.move !== undefined || (row !== undefined && movesOnDrain(row.spec));
+    if (table === "volume" && row?.supersededAt !== undefined) return true;
+    if (table !== "node" && table !== "volume") return false;
+    const view = this.#port.view();
+    return view.has("service", "trait", "movable") || view.has("volume", "superseded", "yes");
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      this.#reconcile();
+    });
+  }
+
+  #reconcile(): void {
+    const { view, clock, signal, log } = this.#port;
+    clearTimeout(this.#timer);
+    if (signal.aborted) return;
+    const now = clock.now();
+    const moving = view().find("service", "trait", "moving");
+    const wakeTimes: Instant[] = [];
+    const guard = (id: string, work: () => Instant): void => {
+      try {
+        wakeTimes.push(work());
+      } catch (error) {
+        log("failed to plan a volume move", { id, reason: getErrorMessage(error) });
+      }
+    };
+    for (const { id, move } of moving) {
+      if (isMoveActive(move)) wakeTimes.push(this.#startJob(move.id, () => new MoveRunner(this.#port, id, move).run()));
+    }
+    const movable = view().find("service", "trait", "movable");
+    if (movable.length > 0 && [...view().nodes()].some(({ spec }) => spec.Availability === "drain"))
+      for (const service of movable) guard(service.id, () => this.#drain(service, moving, now));
+    for (const copy of view().find("volume", "superseded", "yes"))
+      guard(copy.id, () => this.#cleanUp(copy, moving, now));
+    const wakeAt = getMinimum(wakeTimes);
+    if (wakeAt < never) this.#timer = setTimeout(() => this.#reconcile(), Math.min(wakeAt - now, maxSleepMs));
+  }
+
+  /** Starts the service's next move off a drained node. Each node sends one volume at a time. */
+  #drain(service: Service, moving: readonly Service[], now: Instant): Instant {
+    const view = this.#port.view();
+    const drained = isMoveActive(service.move) ? undefined : findDrainedSlot(view, service);
+    if (drained === undefined || moving.some(({ move }) => move?.from === drained.from)) return never;
+    const { attempt, at } = getNextAttempt(service.move, drained);
+    if (at > now) return at;
+    const key = `drain/${drained.from}`;
+    if (this.#jobs.has(key) || this.#port.questionsOf(drained.from) === undefined) return now + recheckMs;
+    const target = acceptsMoves(this.#port, drained.from)
+      ? chooseMoveTarget(view, service, { ...drained, attempt }, (node) => acceptsMoves(this.#port, node))
+      : { error: "the drained node runs an older version: upgrade skeind on that node" };
+    if ("error" in target && target.error === service.move?.error) return now + recheckMs;
+    const common = { id: service.id, slot: drained.slot };
+    const command =
+      "error" in target
+        ? ({ kind: "noteBlockedMove", ...common, ...target } as const)
+        : ({ kind: "moveService", ...common, ...target, drainAttempt: attempt } as const);
+    return this.#startJob(key, () => this.#port.submit(command, this.#port.signal));
+  }
+
+  #cleanUp(copy: Volume, moving: readonly Service[], now: Instant): Instant {
+    const { id, name, nodeId, reservedBy: moveId, expiresAt = never, fingerprint = "" } = copy;
+    const view = this.#port.view();
+    if (moveId === undefined ? expiresAt > now : moving.some(({ move }) => move?.id === moveId))
+      return moveId === undefined ? expiresAt : never;
+    if (getAvailability(view, copy) !== "available") return never;
+    // An old copy is better than no copy, so it outlives its time while the current copy is unavailable.
+    const hasSuccessor = [...view.volumesNamed(name)].some(
+      (other) => holdsData(other) && getAvailability(view, other) === "available",
+    );
+    if (moveId === undefined && !hasSuccessor) return never;
+    if (!acceptsMoves(this.#port, nodeId)) return now + recheckMs;
+    const operation: MoveOperation =
+      moveId === undefined ? { kind: "expire", name, fingerprint } : { kind: "discard", moveId, name };
+    return this.#startJob(`${id}/${moveId}`, async () => {
+      const outcome = parseRemovalOutcome(await runOperation(this.#port, nodeId, operation, this.#port.signal));
+      await this.#port.submit({ kind: "releaseVolume", id, outcome, ...(moveId && { moveId }) }, this.#port.signal);
+      this.#port.log("cleaned up after a volume move", { volume: name, nodeId, outcome });
+    });
+  }
+
+  /** Starts the job unless it is running or has failed recently. Returns when to try again. */
+  #startJob(key: string, work: () => Promise<unknown>): Instant {
+    const { clock, log, signal } = this.#port;
+    const delayMs = (this.#retryAt.get(key) ?? 0) - clock.monotonic();
+    if (this.#jobs.has(key)) return never;
+    if (this.#retryAt.has(key) && delayMs > 0) return clock.now() + delayMs;
+    this.#retryAt.delete(key);
+    this.#jobs.add(key);
+    work()
+      .catch((error: unknown) => {
+        this.#retryAt.set(key, clock.monotonic() + (isInterruption(error) ? recheckMs : retryMs));
+        if (!signal.aborted)
+          log("a step of a volume move failed and will be retried", { key, reason: getErrorMessage(error) });
+      })
+      .finally(() => {
+        this.#jobs.delete(key);
+        this.#schedule();
+      })
+      .catch(this.#port.onFatal);
+    return never;
+  }
+}

@@ -1,0 +1,81 @@
+import { backoffDelay } from "../../base/backoff.ts";
+import type { Instant } from "../../base/clock.ts";
+import type { NodeId } from "../../base/id.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { getHostname } from "../../model/node/description.ts";
+import type { Node } from "../../model/node/node.ts";
+import type { Service } from "../../model/service/service.ts";
+import { isLive } from "../../model/task/task.ts";
+import type { VolumeMove } from "../../model/volume/move.ts";
+import {
+  findServiceProblem,
+  findSourceProblem,
+  findTargetProblem,
+  getSlotVolumes,
+  listSlots,
+  locateSlotData,
+} from "../volume/move-checks.ts";
+import { createPlacementCheck } from "./explain.ts";
+
+/* Decides which volumes a drain moves, and where. */
+
+export interface DrainedSlot {
+  readonly slot: number;
+  readonly from: NodeId;
+}
+
+/** Returns the service's first slot whose data is on a drained node that is up. */
+export function findDrainedSlot(view: View, service: Service): DrainedSlot | undefined {
+  for (const slot of listSlots(view, service)) {
+    const from = locateSlotData(view, service, slot);
+    const node = from === undefined ? undefined : view.node(from);
+    if (node?.spec.Availability === "drain" && node.status.state === "ready") return { slot, from: node.id };
+  }
+  return undefined;
+}
+
+/** A failure after the stop costs downtime, so the attempts become rare. */
+const retryMs = { first: 15_000, max: 3_600_000 } as const;
+
+/** Returns the number of the next attempt to move the slot, and when that attempt may start. */
+export function getNextAttempt(
+  last: VolumeMove | undefined,
+  { slot, from }: DrainedSlot,
+): { readonly attempt: number; readonly at: Instant } {
+  const isRetry = last?.state === "failed" && last.to !== undefined && last.slot === slot && last.from === from;
+  if (!isRetry) return { attempt: 1, at: 0 };
+  const { drainAttempt = 1, endedAt = 0 } = last;
+  return { attempt: drainAttempt + 1, at: endedAt + backoffDelay(retryMs, drainAttempt - 1) };
+}
+
+/**
+ * Selects the eligible node with the fewest tasks of the service, and then with the fewest tasks. Later attempts rotate
+ * through the eligible nodes, because only a move finds out that a node lacks disk space.
+ */
+export function chooseMoveTarget(
+  view: View,
+  service: Service,
+  { slot, from, attempt = 1 }: DrainedSlot & { readonly attempt?: number },
+  isSupported: (node: NodeId) => boolean = () => true,
+): { readonly nodeId: NodeId } | { readonly error: string } {
+  const source = { slot, from, volumes: getSlotVolumes(view, service, slot, from) };
+  const problem = findServiceProblem(service) ?? findSourceProblem(view, service, source);
+  if (problem !== undefined) return { error: problem };
+  const check = createPlacementCheck(view, service);
+  const findObstacle = (node: Node): string | undefined =>
+    findTargetProblem(view, service, { ...source, to: node.id }) ??
+    check(node).map((reason) => `${getHostname(node)}: ${reason}`)[0] ??
+    (isSupported(node.id) ? undefined : `node ${getHostname(node)} is not connected or runs an older version`);
+  const nodes = [...view.nodes()].filter(({ id }) => id !== from).sort((left, right) => (left.id < right.id ? -1 : 1));
+  const obstacles = nodes.map(findObstacle);
+  const candidates = nodes
+    .filter((_, index) => obstacles[index] === undefined)
+    .map(({ id }) => {
+      const tasks = [...view.tasksOfNode(id)].filter(isLive);
+      return { id, all: tasks.length, own: tasks.filter(({ serviceId }) => serviceId === service.id).length };
+    })
+    .sort((left, right) => left.own - right.own || left.all - right.all);
+  const chosen = candidates[(attempt - 1) % Math.max(1, candidates.length)];
+  if (chosen !== undefined) return { nodeId: chosen.id };
+  return { error: ["no node can receive the volumes", ...obstacles.slice(0, 3)].join("; ") };
+}

@@ -1,0 +1,158 @@
+import type { NodeId } from "../../base/id.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { holdsData, volumeId } from "../../model/cluster/volume.ts";
+import { stackLabel } from "../../model/labels/affinity.ts";
+import { minAvailableLabel } from "../../model/labels/min-available.ts";
+import { getServiceSettings } from "../../model/labels/settings.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
+import { getHostname } from "../../model/node/description.ts";
+import { isImmediateDrain, type Node } from "../../model/node/node.ts";
+import { findHold } from "../../model/service/hold.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";
+import { type ActiveMove, isMoveActive } from "../../model/volume/move.ts";
+import { movesOnDrain } from "../../model/volume/move-labels.ts";
+import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
+import {
+  findLatestVolumeNode,
+  findMountingTasks,
+  getAvailability,
+  getNextTask,
+  getTemplateNode,
+  getVolumeNames,
+} from "./copies.ts";
+import { VolumeLocator } from "./locator.ts";
+
+/* The conditions of a volume move. The leader checks them when the move starts, and again after every commit. */
+
+type MovePlan = Pick<ActiveMove, "slot" | "volumes" | "from" | "to">;
+
+/** Returns the numbers of the service's slots. A service without tasks still has volumes for its replicas. */
+export function listSlots(view: View, service: Service): readonly number[] {
+  const tasks = [...view.tasksOfService(service.id)].filter(({ desiredState }) => desiredState !== "remove");
+  const slots = [...new Set(tasks.map(({ slot }) => slot))].sort((left, right) => left - right);
+  const count = Math.max(1, service.spec.Mode.Replicated?.Replicas ?? 1);
+  return slots.length > 0 ? slots : Array.from({ length: count }, (_, index) => index + 1);
+}
+
+export function getSlotTasks(view: View, service: Service, slot: number): readonly Task[] {
+  return [...view.tasksOfService(service.id)].filter((task) => task.slot === slot);
+}
+
+/** Returns the node that has the slot's data, or undefined if there is no data or its location is ambiguous. */
+export function locateSlotData(view: View, service: Service, slot: number): NodeId | undefined {
+  const tasks = getSlotTasks(view, service, slot);
+  const running = tasks.find((task) => isLive(task) && task.status.runningAt !== undefined);
+  if (running !== undefined) return running.nodeId;
+  const locator = new VolumeLocator(view, service, service.spec.TaskTemplate);
+  const location = locator.locate(slot, findLatestVolumeNode(tasks) ?? service.homes?.[slot]);
+  return location.kind === "node" ? location.nodeId : undefined;
+}
+
+export function getSlotVolumes(view: View, service: Service, slot: number, nodeId: NodeId): readonly string[] {
+  return [...new Set(getVolumeNames(getNextTask(service, slot), getTemplateNode(nodeId, view.node(nodeId))))].sort();
+}
+
+/** Whether a task of this slot may run on its drained node, because its volumes are going to be moved. */
+export function staysDuringDrain(service: Service, task: Task, node: Node): boolean {
+  if (node.spec.Availability !== "drain" || isImmediateDrain(node) || !hasNodeVolumes(task.spec)) return false;
+  return movesOnDrain(service.spec) || (isMoveActive(service.move) && service.move.slot === task.slot);
+}
+
+/** Returns why this kind of service cannot be moved, or undefined if it can. */
+export function findServiceProblem({ spec }: Service): string | undefined {
+  if (getMode(spec.Mode).kind !== "replicated") return "only replicated services can be moved";
+  if (!hasNodeVolumes(spec.TaskTemplate)) return "the service has no named local volume";
+  const { keepsVolumes, isAllNeeded } = getServiceSettings(spec);
+  if (!keepsVolumes) return "the service does not follow its volumes: remove the label skein.volume-affinity";
+  return isAllNeeded ? `label ${minAvailableLabel} does not allow any task to stop: use a lower value` : undefined;
+}
+
+/** Returns why the slot's volumes cannot be copied from their node, whatever the target is. */
+export function findSourceProblem(view: View, service: Service, plan: Omit<MovePlan, "to">): string | undefined {
+  const node = view.node(plan.from);
+  if (node === undefined) return "the source node was removed from the swarm";
+  const hostname = getHostname(node);
+  if (node.status.state === "down" || node.status.state === "disconnected") return `node ${hostname} is down`;
+  if (locateSlotData(view, service, plan.slot) !== node.id) return `the task's data is no longer on ${hostname}`;
+  if (getSlotVolumes(view, service, plan.slot, node.id).join() !== plan.volumes.join())
+    return "the service's volumes have changed";
+  for (const name of plan.volumes) {
+    const copy = view.volume(volumeId(node.id, name));
+    if (copy === undefined || copy.isStale === true || getAvailability(view, copy) === "missing")
+      return `volume ${name} does not exist on ${hostname}, or has been abandoned`;
+    const other = findMountingTasks(view, copy).find((task) => !isOfSlot(task, service, plan.slot));
+    if (other === undefined) continue;
+    // The caller may be limited to the service's stack.
+    const isVisible = other.serviceLabels[stackLabel] === service.spec.Labels[stackLabel];
+    const user = isVisible ? `${other.serviceName}.${other.slot || hostname}` : "a service of another stack";
+    return `volume ${name} on ${hostname} is also used by ${user}: stop that service first`;
+  }
+  return findSharingSlot(view, service, plan);
+}
+
+/** Another replica that is stopped now would lose its data if it last used the same copy. */
+function findSharingSlot(view: View, service: Service, plan: Omit<MovePlan, "to">): string | undefined {
+  const tasks = [...view.tasksOfService(service.id)].filter(({ desiredState }) => desiredState !== "remove");
+  for (const [slot, members] of Map.groupBy(tasks, (task) => task.slot)) {
+    if (slot === plan.slot || findLatestVolumeNode(members) !== plan.from) continue;
+    const shared = getSlotVolumes(view, service, slot, plan.from).find((name) => plan.volumes.includes(name));
+    if (shared !== undefined) return `slots ${plan.slot} and ${slot} share volume ${shared}, so neither can be moved`;
+  }
+  return undefined;
+}
+
+/** Returns why the node cannot receive the volumes. `moveId` is set once the move has reserved them. */
+export function findTargetProblem(view: View, service: Service, plan: MovePlan, moveId?: string): string | undefined {
+  const node = view.node(plan.to);
+  if (node === undefined) return "the target node was removed from the swarm";
+  const hostname = getHostname(node);
+  if (node.status.state === "down" || node.status.state === "disconnected") return `node ${hostname} is down`;
+  if (node.spec.Availability !== "active") return `node ${hostname} has the availability ${node.spec.Availability}`;
+  if (!satisfiesConstraints(getConstraints(service.spec.TaskTemplate), node))
+    return `the service's placement constraints exclude ${hostname}: remove the constraint first`;
+  if (getSlotVolumes(view, service, plan.slot, node.id).join() !== plan.volumes.join())
+    return "the names of the service's volumes depend on the node";
+  for (const name of plan.volumes) {
+    const copy = view.volume(volumeId(node.id, name));
+    const subject = `volume ${name} on ${hostname}`;
+    if (moveId !== undefined) {
+      if (copy?.reservedBy === moveId && getAvailability(view, copy) !== "missing") continue;
+      return `${subject} is no longer reserved for this move`;
+    }
+    if (copy === undefined) continue;
+    if (copy.reservedBy !== undefined)
+      return `${subject} is reserved by another move, or is being cleaned up: retry later`;
+    if (findMountingTasks(view, copy).length > 0) return `${subject} is in use by a task`;
+    const isDisposable = copy.expiresAt !== undefined || (copy.content === "empty" && !holdsData(copy));
+    if (!isDisposable)
+      return `${subject} already exists: if its data is not needed, run "docker volume rm ${name}" on that node`;
+  }
+  return undefined;
+}
+
+/** Returns why an active move cannot continue. */
+export function findMoveProblem(view: View, service: Service, move: ActiveMove): string | undefined {
+  if (service.removedAt !== undefined) return "the service was removed";
+  return (
+    findServiceProblem(service) ??
+    findSourceProblem(view, service, move) ??
+    findTargetProblem(view, service, move, move.id)
+  );
+}
+
+/** Whether the slot may be stopped now, without interfering with a backup or violating `skein.min-available`. */
+export function mayStopSlot(view: View, service: Service, slot: number): boolean {
+  if (findHold(service, slot) !== undefined) return false;
+  const available = [...view.tasksOfService(service.id)].filter(isAvailable);
+  const others = available.filter((task) => task.slot !== slot);
+  return others.length === available.length || others.length >= getServiceSettings(service.spec).minAvailable;
+}
+
+export function hasSlotStopped(view: View, service: Service, slot: number): boolean {
+  return getSlotTasks(view, service, slot).every((task) => isTerminal(task) || (!isAssigned(task) && !isLive(task)));
+}
+
+function isOfSlot(task: Task, service: Service, slot: number): boolean {
+  return task.serviceId === service.id && task.slot === slot;
+}

@@ -1,0 +1,32 @@
+import { choice, count, labels, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
+import type { RemovalOutcome } from "../../model/volume/move.ts";
+import { type MoveProgress, noProgress, type SourceReport } from "../../model/volume/move-protocol.ts";
+
+/* These functions validate the responses of nodes during a move. They throw BAD_REQUEST. */
+
+export function parseSourceReport(json: unknown): SourceReport {
+  const volume = objectSchema<SourceReport["volumes"][number]>(
+    { labels, diskBytes: count },
+    { defaults: { labels: {}, diskBytes: 0 } },
+  );
+  const defaults = { volumes: [], remappedRoot: "" };
+  return readDocument(objectSchema<SourceReport>({ volumes: list(volume), remappedRoot: text }, { defaults }), json);
+}
+
+export function parseFingerprints(json: unknown): readonly string[] {
+  const schema = objectSchema<{ readonly all: readonly string[] }>({ all: list(text) }, { defaults: { all: [] } });
+  return readDocument(schema, { all: json }).all.map((fingerprint) => fingerprint.slice(0, 64));
+}
+
+export function parseRemovalOutcome(json: unknown): RemovalOutcome {
+  const schema = objectSchema<{ readonly outcome: RemovalOutcome }>(
+    { outcome: choice("absent", "modified", "unrelated") },
+    { defaults: { outcome: "modified" } },
+  );
+  return readDocument(schema, { outcome: json }).outcome;
+}
+
+export function parseMoveProgress(json: unknown): MoveProgress {
+  const fields = { bytes: count, pass: count, passBytes: count, passDoneBytes: count, deltaMs: count };
+  return readDocument(objectSchema<MoveProgress>(fields, { defaults: noProgress }), json);
+}

@@ -1,0 +1,29 @@
+import { parseDurationMs } from "../../base/duration.ts";
+import { invalid } from "../../base/error.ts";
+import { volumeAffinityLabel } from "../labels/volume-affinity.ts";
+import { getMode } from "../service/service.ts";
+import type { ServiceSpec } from "../service/spec.ts";
+
+/** Service label: `on` moves the service's volumes when their node is drained. */
+export const volumeMoveLabel = "skein.volume-move";
+/** Service label: how long the old copy of a volume is kept after a move. */
+export const volumeMoveKeepLabel = "skein.volume-move-keep";
+
+const defaultKeepMs = 7 * 24 * 3_600_000;
+
+export function movesOnDrain({ Labels }: Pick<ServiceSpec, "Labels">): boolean {
+  return Labels[volumeMoveLabel] === "on";
+}
+
+export function getKeepMs({ Labels }: Pick<ServiceSpec, "Labels">): number {
+  return parseDurationMs(Labels[volumeMoveKeepLabel]) ?? defaultKeepMs;
+}
+
+/** Throws INVALID if the service has the label, but its volumes could never be moved. */
+export function validateVolumeMove(spec: ServiceSpec): void {
+  if (!movesOnDrain(spec)) return;
+  if (getMode(spec.Mode).kind !== "replicated")
+    throw invalid(`label ${volumeMoveLabel}: only supported for replicated services; remove the label`);
+  if (spec.Labels[volumeAffinityLabel] === "off")
+    throw invalid(`label ${volumeMoveLabel} cannot be combined with ${volumeAffinityLabel}=off`);
+}

@@ -1,0 +1,79 @@
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { abortable } from "../../../base/io/abortable.ts";
+import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
+import { MoveSource } from "../../../worker/io/volumes/move/source.ts";
+import { MoveTarget } from "../../../worker/io/volumes/move/target.ts";
+import { until } from "../harness/cluster.ts";
+import { VolumeCluster } from "../harness/volume-cluster.ts";
+
+/* Stops the source, the target and the leader before and after each step of a move, with the real rsync. */
+
+let world: VolumeCluster;
+beforeEach(async () => {
+  world = new VolumeCluster();
+  await world.setUp();
+  await world.createService("db");
+});
+afterEach(async ({ task }) => {
+  vi.restoreAllMocks();
+  if (task.result?.state === "fail") process.stderr.write(world.cluster.logs.slice(-5_000));
+  await world.cluster.close();
+});
+
+type Method = (this: unknown, request: { isFinal?: boolean; step?: string }, ...rest: unknown[]) => Promise<unknown>;
+const steps = {
+  prepare: [MoveTarget.prototype, "prepare", () => true],
+  "the first rsync": [MoveTarget.prototype, "receive", ({ step }) => step === "rsync"],
+  "the final rsync": [MoveTarget.prototype, "receive", ({ step, isFinal }) => step === "rsync" && isFinal === true],
+  install: [MoveTarget.prototype, "install", () => true],
+  verify: [MoveSource.prototype, "verify", () => true],
+} satisfies Record<string, [object, string, (request: Parameters<Method>[0]) => boolean]>;
+const cases = (["w1", "w2", "m1"] as const).flatMap((victim) =>
+  Object.entries(steps).flatMap(([name, step]) =>
+    (["before", "after"] as const).map((when) => ({ victim, when, name, step })),
+  ),
+);
+
+test.each(cases)("has one writer and all data when $victim restarts $when $name", async ({ victim, when, step }) => {
+  const [prototype, method, matches] = step;
+  const methods = prototype as unknown as Record<string, Method>;
+  const original = methods[method] as Method;
+  const [reached, stopped] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let version = "first";
+  let isArmed = true;
+  writeFileSync(world.path("w1", "db_data", "file"), version);
+  vi.spyOn(methods, method).mockImplementation(async function (this: unknown, request, ...rest) {
+    if (!isArmed || !matches(request)) return await original.call(this, request, ...rest);
+    isArmed = false;
+    const result = when === "after" ? await original.call(this, request, ...rest) : undefined;
+    reached.resolve();
+    await abortable(stopped.promise, rest.at(-1) as AbortSignal);
+    return when === "after" ? result : await original.call(this, request, ...rest);
+  });
+  const violations: string[] = [];
+  const { start } = MemoryEngine.prototype;
+  vi.spyOn(MemoryEngine.prototype, "start").mockImplementation(async function (this: MemoryEngine, ...values) {
+    const file = `${this.volumeRoot}/db_data/_data/file`;
+    if ((await world.runningOn("db")).length > 0) violations.push("second writer");
+    if (!existsSync(file) || readFileSync(file, "utf8") !== version) violations.push("start without the data");
+    await start.apply(this, values);
+  });
+
+  await world.startMove("db", "w2");
+  await reached.promise;
+  await world.node(victim).stop();
+  stopped.resolve();
+  if ((await world.runningOn("db")).join() === "w1") {
+    version = "later";
+    writeFileSync(world.path("w1", "db_data", "file"), version);
+  }
+  await world.start(victim);
+
+  const { State } = await world.untilMoveEnds("db");
+  await world.untilRunningOn("db", State === "completed" ? "w2" : "w1");
+  expect(violations).toEqual([]);
+  await until("the cleanup", async () => (await world.copies("db_data"))["w2"]?.Reserved !== true);
+  expect(readdirSync(dirname(dirname(world.path("w2", "db_data"))))).toEqual(State === "completed" ? ["db_data"] : []);
+});

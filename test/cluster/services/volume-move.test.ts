@@ -1,0 +1,210 @@
+import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import * as fs from "node:fs";
+import { dirname } from "node:path";
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
+import { EngineError } from "../../../base/docker/error.ts";
+import { realClock } from "../../../base/io/real.ts";
+import { skein } from "../../../cli/test/session.ts";
+import { MoveSource } from "../../../worker/io/volumes/move/source.ts";
+import { MoveTarget } from "../../../worker/io/volumes/move/target.ts";
+import { until } from "../harness/cluster.ts";
+import { VolumeCluster } from "../harness/volume-cluster.ts";
+
+/* Moves real directories with the real rsync. Each test has its own service. volume-move-faults.long.ts stops nodes. */
+
+describe.runIf(process.getuid?.() === 0)("volume moves", () => {
+  const world = new VolumeCluster();
+  const cli = (...words: readonly string[]) =>
+    skein(words, { host: `unix://${world.node("m1").socket}`, directory: world.cluster.directory });
+  const listVolumes = (node: string): string[] => fs.readdirSync(dirname(dirname(world.path(node, "any"))));
+
+  beforeAll(() => world.setUp(), 60_000);
+  afterEach(({ task }) => {
+    vi.restoreAllMocks();
+    if (task.result?.state === "fail") process.stderr.write(world.cluster.logs.slice(-3_000));
+  });
+  afterAll(() => world.cluster.close());
+
+  /** Calls `work` after the last pass during which the task runs, and before the final pass. */
+  function beforeFinalPass(work: () => void): void {
+    const { copy } = MoveSource.prototype;
+    vi.spyOn(MoveSource.prototype, "copy").mockImplementation(function (this: MoveSource, operation, signal) {
+      if (operation.isFinal) work();
+      return copy.call(this, operation, signal);
+    });
+  }
+
+  test("moves the task with its files and their metadata, and keeps the old copy", async () => {
+    await world.createService("db");
+    const [source, target] = [world.path("w1", "db_data"), world.path("w2", "db_data")];
+    const data = randomBytes(300_000);
+    const oddName = (root: string): Buffer => Buffer.concat([Buffer.from(`${root}/-x \n`), Buffer.of(0xff)]);
+    fs.writeFileSync(`${source}/base/table`, data);
+    fs.chownSync(`${source}/base/table`, 999, 998);
+    fs.chmodSync(`${source}/base/table`, 0o4640);
+    fs.linkSync(`${source}/base/table`, `${source}/link`);
+    fs.symlinkSync("/etc", `${source}/outside`);
+    fs.writeFileSync(oddName(source), "odd");
+    fs.writeFileSync(`${source}/sparse`, "head");
+    fs.truncateSync(`${source}/sparse`, 8 * 1024 * 1024);
+    execFileSync("setfattr", ["-n", "user.note", "-v", "kept", `${source}/sparse`]);
+    fs.chownSync(source, 999, 999);
+    fs.chmodSync(source, 0o700);
+
+    const result = await cli("service", "move", "db", "--to", "w2");
+    expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("Moved db.1 from w1 to w2") });
+    expect(await world.runningOn("db")).toEqual(["w2"]);
+    expect(fs.readFileSync(`${target}/base/table`).equals(data)).toBe(true);
+    const { ino } = fs.statSync(`${target}/link`);
+    expect(fs.statSync(`${target}/base/table`)).toMatchObject({ uid: 999, gid: 998, mode: 0o104640, ino });
+    expect(fs.statSync(target)).toMatchObject({ uid: 999, gid: 999, mode: 0o40700 });
+    expect(fs.readlinkSync(`${target}/outside`)).toBe("/etc");
+    expect(fs.readFileSync(oddName(target), "utf8")).toBe("odd");
+    expect(fs.statSync(`${target}/sparse`).size).toBe(8 * 1024 * 1024);
+    expect(fs.statSync(`${target}/sparse`).blocks).toBeLessThan(100);
+    expect(
+      String(execFileSync("getfattr", ["--absolute-names", "--only-values", "-n", "user.note", `${target}/sparse`])),
+    ).toBe("kept");
+    expect((await world.node("w2").engine.volume("db_data"))?.labels).toMatchObject({ owner: "db" });
+    expect(listVolumes("w2")).toEqual(["db_data"]);
+    expect((await cli("volume", "ls", "--no-size")).stdout).toMatch(/db_data +w1 +old copy.*db_data +w2 +in use/s);
+    expect(fs.existsSync(`${source}/base/table`)).toBe(true);
+    expect((await cli("audit")).stdout).toContain("service move db");
+  });
+
+  test("replaces the old copy when the service moves back", async () => {
+    fs.writeFileSync(world.path("w2", "db_data", "newer"), "newer");
+    expect(await world.move("db", "w1")).toMatchObject({ State: "completed" });
+    await world.untilRunningOn("db", "w1");
+    expect(fs.readFileSync(world.path("w1", "db_data", "newer"), "utf8")).toBe("newer");
+  });
+
+  test("copies changes that keep a file's size and modification time", async () => {
+    await world.createService("same");
+    const path = (name: string, node = "w1"): string => world.path(node, "same_data", name);
+    const write = (name: string, text: string): void => {
+      fs.writeFileSync(path(name), text);
+      fs.utimesSync(path(name), 1_000, 1_000);
+    };
+    for (const name of ["left", "right"]) fs.mkdirSync(path(name));
+    for (const name of ["rewritten", "left/file", "right/file", "linked", "removed"]) write(name, name.slice(0, 4));
+    fs.linkSync(path("linked"), path("unlinked"));
+    // Makes the files count as unchanged for a long time, so that only their recorded versions reveal the changes.
+    const { now } = realClock;
+    const { copy } = MoveSource.prototype;
+    vi.spyOn(realClock, "now").mockImplementation(() => now() + 3_000);
+    vi.spyOn(MoveSource.prototype, "copy").mockImplementation(function (this: MoveSource, operation, signal) {
+      if (operation.isFinal) {
+        write("rewritten", "NEW1");
+        for (const name of ["unlinked", "removed"]) fs.unlinkSync(path(name));
+        write("unlinked", "NEW2");
+        for (const [from, to] of [
+          ["left", "swap"],
+          ["right", "left"],
+          ["swap", "right"],
+        ] as const)
+          fs.renameSync(path(from), path(to));
+      }
+      return copy.call(this, operation, signal);
+    });
+    expect(await world.move("same", "w2")).toMatchObject({ State: "completed" });
+    const read = (name: string): string => fs.readFileSync(path(name, "w2"), "utf8");
+    expect(["rewritten", "left/file", "right/file", "linked", "unlinked"].map(read)).toEqual([
+      "NEW1",
+      "righ",
+      "left",
+      "link",
+      "NEW2",
+    ]);
+    expect(fs.existsSync(path("removed", "w2"))).toBe(false);
+  });
+
+  test("restarts the task on the source and removes the copy when the files change after the final pass", async () => {
+    await world.createService("late");
+    const { install } = MoveTarget.prototype;
+    let installed: unknown;
+    vi.spyOn(MoveTarget.prototype, "install").mockImplementation(async function (this: MoveTarget, ...values) {
+      await install.apply(this, values);
+      world.node("w2").engine.volumeStore.set("late_data", "data");
+      installed = await until("the report", async () => {
+        const copy = (await world.copies("late_data"))["w2"];
+        return copy?.Content === "data" && copy;
+      });
+      fs.writeFileSync(world.path("w1", "late_data", "late"), "");
+      return null;
+    });
+    expect(await world.move("late", "w2")).toMatchObject({
+      State: "failed",
+      Error: expect.stringContaining("another process changed"),
+    });
+    expect(installed).toMatchObject({ Stale: true, Reserved: true });
+    await world.untilRunningOn("late", "w1");
+    await until("the cleanup", async () => (await world.copies("late_data"))["w2"] === undefined);
+    expect(listVolumes("w2").filter((name) => /late|skein-move/.test(name))).toEqual([]);
+  });
+
+  test("fails before the task stops when the target cannot pull the image, lacks space or has unreported data", async () => {
+    await world.createService("early");
+    const { engine } = world.node("w2");
+    const expectFailure = async (text: string): Promise<void> => {
+      const move = await world.move("early", "w2");
+      expect(move).toMatchObject({ State: "failed", Error: expect.stringContaining(text) });
+      expect(move.StoppedAt).toBeUndefined();
+      await until("the cleanup", async () => (await world.copies("early_data"))["w2"]?.Reserved !== true);
+    };
+    engine.images.delete("busybox");
+    engine.failNext("pull", new EngineError("refused", "access denied"));
+    await expectFailure("No such image");
+    engine.images.add("busybox");
+    const volumes = [{ labels: {}, diskBytes: 2 ** 50 }];
+    vi.spyOn(MoveSource.prototype, "inspect").mockResolvedValueOnce({ volumes, remappedRoot: "" });
+    await expectFailure("not enough disk space");
+    await engine.createVolume("early_data", {});
+    fs.writeFileSync(world.path("w2", "early_data", "precious"), "");
+    await expectFailure("already exists");
+    expect(fs.readdirSync(world.path("w2", "early_data"))).toEqual(["precious"]);
+  });
+
+  test("restarts the task on the source when the move is canceled after the stop", async () => {
+    await world.createService("undo");
+    const stopped = Promise.withResolvers<void>();
+    const { copy } = MoveSource.prototype;
+    vi.spyOn(MoveSource.prototype, "copy").mockImplementation(function (this: MoveSource, operation, signal) {
+      if (!operation.isFinal) return copy.call(this, operation, signal);
+      stopped.resolve();
+      return new Promise((_, reject) => signal.addEventListener("abort", reject));
+    });
+    await world.startMove("undo", "w2");
+    await stopped.promise;
+    expect(await world.runningOn("undo")).toEqual([]);
+    expect((await cli("service", "move", "--detach", "undo")).stdout).toMatch(
+      /^Stopping the task.*expected downtime: \d/,
+    );
+    expect(await cli("service", "move", "--cancel", "undo")).toMatchObject({ exitCode: 0 });
+    await world.untilRunningOn("undo", "w1");
+    expect(await cli("service", "move", "undo")).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining("was canceled"),
+    });
+  });
+
+  test("rejects invalid requests", async () => {
+    const post = async (query: string) => (await world.request("POST", `/skein/v1/services/db/move?${query}`)).status;
+    expect(await Promise.all(["", "node=w2&slot=x", "node=w2&slot=2", "node=w1", "node=nobody"].map(post))).toEqual([
+      400, 400, 400, 400, 404,
+    ]);
+    expect((await world.request("DELETE", "/skein/v1/services/db/move")).status).toBe(400);
+  });
+
+  test("moves the volumes of a drained node, and deletes the old copy when it expires", async () => {
+    await world.createService("auto", { "skein.volume-move": "on", "skein.volume-move-keep": "0s" });
+    beforeFinalPass(() => fs.writeFileSync(world.path("w1", "auto_data", "last"), "last"));
+    await world.setAvailability("w1", "drain");
+    await world.untilRunningOn("auto", "w2");
+    expect(fs.readFileSync(world.path("w2", "auto_data", "last"), "utf8")).toBe("last");
+    await until("the old copy to be deleted", async () => (await world.copies("auto_data"))["w1"] === undefined);
+    expect(listVolumes("w1")).not.toContain("auto_data");
+    expect(listVolumes("w1")).toContain("same_data");
+  });
+});

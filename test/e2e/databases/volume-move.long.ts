@@ -1,0 +1,146 @@
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
+import { until } from "../../../deploy/tools/until.ts";
+import type { ServiceMove } from "../../../model/api/volume-responses.ts";
+import { docker, engine, eventually, lab, skein, splitLines } from "../harness/cluster.ts";
+import { buildDatabaseImage, databaseImage } from "./image.ts";
+import { findContainer, PostgresWriter, query } from "./postgres-client.ts";
+
+/* Moves PostgreSQL and SQLite under constant writes between real engines, and kills daemons and hosts during the moves. */
+
+/** A directory that all hosts share. The SQLite task records there what it has committed. */
+let shared: string;
+let writer: PostgresWriter | undefined;
+
+/** The lock detects a second writer. The task also replaces a directory with a symbolic link to the host's files. */
+const sqliteScript = `
+exec 9>/shared/lock; flock -n 9 || echo "second writer" >>/shared/violations
+if [ ! -s /data/db ]; then
+  [ -s /shared/acks ] && echo "empty start" >>/shared/violations
+  sqlite3 /data/db 'pragma journal_mode = wal; create table acks (id text primary key, padding blob)'
+fi
+trap exit TERM
+i=0; while :; do
+  i=$((i + 1))
+  sqlite3 /data/db "insert into acks values ('$HOSTNAME-$i', randomblob(20000))" && echo "$HOSTNAME-$i" >>/shared/acks
+  rm -rf /data/swapped
+  if [ $((i % 2)) = 0 ]; then ln -s "$OUTSIDE" /data/swapped; else mkdir /data/swapped; echo inside >/data/swapped/file; fi
+  sleep 0.02
+done`;
+
+async function create(name: string, options: readonly string[], command: readonly string[]): Promise<void> {
+  const common = `service create -d --no-resolve-image --name ${name} --mount src=${name},dst=/data --constraint node.hostname==w1`;
+  await docker("m1", ...common.split(" "), ...options, databaseImage, ...command);
+  await findContainer("w1", name);
+  await docker("m1", "service", "update", "-d", "--constraint-rm", "node.hostname==w1", name);
+}
+
+beforeAll(async () => {
+  await lab.down();
+  await lab.up({ managers: 1, workers: 2, agents: true, images: [await buildDatabaseImage()] });
+  await docker("m1", "node", "update", "--availability", "pause", "m1");
+  shared = `${lab.host("client").stateDirectory}/shared`;
+  mkdirSync(`${shared}/outside`, { recursive: true });
+  for (const name of ["acks", "violations"]) writeFileSync(`${shared}/${name}`, "");
+  writeFileSync(`${shared}/outside/file`, "outside the volume");
+});
+afterAll(async () => {
+  await writer?.stop();
+  await lab.down();
+});
+
+function untilMove(service: string, isReached: (move: ServiceMove) => boolean): Promise<ServiceMove> {
+  return until({ what: `the move of ${service}`, timeoutMs: 120_000, everyMs: 20 }, async () => {
+    const move = (await tryGetJson(lab.host("m1").skeinSocket, `/skein/v1/services/${service}/move`, 5_000)) as
+      | ServiceMove
+      | undefined;
+    return move?.State !== undefined && isReached(move) && move;
+  });
+}
+
+const hasEnded = ({ EndedAt }: ServiceMove): boolean => EndedAt !== undefined;
+const readAcks = (): string[] => splitLines(readFileSync(`${shared}/acks`, "utf8").trim());
+
+async function checkSqlite(host: string): Promise<void> {
+  const container = await findContainer(host, "lite");
+  const before = readAcks().length;
+  await eventually("more SQLite transactions", async () => readAcks().length > before + 5);
+  const acknowledged = readAcks();
+  const sql = "pragma integrity_check; select id from acks";
+  const [integrity, ...ids] = splitLines(
+    await engine(host, "exec", container, "sqlite3", "-cmd", ".timeout 20000", "/data/db", sql),
+  );
+  expect(integrity).toBe("ok");
+  const stored = new Set(ids);
+  expect(acknowledged.filter((id) => !stored.has(id))).toEqual([]);
+  expect(readFileSync(`${shared}/violations`, "utf8")).toBe("");
+}
+
+test("keeps every acknowledged PostgreSQL transaction across a move and a drain", async () => {
+  await create("pg", ["--publish", "15432:5432", "--label", "skein.volume-move=on"], []);
+  await query("w1", "pg", "create table acks (id int primary key); create extension amcheck");
+  writer = new PostgresWriter(lab.host("m1").address, 15_432);
+  await writer.waitForWrites(200);
+  console.log(await skein("m1", "service", "move", "pg", "--to", "w2"));
+  await writer.waitForWrites(200);
+  expect(await writer.findLost("w2", "pg")).toEqual([]);
+
+  await docker("m1", "node", "update", "--availability", "drain", "w2");
+  expect(await untilMove("pg", (move) => move.To === "w1" && hasEnded(move))).toMatchObject({ State: "completed" });
+  await writer.waitForWrites(200);
+  expect(await writer.findLost("w1", "pg")).toEqual([]);
+  await engine("w1", "exec", await findContainer("w1", "pg"), "pg_amcheck", "--heapallindexed", "postgres");
+  await writer.stop();
+  await docker("m1", "service", "rm", "pg");
+  await docker("m1", "node", "update", "--availability", "active", "w2");
+});
+
+let [source, target] = ["w1", "w2"];
+
+test("keeps every acknowledged SQLite transaction across a move", async () => {
+  const options = [
+    "--mount",
+    `type=bind,src=${shared},dst=/shared`,
+    "--env",
+    `OUTSIDE=${shared}/outside`,
+    "--restart-delay",
+    "1s",
+  ];
+  await create("lite", options, ["sh", "-c", sqliteScript]);
+  await checkSqlite(source);
+  await skein("m1", "service", "move", "lite", "--to", target);
+  [source, target] = [target, source];
+  await checkSqlite(source);
+});
+
+const faults = [
+  ["skeind", "source"],
+  ["skeind", "target"],
+  ["skeind", "leader"],
+  ["host", "source"],
+  ["host", "target"],
+] as const;
+
+for (const state of ["copying", "switching"] as const) {
+  test.each(faults)(
+    `has one writer and all data when the %s of the %s is killed in the state ${state}`,
+    async (kind, role) => {
+      const victim = { source, target, leader: "m1" }[role];
+      await skein("m1", "service", "move", "--detach", "lite", "--to", target);
+      await untilMove("lite", (move) => hasEnded(move) || (move.State === state && (move.Progress?.Pass ?? 0) > 0));
+      await (kind === "host" ? lab.kill(victim) : lab.killAgent(victim));
+      await lab.start(victim);
+      const { State, Error: error = "" } = await untilMove("lite", hasEnded);
+      console.log(State, error);
+      if (State === "completed") [source, target] = [target, source];
+      await checkSqlite(source);
+      await eventually(
+        "the cleanup",
+        async () => !/reserved|unreachable/.test(await skein("m1", "volume", "ls", "--no-size")),
+      );
+      for (const host of [source, target])
+        expect(await engine(host, "volume", "ls", "-q", "--filter", "label=skein.staging")).toBe("");
+    },
+  );
+}

@@ -1,0 +1,128 @@
+import type { Duplex } from "node:stream";
+import { SkeinError } from "../../../../base/error.ts";
+import { abortable } from "../../../../base/io/abortable.ts";
+import type { TaskItem } from "../../../../model/task/assignment.ts";
+import {
+  type DataRequest,
+  type MoveOperation,
+  moveDataChannel,
+  moveOperationChannel,
+  moveProgressTopic,
+  noProgress,
+} from "../../../../model/volume/move-protocol.ts";
+import type { Engine } from "../../../engine/engine.ts";
+import type { ChannelHandlers, ChannelOpener } from "../../session/channels.ts";
+import type { Topics } from "../../session/reply.ts";
+import { MoveSource } from "./source.ts";
+import { MoveTarget } from "./target.ts";
+
+interface MoveHandlerOptions {
+  readonly engine: Engine;
+  readonly channels: ChannelOpener;
+  readonly pullImage: (task: TaskItem, signal: AbortSignal) => Promise<void>;
+}
+
+/** The source is not notified when a move ends, so it frees the move's memory after this time without an operation. */
+const idleMs = 10 * 60_000;
+
+/** Runs this node's part of volume moves (see model/volume/move-protocol.ts). */
+export class VolumeMoveHandler {
+  readonly topics: Topics = {
+    [moveProgressTopic]: async (moveId) => this.#sources.get(String(moveId))?.source.progress ?? noProgress,
+  };
+  readonly channelHandlers: ChannelHandlers = {
+    [moveOperationChannel]: async ({ isFromManager }, stream, signal) => {
+      if (!isFromManager) throw new SkeinError("FORBIDDEN", { reason: "only a manager may control a volume move" });
+      const closed = AbortSignal.any([signal, onClose(stream)]);
+      // The cast is safe because the leader serialized the same type.
+      const operation = JSON.parse(await readLine(stream, closed)) as MoveOperation;
+      const key = operation.kind === "expire" ? operation.name : operation.moveId;
+      stream.write(JSON.stringify(await this.#runExclusively(key, closed, () => this.#run(operation, closed))));
+    },
+    [moveDataChannel]: ({ body }, stream, signal) => {
+      // The leader has checked `moveId` and `name`. All other fields are only compared with constants.
+      const request = body as DataRequest;
+      const closed = AbortSignal.any([signal, onClose(stream)]);
+      return this.#runExclusively(request.moveId, closed, () => this.#target.receive(request, stream, closed));
+    },
+  };
+  readonly #options: MoveHandlerOptions;
+  readonly #target: MoveTarget;
+  readonly #sources = new Map<string, { readonly source: MoveSource; timer?: NodeJS.Timeout }>();
+  readonly #queues = new Map<string, Promise<unknown>>();
+
+  constructor(options: MoveHandlerOptions) {
+    this.#options = options;
+    this.#target = new MoveTarget(options.engine, options.pullImage);
+  }
+
+  /** Resolves when all operations have ended. The end of the session cancels them. */
+  async idle(): Promise<void> {
+    await Promise.all(this.#queues.values());
+  }
+
+  #run(operation: MoveOperation, signal: AbortSignal): Promise<unknown> {
+    switch (operation.kind) {
+      case "inspect":
+        return this.#withSource(operation.moveId, (source) => source.inspect(operation, signal));
+      case "copy":
+        return this.#withSource(operation.moveId, (source) => source.copy(operation, signal));
+      case "verify":
+        return this.#withSource(operation.moveId, (source) => source.verify(operation, signal));
+      case "prepare":
+        return this.#target.prepare(operation, signal);
+      case "install":
+        return this.#target.install(operation, signal);
+      case "discard":
+        return this.#target.discard(operation, signal);
+      case "expire":
+        return this.#target.expire(operation, signal);
+      default:
+        throw new SkeinError("NOT_IMPLEMENTED", {
+          reason: "unknown step of a volume move: upgrade skeind on the node",
+        });
+    }
+  }
+
+  async #withSource(moveId: string, work: (source: MoveSource) => Promise<unknown>): Promise<unknown> {
+    const entry = this.#sources.get(moveId) ?? { source: new MoveSource(this.#options.engine, this.#options.channels) };
+    this.#sources.set(moveId, entry);
+    clearTimeout(entry.timer);
+    try {
+      return await work(entry.source);
+    } finally {
+      entry.timer = setTimeout(() => this.#sources.delete(moveId), idleMs).unref();
+    }
+  }
+
+  /** A canceled operation may still have a running rsync, which must exit before the next operation touches the files. */
+  #runExclusively<Result>(key: string, signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
+    const result = (this.#queues.get(key) ?? Promise.resolve()).then(() => {
+      signal.throwIfAborted();
+      return work();
+    });
+    const release = (): void => void (this.#queues.get(key) === tail && this.#queues.delete(key));
+    const tail: Promise<void> = result.then(release, release);
+    this.#queues.set(key, tail);
+    return result;
+  }
+}
+
+/** Returns a signal that aborts when the stream is destroyed. */
+function onClose(stream: Duplex): AbortSignal {
+  const controller = new AbortController();
+  const abort = (): void => controller.abort(stream.errored ?? undefined);
+  if (stream.destroyed) abort();
+  stream.once("close", abort);
+  return controller.signal;
+}
+
+function readLine(stream: Duplex, signal: AbortSignal): Promise<string> {
+  const { promise, resolve } = Promise.withResolvers<string>();
+  const chunks: Buffer[] = [];
+  stream.on("data", (chunk: Buffer) => {
+    chunks.push(chunk);
+    if (chunk.includes("\n")) resolve(Buffer.concat(chunks).toString());
+  });
+  return abortable(promise, signal);
+}

@@ -1,0 +1,37 @@
+import { lstat, lutimes, realpath, unlink } from "node:fs/promises";
+import { dirname } from "node:path";
+import type { VolumeDirectory } from "../local-directory.ts";
+import { pathEncoding } from "./file-list.ts";
+import { rejection } from "./process.ts";
+
+/** A modification time, in seconds, that no real file has. */
+const invalidTime = 1.234_567;
+
+/**
+ * Makes the next rsync pass compare these files of a staging volume by content. The paths come from another node, and
+ * the volume may contain symbolic links, so a path is ignored unless it is the canonical path of a regular file.
+ */
+export async function invalidateFiles(directory: VolumeDirectory, paths: AsyncIterable<string>): Promise<void> {
+  const root = Buffer.from(directory).toString(pathEncoding);
+  const encode = (path: string): Buffer => Buffer.from(path, pathEncoding);
+  let parent = { path: "", isCanonical: false };
+  for await (const relative of paths) {
+    if (relative.split("/").some((part) => part === "" || part === "." || part === ".."))
+      throw rejection("the source sent an invalid path");
+    const path = `${root}/${relative}`;
+    if (dirname(path) !== parent.path) {
+      const resolved = await realpath(encode(dirname(path)), pathEncoding).catch(ignoreMissing);
+      parent = { path: dirname(path), isCanonical: resolved === dirname(path) };
+    }
+    const stats = parent.isCanonical ? await lstat(encode(path)).catch(ignoreMissing) : undefined;
+    if (stats?.isFile() !== true) continue;
+    // The source may have replaced one of the links, and an update in place would also change the other links.
+    if (stats.nlink > 1) await unlink(encode(path));
+    else await lutimes(encode(path), invalidTime, invalidTime);
+  }
+}
+
+function ignoreMissing(error: NodeJS.ErrnoException): undefined {
+  if (error.code === "ENOENT" || error.code === "ENOTDIR" || error.code === "ELOOP") return undefined;
+  throw error;
+}

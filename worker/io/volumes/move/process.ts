@@ -1,0 +1,84 @@
+import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
+import { SkeinError } from "../../../../base/error.ts";
+import { confineToVolume, type VolumeDirectory } from "../local-directory.ts";
+
+export interface Exit {
+  readonly code: number | undefined;
+  /** The beginning of the standard error output, as one line. */
+  readonly errors: string;
+}
+
+export interface ConfinedProcess {
+  readonly child: ChildProcess;
+  /** Resolves when the command and all of its children have exited. Never rejects. */
+  readonly exit: Promise<Exit>;
+}
+
+interface SpawnOptions {
+  readonly access: "ro" | "rw";
+  /** Kills the command. */
+  readonly signal: AbortSignal;
+  readonly stdio?: StdioOptions;
+}
+
+const maxErrorLength = 2_000;
+
+/** Starts a command in the volume's directory. See `confineToVolume`. */
+export function spawnInVolume(
+  directory: VolumeDirectory,
+  command: readonly string[],
+  { access, signal, stdio = "pipe" }: SpawnOptions,
+): ConfinedProcess {
+  signal.throwIfAborted();
+  const [program, ...args] = confineToVolume(directory, access, command);
+  // The environment is minimal, because rsync reads options from variables and from ~/.popt.
+  const env = { PATH: process.env["PATH"], LC_ALL: "C" };
+  const child = spawn(program, args, { stdio, env, signal, killSignal: "SIGKILL" });
+  let errors = "";
+  const append = (text: string): void => {
+    errors = (errors + text).slice(0, maxErrorLength);
+  };
+  child.stderr?.setEncoding("utf8").on("data", append);
+  child.on("error", (error) => append(error.message));
+  // A command that exits early closes its pipes, and its exit code reports the cause.
+  for (const pipe of child.stdio) pipe?.on("error", () => undefined);
+  const exit = new Promise<Exit>((resolve) => {
+    child.once("close", (code) =>
+      resolve({ code: code ?? undefined, errors: errors.trim().replace(/\s*\n\s*/g, "; ") }),
+    );
+  });
+  return { child, exit };
+}
+
+/** Runs a command to its end and returns its output. Throws PRECONDITION unless the command succeeds. */
+export async function runInVolume(
+  directory: VolumeDirectory,
+  command: readonly string[],
+  signal: AbortSignal,
+): Promise<string> {
+  const { child, exit } = spawnInVolume(directory, command, { access: "ro", signal });
+  let output = "";
+  child.stdout?.setEncoding("utf8").on("data", (text: string) => {
+    output += text;
+  });
+  const result = await exit;
+  signal.throwIfAborted();
+  if (result.code !== 0) throw exitError(command[0] ?? "", result);
+  return output;
+}
+
+/** Writes the file system that contains the volume to disk. */
+export async function flushVolume(directory: VolumeDirectory, signal: AbortSignal): Promise<void> {
+  await runInVolume(directory, ["sync", "--file-system", "."], signal);
+}
+
+export function exitError(program: string, { code, errors }: Exit): SkeinError {
+  if (code === 127) return rejection(`${program} is not installed: install the ${program} package on the node`);
+  return rejection(
+    `${program} ${code === undefined ? "was killed" : `exited with code ${code}`}${errors && `: ${errors}`}`,
+  );
+}
+
+export function rejection(reason: string): SkeinError {
+  return new SkeinError("PRECONDITION", { reason });
+}

@@ -1,0 +1,103 @@
+import type { Duplex } from "node:stream";
+import { finished } from "node:stream/promises";
+import { assertPresent } from "../../../../base/assert.ts";
+import type { DataRequest } from "../../../../model/volume/move-protocol.ts";
+import type { VolumeDirectory } from "../local-directory.ts";
+import { type Exit, exitError, rejection, runInVolume, spawnInVolume } from "./process.ts";
+
+/*
+ * Both ends run rsync with arguments that their own node has chosen, and with "." as the only path. The command line that
+ * the sending rsync builds for its remote shell is discarded.
+ */
+
+const commonOptions = [
+  ...["--recursive", "--links", "--perms", "--times", "--group", "--owner", "--devices", "--specials"],
+  ...["--hard-links", "--acls", "--xattrs", "--numeric-ids", "--one-file-system", "--delete"],
+  // Writes only the changed blocks of a large file. The target's copy is not in use, so partial updates are harmless.
+  "--inplace",
+  // Compares modification times with nanosecond precision.
+  "--modify-window=-1",
+  "--timeout=600",
+];
+/** The protocol features of rsync 3.2, which the client normally passes to the server. Incremental recursion is off. */
+const protocolFeatures = "-e.LsfxCIv";
+/** A "remote shell" that connects rsync to file descriptor 3, and exits when the peer has finished. */
+const bridge = "sh -c 'exec 4<&0; cat <&4 >&3 & exec cat <&3' sh";
+
+/** Exit codes 23 and 24 mean that some files were skipped, which is normal while the application removes and truncates files. */
+function hasSkippedFiles({ code }: Exit): boolean {
+  return code === 23 || code === 24;
+}
+
+/** Throws PRECONDITION unless a supported rsync can run in the volume. */
+export async function requireRsync(directory: VolumeDirectory, signal: AbortSignal): Promise<void> {
+  const [, major, minor] =
+    /version v?(\d+)\.(\d+)/.exec(await runInVolume(directory, ["rsync", "--version"], signal)) ?? [];
+  if (!(Number(major) * 100 + Number(minor) >= 302)) throw rejection("rsync 3.2 or later is required");
+}
+
+interface SendOptions {
+  readonly isFinal: boolean;
+  readonly signal: AbortSignal;
+  readonly onProgress: (bytes: number) => void;
+}
+
+/** Sends the volume. Returns false if a pass other than the final pass failed to read some files. */
+export async function sendVolume(directory: VolumeDirectory, stream: Duplex, options: SendOptions): Promise<boolean> {
+  const { isFinal, signal, onProgress } = options;
+  const transport = ["--no-inc-recursive", "--info=progress2", "--blocking-io", "--rsh", bridge];
+  const { child, exit } = spawnInVolume(directory, ["rsync", ...commonOptions, ...transport, "./", "target:."], {
+    access: "ro",
+    signal,
+    stdio: ["ignore", "pipe", "pipe", "pipe"],
+  });
+  child.stdout?.setEncoding("utf8").on("data", (text: string) => {
+    const bytes = [...text.matchAll(/\r +([\d,]+) +\d+%/g)].at(-1)?.[1];
+    if (bytes !== undefined) onProgress(Number(bytes.replaceAll(",", "")));
+  });
+  const socket = assertPresent(child.stdio[3], "rsync's connection") as Duplex; // Extra pipes are sockets.
+  socket.pipe(stream).pipe(socket);
+  // The target ends the stream only after it has written the data to disk.
+  const received = finished(stream, { writable: false }).then(
+    () => undefined,
+    (error: unknown) => {
+      socket.unpipe(stream).resume().end();
+      return error;
+    },
+  );
+  child.once("exit", () => socket.unpipe(stream).resume());
+  const result = await exit;
+  signal.throwIfAborted();
+  // The receiving rsync's messages arrive through the sending rsync, and are more specific than its exit code.
+  const [receiverError] =
+    /rsync: \[(receiver|generator)\][^;]*(No space|quota|not supported|not permitted)[^;]*/.exec(result.errors) ?? [];
+  if (receiverError !== undefined) throw rejection(`failed to write to the target: ${receiverError}`);
+  if (result.code !== 0 && (isFinal || !hasSkippedFiles(result))) throw stream.errored ?? exitError("rsync", result);
+  stream.resume();
+  const failure = await received;
+  if (failure !== undefined) throw failure;
+  return result.code !== 23;
+}
+
+/** Receives the volume. The request only selects between options that are fixed here. */
+export async function receiveVolume(
+  directory: VolumeDirectory,
+  stream: Duplex,
+  { isFinal, hasHoles, hasHugeFile }: DataRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  const options = [
+    // Searching for holes is slow, and would also turn preallocated files into sparse files.
+    ...(hasHoles === true ? ["--sparse"] : []),
+    // Matches the page size of databases. The checksums of a huge file would need too much memory at this size.
+    ...(hasHugeFile === true ? [] : ["--block-size=8192"]),
+  ];
+  const command = ["rsync", "--server", protocolFeatures, ...commonOptions, ...options, ".", "."];
+  const { child, exit } = spawnInVolume(directory, command, { access: "rw", signal });
+  stream.pipe(assertPresent(child.stdin, "rsync's input"));
+  child.stdout?.pipe(stream, { end: false });
+  stream.once("close", () => child.stdout?.unpipe(stream).resume());
+  const result = await exit;
+  signal.throwIfAborted();
+  if (result.code !== 0 && (isFinal === true || !hasSkippedFiles(result))) throw exitError("rsync", result);
+}

@@ -1,0 +1,170 @@
+import { Readable } from "node:stream";
+import { finished, pipeline } from "node:stream/promises";
+import { isInMemory } from "../../../../base/io/is-in-memory.ts";
+import { realClock } from "../../../../base/io/real.ts";
+import {
+  type DataRequest,
+  type MoveOperation,
+  type MoveProgress,
+  moveDataChannel,
+  noProgress,
+  type SourceReport,
+} from "../../../../model/volume/move-protocol.ts";
+import type { Engine } from "../../../engine/engine.ts";
+import { label } from "../../../naming.ts";
+import type { ChannelOpener } from "../../session/channels.ts";
+import { type LocalVolume, requireLocalVolume } from "../local-directory.ts";
+import { listVolume, pathEncoding } from "./file-list.ts";
+import { flushVolume, rejection } from "./process.ts";
+import { requireRsync, sendVolume } from "./rsync.ts";
+
+type Operation<Kind> = MoveOperation & { readonly kind: Kind };
+
+/** The files of one volume that a pass has to send, whatever their size and modification time are. */
+interface Changes {
+  readonly paths: string[];
+  bytes: number;
+  hasHoles: boolean;
+  hasHugeFile: boolean;
+  /** The versions of the files that the target has once the pass has succeeded. */
+  readonly versions: Set<string>;
+}
+
+/**
+ * A file that changed this shortly before a pass may change again without getting a new change time, because file
+ * timestamps are coarse and a write sets them before it stores its data.
+ */
+const settleMs = 2_000;
+/** Limits the memory for one volume. Further files are compared by content in every pass. */
+const maxVersions = 500_000;
+const hugeFileBytes = 8 * 1024 ** 3;
+
+/**
+ * The sending side of one move. rsync skips a file whose size and modification time match, which would miss a write
+ * during the previous pass. This class therefore remembers each file's inode and change time, which a container cannot
+ * set, and makes the target compare every other file by content. After a restart, that applies to all files.
+ */
+export class MoveSource {
+  progress: MoveProgress = noProgress;
+  readonly #engine: Engine;
+  readonly #channels: ChannelOpener;
+  /** For each volume, the versions of the files that the target is known to have. */
+  readonly #sent = new Map<string, ReadonlySet<string>>();
+  /** For each volume, its fingerprint at the start of a final pass that has succeeded. */
+  readonly #finalFingerprints = new Map<string, string>();
+
+  constructor(engine: Engine, channels: ChannelOpener) {
+    this.#engine = engine;
+    this.#channels = channels;
+  }
+
+  async inspect(operation: Operation<"inspect">, signal: AbortSignal): Promise<SourceReport> {
+    const volumes: SourceReport["volumes"][number][] = [];
+    let bytes = 0;
+    for (const name of operation.names) {
+      const { directory, labels } = await this.#open(name, operation.serviceId);
+      await requireRsync(directory, signal);
+      const listing = await listVolume(directory, { isLive: true, signal });
+      volumes.push({ labels, diskBytes: listing.diskBytes });
+      bytes += listing.bytes;
+    }
+    this.progress = { ...this.progress, bytes };
+    return { volumes, remappedRoot: await describeRemappedRoot(this.#engine) };
+  }
+
+  async copy(operation: Operation<"copy">, signal: AbortSignal): Promise<null> {
+    const { moveId, serviceId, to, isFinal } = operation;
+    const startedAt = performance.now();
+    this.#finalFingerprints.clear();
+    const volumes = [];
+    for (const name of operation.names) {
+      const volume = await this.#open(name, isFinal ? undefined : serviceId);
+      volumes.push({ name, volume, ...(await this.#findChanges(name, volume, isFinal, signal)) });
+    }
+    const passBytes = volumes.reduce((sum, { changes }) => sum + changes.bytes, 0);
+    const bytes = volumes.reduce((sum, { listing }) => sum + listing.bytes, 0);
+    this.progress = { ...this.progress, bytes, pass: this.progress.pass + 1, passBytes, passDoneBytes: 0 };
+    const isDelta = volumes.every(({ name }) => this.#sent.has(name));
+    for (const { name, volume, changes, listing } of volumes) {
+      const { hasHoles, hasHugeFile } = changes;
+      const open = (step: DataRequest["step"]) => {
+        const body: DataRequest = { serviceId, moveId, name, step, isFinal, hasHoles, hasHugeFile };
+        return this.#channels.open(to, { kind: moveDataChannel, body }, signal);
+      };
+      const paths = await open("invalidate");
+      await Promise.all([pipeline(Readable.from(encodePaths(changes.paths)), paths), finished(paths.resume())]);
+      const doneBefore = this.progress.passDoneBytes;
+      const onProgress = (done: number): void => {
+        this.progress = { ...this.progress, passDoneBytes: doneBefore + done };
+      };
+      const stream = await open("rsync");
+      const isComplete = await sendVolume(volume.directory, stream, { isFinal, signal, onProgress }).finally(() =>
+        stream.destroy(),
+      );
+      this.#sent.set(name, isComplete ? changes.versions : (this.#sent.get(name) ?? new Set()));
+      if (isFinal) this.#finalFingerprints.set(name, listing.fingerprint);
+    }
+    if (isDelta) this.progress = { ...this.progress, deltaMs: Math.ceil(performance.now() - startedAt) };
+    return null;
+  }
+
+  async verify({ names }: Operation<"verify">, signal: AbortSignal): Promise<readonly string[]> {
+    const fingerprints: string[] = [];
+    for (const name of names) {
+      const expected = this.#finalFingerprints.get(name);
+      if (expected === undefined) throw rejection("skeind restarted during the final copy");
+      const { directory } = await this.#open(name, undefined);
+      const { fingerprint } = await listVolume(directory, { isLive: false, signal });
+      if (fingerprint !== expected)
+        throw rejection(`another process changed volume ${name} after the task had stopped`);
+      fingerprints.push(fingerprint);
+    }
+    return fingerprints;
+  }
+
+  /** Throws if a container is using the volume, other than a task of the service `allowed`. */
+  async #open(name: string, allowed: string | undefined): Promise<LocalVolume> {
+    const volume = await requireLocalVolume(this.#engine, name);
+    const isAllowed = (labels: LocalVolume["labels"]): boolean =>
+      allowed !== undefined && labels[label.serviceId] === allowed;
+    if (volume.users.some(({ state, labels }) => state === "running" && !isAllowed(labels)))
+      throw rejection(
+        `another container is using volume ${name}: find it with "skein volume inspect ${name}", and stop it`,
+      );
+    return volume;
+  }
+
+  async #findChanges(name: string, { directory }: LocalVolume, isFinal: boolean, signal: AbortSignal) {
+    // A write through a memory mapping updates the change time only if the page is clean. The flush cleans all pages,
+    // except on tmpfs, where no file is ever considered settled.
+    const settledBefore = isInMemory(directory) ? 0 : realClock.now() - settleMs;
+    if (!isFinal) await flushVolume(directory, signal);
+    const sent = this.#sent.get(name);
+    const changes: Changes = { paths: [], bytes: 0, hasHoles: false, hasHugeFile: false, versions: new Set() };
+    const listing = await listVolume(directory, {
+      isLive: !isFinal,
+      signal,
+      onFile: ({ path, version, changedAtMs, bytes, diskBytes }) => {
+        if (!isFinal && changedAtMs < settledBefore && changes.versions.size < maxVersions)
+          changes.versions.add(version);
+        if (sent?.has(version) === true) return;
+        changes.paths.push(path);
+        changes.bytes += bytes;
+        changes.hasHoles ||= diskBytes + 4_096 <= bytes;
+        changes.hasHugeFile ||= bytes > hugeFileBytes;
+      },
+    });
+    return { changes, listing };
+  }
+}
+
+export async function describeRemappedRoot(engine: Engine): Promise<string> {
+  const { remappedRoot } = await engine.info();
+  return remappedRoot === undefined ? "" : `${remappedRoot.uid}:${remappedRoot.gid}`;
+}
+
+function* encodePaths(paths: readonly string[]): Generator<Buffer> {
+  const batch = 1_000;
+  for (let start = 0; start < paths.length; start += batch)
+    yield Buffer.from(`${paths.slice(start, start + batch).join("\0")}\0`, pathEncoding);
+}

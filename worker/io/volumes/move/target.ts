@@ -1,0 +1,156 @@
+import { createHash } from "node:crypto";
+import { mkdir, readdir, rename, statfs } from "node:fs/promises";
+import { dirname } from "node:path";
+import type { Duplex } from "node:stream";
+import { omit } from "../../../../base/collections.ts";
+import { syncDirectory } from "../../../../base/io/durable-directory.ts";
+import type { TaskItem } from "../../../../model/task/assignment.ts";
+import type { RemovalOutcome } from "../../../../model/volume/move.ts";
+import {
+  type DataRequest,
+  type MoveOperation,
+  movedByLabel,
+  stagingLabel,
+} from "../../../../model/volume/move-protocol.ts";
+import type { Engine, VolumeUser } from "../../../engine/engine.ts";
+import { label } from "../../../naming.ts";
+import { type LocalVolume, requireLocalVolume } from "../local-directory.ts";
+import { isMounted } from "../mount-point.ts";
+import { listVolume, splitRecords } from "./file-list.ts";
+import { invalidateFiles } from "./invalidate.ts";
+import { flushVolume, rejection, runInVolume } from "./process.ts";
+import { receiveVolume, requireRsync } from "./rsync.ts";
+import { describeRemappedRoot } from "./source.ts";
+
+type Operation<Kind> = MoveOperation & { readonly kind: Kind };
+
+/** The volume may grow during the move, and a node with a full disk accepts no tasks. */
+const spaceMargin = { factor: 1.1, bytes: 64 * 1024 * 1024 } as const;
+
+/**
+ * The receiving side of moves. Data arrives in a staging volume, which the node does not report. A volume with the real
+ * name appears only when the copy is complete and on disk. All state is in the engine's volumes, so it survives a restart.
+ */
+export class MoveTarget {
+  readonly #engine: Engine;
+  readonly #pullImage: (task: TaskItem, signal: AbortSignal) => Promise<void>;
+
+  constructor(engine: Engine, pullImage: (task: TaskItem, signal: AbortSignal) => Promise<void>) {
+    this.#engine = engine;
+    this.#pullImage = pullImage;
+  }
+
+  async prepare(
+    { moveId, names, source, replaceable, task }: Operation<"prepare">,
+    signal: AbortSignal,
+  ): Promise<null> {
+    if (source.remappedRoot !== (await describeRemappedRoot(this.#engine)))
+      throw rejection("Docker's userns-remap setting differs from the source, so the files would have the wrong owner");
+    for (const name of names) await this.#requireReplaceable(name, replaceable, signal);
+    // The image is pulled first, because it uses the same disk.
+    await this.#pullImage(task, signal);
+    let needed =
+      source.volumes.reduce((sum, { diskBytes }) => sum + diskBytes, 0) * spaceMargin.factor + spaceMargin.bytes;
+    let free = 0;
+    for (const name of names) {
+      await this.#engine.createVolume(getStagingName(moveId, name), { [stagingLabel]: moveId });
+      const { directory } = await this.#openStaging(moveId, name);
+      await requireRsync(directory, signal);
+      needed -= (await listVolume(directory, { isLive: false, signal })).diskBytes;
+      const { bavail, bsize } = await statfs(directory);
+      free = bavail * bsize;
+    }
+    const toMiB = (bytes: number): number => Math.ceil(bytes / 1024 ** 2);
+    if (needed > free)
+      throw rejection(`not enough disk space: ${toMiB(needed)} MiB are needed, and ${toMiB(free)} MiB are free`);
+    return null;
+  }
+
+  async receive(request: DataRequest, stream: Duplex, signal: AbortSignal): Promise<void> {
+    const { directory } = await this.#openStaging(request.moveId, request.name);
+    if (request.step === "invalidate") return await invalidateFiles(directory, splitRecords(stream));
+    await receiveVolume(directory, stream, request, signal);
+    await flushVolume(directory, signal);
+  }
+
+  async install({ moveId, names, source, replaceable }: Operation<"install">, signal: AbortSignal): Promise<null> {
+    for (const [index, name] of names.entries()) {
+      const staging = await this.#openStaging(moveId, name);
+      const existing = await this.#requireReplaceable(name, replaceable, signal);
+      if (existing !== undefined) await this.#remove(name, existing);
+      const labels = omit(source.volumes[index]?.labels ?? {}, [stagingLabel]);
+      await this.#engine.createVolume(name, { ...labels, [movedByLabel]: moveId });
+      const { directory, users } = await requireLocalVolume(this.#engine, name);
+      if (users.length > 0) throw rejection(`a container has started to use volume ${name}`);
+      // The rename is atomic, and fails unless the new volume is empty.
+      await rename(staging.directory, directory);
+      await mkdir(staging.directory);
+      for (const path of [dirname(directory), dirname(dirname(directory))]) await syncDirectory(path);
+      await this.#engine.removeVolume(getStagingName(moveId, name));
+    }
+    return null;
+  }
+
+  async discard({ moveId, name }: Operation<"discard">, signal: AbortSignal): Promise<RemovalOutcome> {
+    await this.#engine.removeVolume(getStagingName(moveId, name));
+    const found = await this.#engine.volume(name);
+    if (found === undefined) return "absent";
+    if (found.labels[movedByLabel] !== moveId) return "unrelated";
+    // After a restore of the cluster state, the leader may consider a move failed that was in fact completed.
+    const { directory, users } = await requireLocalVolume(this.#engine, name);
+    const findChange = ["find", ".", "-mindepth", "1", "-cnewer", dirname(directory), "-print", "-quit"];
+    if (users.length > 0 || (await runInVolume(directory, findChange, signal)) !== "") return "modified";
+    await this.#engine.removeVolume(name);
+    return "absent";
+  }
+
+  async expire({ name, fingerprint }: Operation<"expire">, signal: AbortSignal): Promise<RemovalOutcome> {
+    const found = await this.#engine.volume(name);
+    if (found === undefined) return "absent";
+    if (found.driver !== "local" || Object.keys(found.options).length > 0 || !found.users.every(isStoppedTask))
+      return "modified";
+    const volume = await requireLocalVolume(this.#engine, name);
+    if ((await listVolume(volume.directory, { isLive: true, signal })).fingerprint !== fingerprint) return "modified";
+    await this.#remove(name, volume);
+    return "absent";
+  }
+
+  async #openStaging(moveId: string, name: string): Promise<LocalVolume> {
+    const volume = await requireLocalVolume(this.#engine, getStagingName(moveId, name));
+    if (volume.labels[stagingLabel] !== moveId || volume.users.length > 0)
+      throw rejection(`the staging volume for ${name} was replaced, or is used by a container`);
+    return volume;
+  }
+
+  /** Returns the existing volume of that name, if any. Throws unless it is empty or an unchanged old copy. */
+  async #requireReplaceable(
+    name: string,
+    fingerprints: readonly string[],
+    signal: AbortSignal,
+  ): Promise<LocalVolume | undefined> {
+    if ((await this.#engine.volume(name)) === undefined) return undefined;
+    const volume = await requireLocalVolume(this.#engine, name);
+    if (!volume.users.every(isStoppedTask)) throw rejection(`volume ${name} already exists, and a container uses it`);
+    if ((await readdir(volume.directory)).length === 0) return volume;
+    if (fingerprints.includes((await listVolume(volume.directory, { isLive: true, signal })).fingerprint))
+      return volume;
+    throw rejection(
+      `volume ${name} already exists: if its data is not needed, run "docker volume rm ${name}" on that node`,
+    );
+  }
+
+  async #remove(name: string, { users, directory }: LocalVolume): Promise<void> {
+    if (await isMounted(directory)) throw rejection(`failed to remove volume ${name}: ${directory} is a mount point`);
+    // These containers will not run again, and were kept only for their logs.
+    for (const { id } of users) await this.#engine.remove(id);
+    await this.#engine.removeVolume(name);
+  }
+}
+
+function getStagingName(moveId: string, name: string): string {
+  return `skein-move-${moveId}-${createHash("sha256").update(name).digest("hex").slice(0, 12)}`;
+}
+
+function isStoppedTask({ state, labels }: VolumeUser): boolean {
+  return state !== "running" && label.managed in labels && label.taskId in labels;
+}
