@@ -65,5 +65,6 @@ export const dispatcher = {
   publishLog: rpc("clientStream", "/skein.v1.Dispatcher/PublishLog", v1.LogChunk, v1.PublishLogResponse),
   attach: rpc("unary", "/skein.v1.Dispatcher/Attach", v1.AttachRequest, v1.AttachResponse),
   detach: rpc("unary", "/skein.v1.Dispatcher/Detach", v1.DetachRequest, v1.DetachResponse),
+  cacheImage: rpc("unary", "/skein.v1.Dispatcher/CacheImage", v1.CacheImageRequest, v1.CacheImageResponse),
   tunnel: rpc("duplex", "/skein.v1.Dispatcher/Tunnel", v1.TunnelPart, v1.TunnelPart),
 } as const;

@@ -1,9 +1,9 @@
 import { invalid, SkeinError } from "../base/error.ts";
+import { listSecretEnvNames } from "../model/service/secret-env.ts";
 import type { Assignments, SecretOrConfigItem, TaskItem } from "../model/task/assignment.ts";
 import { createTemplateContext, type TemplateNode } from "../model/template/context.ts";
 import { expandTemplates, expandText } from "../model/template/expand.ts";
 import { requireString } from "../model/template/functions.ts";
-import { listSecretEnvNames } from "../model/template/secret-env.ts";
 import type { Struct, Value } from "../model/template/value.ts";
 
 /** The content of a secret or config, as seen by one task. */

@@ -1,9 +1,9 @@
 import type { NodeId } from "../base/id.ts";
 import type { Labels } from "../model/cluster/meta.ts";
 import { attachmentLabel, managedLabel } from "../model/labels/attachment.ts";
+import { listSecretEnvNames, secretEnvLabel } from "../model/service/secret-env.ts";
 import { formatTaskName } from "../model/service/service.ts";
 import type { TaskItem } from "../model/task/assignment.ts";
-import { listSecretEnvNames, secretEnvLabel } from "../model/template/secret-env.ts";
 
 /**
  * The labels on a task's container. Docker Swarm's labels are included because other tools read them. `managed`

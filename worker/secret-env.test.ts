@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { getErrorMessage } from "../base/error.ts";
 import { asId } from "../base/id.ts";
+import { listSecretEnvNames } from "../model/service/secret-env.ts";
 import type { SecretOrConfigItem, TaskItem } from "../model/task/assignment.ts";
-import { listSecretEnvNames } from "../model/template/secret-env.ts";
 import { renderContent } from "./file-content.ts";
 import { containerLabels } from "./naming.ts";
 import { expandTaskSpec } from "./secret-env.ts";

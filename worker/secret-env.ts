@@ -1,10 +1,10 @@
 import { invalid, SkeinError } from "../base/error.ts";
 import { byteLength } from "../model/parse/path.ts";
+import { listSecretEnvNames } from "../model/service/secret-env.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
 import type { TemplateNode } from "../model/template/context.ts";
 import { expandTemplates } from "../model/template/expand.ts";
-import { listSecretEnvNames } from "../model/template/secret-env.ts";
 import { renderContent } from "./file-content.ts";
 
 /** Linux limits each `NAME=value` string to 128 KiB, including its terminating NUL byte. */

@@ -21,12 +21,16 @@ export const update = command({
     ...specFlags,
     ...encryptionFlags,
     "rotate-encryption-keys": boolFlag("Rotate the traffic encryption keys, one node at a time"),
+    "image-cache": boolFlag("Download each image from a registry once, and share it between nodes (true|false)"),
     autolock: boolFlag("Change the manager autolocking setting (true|false)"),
   },
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal }, values) => {
     const swarm = await api.get<Swarm>("/swarm");
-    const spec = { ...applySwarmFlags(swarm.Spec, values), Labels: applyEncryptionFlags(swarm.Spec.Labels, values) };
+    const labels = applyEncryptionFlags(swarm.Spec.Labels, values);
+    const isCacheOn = values["image-cache"];
+    const Labels = isCacheOn === undefined ? labels : { ...labels, "skein.image-cache": String(isCacheOn) };
+    const spec = { ...applySwarmFlags(swarm.Spec, values), Labels };
     const isAutolocked = values.autolock ?? swarm.Spec.EncryptionConfig?.AutoLockManagers ?? false;
     const query = {
       version: String(swarm.Version.Index),

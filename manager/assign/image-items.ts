@@ -2,7 +2,7 @@ import type { NodeId } from "../../base/id.ts";
 import { listSources } from "../../model/image/copies.ts";
 import type { StoredImage } from "../../model/image/image.ts";
 import type { BlobItem, ImageItem } from "../../model/image/items.ts";
-import { findTaskImage, getSpecDigest } from "../../model/image/lookup.ts";
+import { findTaskImage, getSpecDigest, needsImageStore } from "../../model/image/lookup.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { TaskItem } from "../../model/task/assignment.ts";
 import type { Task } from "../../model/task/task.ts";
@@ -12,7 +12,8 @@ import type { IndexedView } from "../store/reads.ts";
 /** Adds the digest of the stored image that the task may pull, if there is such an image. */
 export function withStoredImage(view: IndexedView, node: Node, item: TaskItem): TaskItem {
   const image = node.description?.hasImageStore === true ? findTaskImage(view, item) : undefined;
-  return image === undefined ? item : { ...item, storedImage: image.id };
+  if (image === undefined) return item;
+  return { ...item, storedImage: image.id, ...(!needsImageStore(view, item) && { isImageCached: true }) };
 }
 
 /** Returns the images that the node stores or runs, and the layers that were uploaded to the node. */

@@ -39,6 +39,7 @@ const expectedRules: Readonly<Record<string, CallerRule>> = {
   "/skein.v1.Dispatcher/PublishLog": "node",
   "/skein.v1.Dispatcher/Attach": "node",
   "/skein.v1.Dispatcher/Detach": "node",
+  "/skein.v1.Dispatcher/CacheImage": "node",
   "/skein.v1.Dispatcher/Tunnel": "node",
   "/raft.Raft/Deliver": "peer",
   "/raft.Raft/Install": "peer",

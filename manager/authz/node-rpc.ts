@@ -30,6 +30,7 @@ export const allowedCallers: Readonly<Record<string, CallerRule>> = {
   [dispatcher.publishLog.path]: "node",
   [dispatcher.attach.path]: "node",
   [dispatcher.detach.path]: "node",
+  [dispatcher.cacheImage.path]: "node",
   [dispatcher.tunnel.path]: "node",
   "/raft.Raft/Deliver": "peer",
   "/raft.Raft/Install": "peer",

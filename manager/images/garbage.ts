@@ -3,6 +3,7 @@ import type { View } from "../../model/cluster/view.ts";
 import type { ImageOwner, StoredImage } from "../../model/image/image.ts";
 import { unusedImageGraceMs, uploadGraceMs } from "../../model/image/limits.ts";
 import { listImageReferences } from "../../model/image/references.ts";
+import { isImageCacheOn } from "../../model/registry/cache.ts";
 
 export interface Garbage {
   /** The images that lose owners, with their remaining owners. An image without owners must be deleted. */
@@ -15,13 +16,16 @@ export function findGarbage(view: View, now: Instant): Garbage {
   const uploadIds = [...view.layerUploads()]
     .filter(({ meta, nodeId }) => now - meta.createdAt >= uploadGraceMs || view.node(nodeId) === undefined)
     .map(({ id }) => id);
-  const isExpired = ({ tags, at }: ImageOwner): boolean => tags.length === 0 && now - at >= unusedImageGraceMs;
+  const isCacheOn = isImageCacheOn(view.cluster()?.spec.Labels);
+  const isDisabled = ({ source, tags }: ImageOwner): boolean => !isCacheOn && source !== undefined && tags.length === 0;
+  const isExpired = (owner: ImageOwner): boolean =>
+    isDisabled(owner) || (owner.tags.length === 0 && now - owner.at >= unusedImageGraceMs);
   const candidates = [...view.images()].filter(({ owners }) => owners.some(isExpired));
   if (candidates.length === 0) return { images: [], uploadIds };
   const references = listImageReferences(view);
   const images = candidates.flatMap((image) => {
     const stacks = new Set(references.get(image.id)?.map(({ stack }) => stack));
-    const owners = image.owners.filter((owner) => !isExpired(owner) || stacks.has(owner.stack));
+    const owners = image.owners.filter((owner) => !isExpired(owner) || (stacks.has(owner.stack) && !isDisabled(owner)));
     return owners.length === image.owners.length ? [] : [{ ...image, owners }];
   });
   return { images, uploadIds };

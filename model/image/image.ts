@@ -59,6 +59,8 @@ export interface ImageOwner {
   readonly tags: readonly string[];
   /** When the stack last pushed the image, started to use it, or moved a tag away from it. */
   readonly at: Instant;
+  /** The tags without a stack by which the stack's services have deployed the image. These services may follow these tags. */
+  readonly sharedTags?: readonly string[];
   /** Set if the stack's image is a cached copy from this repository of an outside registry. The engine can pull it itself. */
   readonly source?: string;
 }

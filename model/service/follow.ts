@@ -21,7 +21,13 @@ export interface FollowState {
 
 /** The result of checking a tag. */
 export type TagCheck =
-  | { readonly kind: "moved"; readonly digest: string; readonly platforms: NonNullable<Placement["Platforms"]> }
+  | {
+      readonly kind: "moved";
+      readonly digest: string;
+      readonly platforms: NonNullable<Placement["Platforms"]>;
+      /** Set if the image is in the cluster's image store. */
+      readonly isStored?: true;
+    }
   /** The service already runs the digest, or the digest was rolled back. */
   | { readonly kind: "known"; readonly digest: string }
   | { readonly kind: "failed"; readonly reason: string };

@@ -81,6 +81,8 @@ export interface TaskItem {
   readonly registryAuth?: string;
   /** Set if the task may pull its image from the cluster's image store. The digest of an `ImageItem` of this node. */
   readonly storedImage?: string;
+  /** Set if `storedImage` is a cached copy of an image that the engine can also pull from its registry. */
+  readonly isImageCached?: true;
   /**
    * Set if the task has to stop but load balancers on other nodes may still send traffic to it. Older versions ignore
    * this field.

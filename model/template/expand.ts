@@ -1,12 +1,12 @@
 import { invalid } from "../../base/error.ts";
 import { TemplateError } from "../../base/template/problem.ts";
 import type { Labels } from "../cluster/meta.ts";
+import { callsSecret } from "../service/secret-env.ts";
 import type { ContainerSpec, Mount, SecretReference, TaskSpec } from "../service/spec.ts";
 import type { TaskItem } from "../task/assignment.ts";
 import { createTemplateContext, type TemplateNode, type TemplateTask } from "./context.ts";
 import { type Budget, createBudget, evaluateTemplate } from "./evaluate.ts";
 import { type Functions, requireString } from "./functions.ts";
-import { callsSecret } from "./secret-env.ts";
 import type { Value } from "./value.ts";
 
 /** The task fields needed for template expansion. */

@@ -4133,6 +4133,150 @@ export namespace skein {
         }
 
         /**
+         * Properties of a CacheImageRequest.
+         * @deprecated Use skein.v1.CacheImageRequest.$Properties instead.
+         */
+        interface ICacheImageRequest extends skein.v1.CacheImageRequest.$Properties {
+        }
+
+        /** Represents a CacheImageRequest. */
+        class CacheImageRequest {
+
+            /**
+             * Constructs a new CacheImageRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.CacheImageRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** CacheImageRequest request. */
+            request: Uint8Array;
+
+            /**
+             * Creates a new CacheImageRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CacheImageRequest instance
+             */
+            static create(properties: skein.v1.CacheImageRequest.$Shape): skein.v1.CacheImageRequest & skein.v1.CacheImageRequest.$Shape;
+            static create(properties?: skein.v1.CacheImageRequest.$Properties): skein.v1.CacheImageRequest;
+
+            /**
+             * Encodes the specified CacheImageRequest message. Does not implicitly {@link skein.v1.CacheImageRequest.verify|verify} messages.
+             * @param message CacheImageRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.CacheImageRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CacheImageRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.CacheImageRequest & skein.v1.CacheImageRequest.$Shape} CacheImageRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.CacheImageRequest & skein.v1.CacheImageRequest.$Shape;
+
+            /**
+             * Gets the type url for CacheImageRequest
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace CacheImageRequest {
+
+            /** Properties of a CacheImageRequest. */
+            interface $Properties {
+
+                /** CacheImageRequest request */
+                request?: (Uint8Array|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CacheImageRequest. */
+            type $Shape = skein.v1.CacheImageRequest.$Properties;
+        }
+
+        /**
+         * Properties of a CacheImageResponse.
+         * @deprecated Use skein.v1.CacheImageResponse.$Properties instead.
+         */
+        interface ICacheImageResponse extends skein.v1.CacheImageResponse.$Properties {
+        }
+
+        /** Represents a CacheImageResponse. */
+        class CacheImageResponse {
+
+            /**
+             * Constructs a new CacheImageResponse.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: skein.v1.CacheImageResponse.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** CacheImageResponse response. */
+            response: Uint8Array;
+
+            /**
+             * Creates a new CacheImageResponse instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns CacheImageResponse instance
+             */
+            static create(properties: skein.v1.CacheImageResponse.$Shape): skein.v1.CacheImageResponse & skein.v1.CacheImageResponse.$Shape;
+            static create(properties?: skein.v1.CacheImageResponse.$Properties): skein.v1.CacheImageResponse;
+
+            /**
+             * Encodes the specified CacheImageResponse message. Does not implicitly {@link skein.v1.CacheImageResponse.verify|verify} messages.
+             * @param message CacheImageResponse message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: skein.v1.CacheImageResponse.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a CacheImageResponse message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {skein.v1.CacheImageResponse & skein.v1.CacheImageResponse.$Shape} CacheImageResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): skein.v1.CacheImageResponse & skein.v1.CacheImageResponse.$Shape;
+
+            /**
+             * Gets the type url for CacheImageResponse
+             * @param [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns The type url
+             */
+            static getTypeUrl(prefix?: string): string;
+        }
+
+        namespace CacheImageResponse {
+
+            /** Properties of a CacheImageResponse. */
+            interface $Properties {
+
+                /** CacheImageResponse response */
+                response?: (Uint8Array|null);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a CacheImageResponse. */
+            type $Shape = skein.v1.CacheImageResponse.$Properties;
+        }
+
+        /**
          * Properties of a TunnelRequest.
          * @deprecated Use skein.v1.TunnelRequest.$Properties instead.
          */
@@ -4574,6 +4718,9 @@ export namespace skein {
 
             /** Calls Tunnel. */
             tunnel: skein.v1.Dispatcher.Tunnel;
+
+            /** Calls CacheImage. */
+            cacheImage: skein.v1.Dispatcher.CacheImage;
         }
 
         namespace Dispatcher {
@@ -4671,6 +4818,25 @@ export namespace skein {
               readonly responseType: "TunnelPart";
               readonly requestStream: true;
               readonly responseStream: true;
+            };
+
+            /**
+             * Callback as used by {@link skein.v1.Dispatcher#cacheImage}.
+             * @param error Error, if any
+             * @param [response] CacheImageResponse
+             */
+            type CacheImageCallback = (error: (Error|null), response?: skein.v1.CacheImageResponse) => void;
+
+            /** Calls CacheImage. */
+            type CacheImage = {
+              (request: skein.v1.ICacheImageRequest, callback: skein.v1.Dispatcher.CacheImageCallback): void;
+              (request: skein.v1.ICacheImageRequest): Promise<skein.v1.CacheImageResponse>;
+              readonly name: "CacheImage";
+              readonly path: "/skein.v1.Dispatcher/CacheImage";
+              readonly requestType: "CacheImageRequest";
+              readonly responseType: "CacheImageResponse";
+              readonly requestStream: undefined;
+              readonly responseStream: undefined;
             };
         }
     }

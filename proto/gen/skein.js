@@ -9963,6 +9963,338 @@ export const skein = $root.skein = (() => {
             return DetachResponse;
         })();
 
+        v1.CacheImageRequest = (function() {
+
+            /**
+             * Properties of a CacheImageRequest.
+             * @typedef {Object} skein.v1.CacheImageRequest.$Properties
+             * @property {Uint8Array|null} [request] CacheImageRequest request
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a CacheImageRequest.
+             * @memberof skein.v1
+             * @interface ICacheImageRequest
+             * @augments skein.v1.CacheImageRequest.$Properties
+             * @deprecated Use skein.v1.CacheImageRequest.$Properties instead.
+             */
+
+            /**
+             * Shape of a CacheImageRequest.
+             * @typedef {skein.v1.CacheImageRequest.$Properties} skein.v1.CacheImageRequest.$Shape
+             */
+
+            /**
+             * Constructs a new CacheImageRequest.
+             * @memberof skein.v1
+             * @classdesc Represents a CacheImageRequest.
+             * @constructor
+             * @param {skein.v1.CacheImageRequest.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const CacheImageRequest = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * CacheImageRequest request.
+             * @member {Uint8Array} request
+             * @memberof skein.v1.CacheImageRequest
+             * @instance
+             */
+            CacheImageRequest.prototype.request = $util.newBuffer([]);
+
+            /**
+             * Creates a new CacheImageRequest instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.CacheImageRequest
+             * @static
+             * @param {skein.v1.CacheImageRequest.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.CacheImageRequest} CacheImageRequest instance
+             * @type {{
+             *   (properties: skein.v1.CacheImageRequest.$Shape): skein.v1.CacheImageRequest & skein.v1.CacheImageRequest.$Shape;
+             *   (properties?: skein.v1.CacheImageRequest.$Properties): skein.v1.CacheImageRequest;
+             * }}
+             */
+            CacheImageRequest.create = function(properties) {
+                return new CacheImageRequest(properties);
+            };
+
+            /**
+             * Encodes the specified CacheImageRequest message. Does not implicitly {@link skein.v1.CacheImageRequest.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.CacheImageRequest
+             * @static
+             * @param {skein.v1.CacheImageRequest.$Properties} message CacheImageRequest message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            CacheImageRequest.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.request != null && $Object.hasOwnProperty.call(message, "request") && message.request.length)
+                    writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.request);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a CacheImageRequest message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.CacheImageRequest
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.CacheImageRequest & skein.v1.CacheImageRequest.$Shape} CacheImageRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            CacheImageRequest.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.CacheImageRequest();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.request = value;
+                            else
+                                delete message.request;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for CacheImageRequest
+             * @function getTypeUrl
+             * @memberof skein.v1.CacheImageRequest
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            CacheImageRequest.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.CacheImageRequest";
+            };
+
+            return CacheImageRequest;
+        })();
+
+        v1.CacheImageResponse = (function() {
+
+            /**
+             * Properties of a CacheImageResponse.
+             * @typedef {Object} skein.v1.CacheImageResponse.$Properties
+             * @property {Uint8Array|null} [response] CacheImageResponse response
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of a CacheImageResponse.
+             * @memberof skein.v1
+             * @interface ICacheImageResponse
+             * @augments skein.v1.CacheImageResponse.$Properties
+             * @deprecated Use skein.v1.CacheImageResponse.$Properties instead.
+             */
+
+            /**
+             * Shape of a CacheImageResponse.
+             * @typedef {skein.v1.CacheImageResponse.$Properties} skein.v1.CacheImageResponse.$Shape
+             */
+
+            /**
+             * Constructs a new CacheImageResponse.
+             * @memberof skein.v1
+             * @classdesc Represents a CacheImageResponse.
+             * @constructor
+             * @param {skein.v1.CacheImageResponse.$Properties=} [properties] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const CacheImageResponse = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            /**
+             * CacheImageResponse response.
+             * @member {Uint8Array} response
+             * @memberof skein.v1.CacheImageResponse
+             * @instance
+             */
+            CacheImageResponse.prototype.response = $util.newBuffer([]);
+
+            /**
+             * Creates a new CacheImageResponse instance using the specified properties.
+             * @function create
+             * @memberof skein.v1.CacheImageResponse
+             * @static
+             * @param {skein.v1.CacheImageResponse.$Properties=} [properties] Properties to set
+             * @returns {skein.v1.CacheImageResponse} CacheImageResponse instance
+             * @type {{
+             *   (properties: skein.v1.CacheImageResponse.$Shape): skein.v1.CacheImageResponse & skein.v1.CacheImageResponse.$Shape;
+             *   (properties?: skein.v1.CacheImageResponse.$Properties): skein.v1.CacheImageResponse;
+             * }}
+             */
+            CacheImageResponse.create = function(properties) {
+                return new CacheImageResponse(properties);
+            };
+
+            /**
+             * Encodes the specified CacheImageResponse message. Does not implicitly {@link skein.v1.CacheImageResponse.verify|verify} messages.
+             * @function encode
+             * @memberof skein.v1.CacheImageResponse
+             * @static
+             * @param {skein.v1.CacheImageResponse.$Properties} message CacheImageResponse message or plain object to encode
+             * @param {$protobuf.Writer} [writer] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            CacheImageResponse.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.response != null && $Object.hasOwnProperty.call(message, "response") && message.response.length)
+                    writer.uint32(/* id 1, wireType 2 =*/10).bytes(message.response);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            /**
+             * Decodes a CacheImageResponse message from the specified reader or buffer.
+             * @function decode
+             * @memberof skein.v1.CacheImageResponse
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+             * @param {number} [length] Message length if known beforehand
+             * @returns {skein.v1.CacheImageResponse & skein.v1.CacheImageResponse.$Shape} CacheImageResponse
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            CacheImageResponse.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.skein.v1.CacheImageResponse();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.bytes()).length)
+                                message.response = value;
+                            else
+                                delete message.response;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            /**
+             * Gets the type url for CacheImageResponse
+             * @function getTypeUrl
+             * @memberof skein.v1.CacheImageResponse
+             * @static
+             * @param {string} [prefix] Custom type url prefix, defaults to `"type.googleapis.com"`
+             * @returns {string} The type url
+             */
+            CacheImageResponse.getTypeUrl = function(prefix) {
+                if (prefix === $undefined)
+                    prefix = "type.googleapis.com";
+                return prefix + "/skein.v1.CacheImageResponse";
+            };
+
+            return CacheImageResponse;
+        })();
+
         v1.TunnelRequest = (function() {
 
             /**
@@ -11029,6 +11361,47 @@ export const skein = $root.skein = (() => {
                 responseType: { value: "TunnelPart" },
                 requestStream: { value: true },
                 responseStream: { value: true }
+            });
+
+            /**
+             * Callback as used by {@link skein.v1.Dispatcher#cacheImage}.
+             * @memberof skein.v1.Dispatcher
+             * @typedef CacheImageCallback
+             * @type {function}
+             * @param {Error|null} error Error, if any
+             * @param {skein.v1.CacheImageResponse} [response] CacheImageResponse
+             */
+
+            /**
+             * Calls CacheImage.
+             * @memberof skein.v1.Dispatcher
+             * @typedef CacheImage
+             * @type {{
+             *   (request: skein.v1.ICacheImageRequest, callback: skein.v1.Dispatcher.CacheImageCallback): void;
+             *   (request: skein.v1.ICacheImageRequest): Promise<skein.v1.CacheImageResponse>;
+             *   readonly name: "CacheImage";
+             *   readonly path: "/skein.v1.Dispatcher/CacheImage";
+             *   readonly requestType: "CacheImageRequest";
+             *   readonly responseType: "CacheImageResponse";
+             *   readonly requestStream: undefined;
+             *   readonly responseStream: undefined;
+             * }}
+             */
+
+            /**
+             * Calls CacheImage.
+             * @name skein.v1.Dispatcher#cacheImage
+             * @type {skein.v1.Dispatcher.CacheImage}
+             */
+            $Object.defineProperties(Dispatcher.prototype.cacheImage = function(request, callback) {
+                return $protobuf.rpc.Service.prototype.rpcCall.call(this, Dispatcher.prototype.cacheImage, $root.skein.v1.CacheImageRequest, $root.skein.v1.CacheImageResponse, request, callback);
+            }, {
+                name: { value: "CacheImage" },
+                path: { value: "/skein.v1.Dispatcher/CacheImage" },
+                requestType: { value: "CacheImageRequest" },
+                responseType: { value: "CacheImageResponse" },
+                requestStream: { value: $undefined },
+                responseStream: { value: $undefined }
             });
 
             return Dispatcher;

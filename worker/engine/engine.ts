@@ -2,6 +2,7 @@ import type { Readable } from "node:stream";
 import type { Labels } from "../../model/cluster/meta.ts";
 import type { ReportedVolume, VolumeUsage } from "../../model/cluster/volume.ts";
 import type { EngineAttachment, EngineNetwork } from "../../model/network/container-networking.ts";
+import type { RegistrySettings } from "../../model/registry/settings.ts";
 import type { GenericResource } from "../../model/service/spec.ts";
 import type { LimitName } from "../../model/service/unsupported-limits.ts";
 import type { ContainerState, ContainerStatus, Health } from "../container.ts";
@@ -147,6 +148,8 @@ export interface EngineInfo {
   /** The resource settings that the engine discards, because the kernel cannot enforce them. */
   readonly unsupportedLimits?: readonly LimitName[];
   readonly hasSelinux?: boolean;
+  /** If absent, only the engine contacts registries. */
+  readonly registries?: RegistrySettings | undefined;
   /** With userns-remap, the host UID and GID of root in containers. */
   readonly remappedRoot?: FileOwner;
 }

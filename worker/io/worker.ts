@@ -32,6 +32,7 @@ import { DataPlaneSync } from "./network/data-plane-sync.ts";
 import { EndpointMonitor, type ReadSandbox } from "./network/endpoint-monitor.ts";
 import { ProxyController, type ProxyLoader } from "./proxy/controller.ts";
 import { buildInventory } from "./session/bucket-digests.ts";
+import { callImageCache } from "./session/cache-call.ts";
 import { Channels, type ChannelsOptions } from "./session/channels.ts";
 import { NodeHealth } from "./session/node-health.ts";
 import { doctorTopics } from "./session/reply.ts";
@@ -204,6 +205,14 @@ class WorkerImpl implements Worker {
     this.#channels.register(this.#imageStore.channelHandlers);
     this.#actions = new ContainerActions({
       imageStore: this.#imageStore,
+      imageCache: {
+        store: this.#imageStore,
+        log,
+        signal,
+        assignments: () => this.#assignments,
+        waitFor: (condition, until) => this.#waitUntil(condition, until),
+        call: (request, until) => callImageCache(() => this.#session.client, request, until),
+      },
       nodeId,
       engine,
       clock,
@@ -476,9 +485,12 @@ class WorkerImpl implements Worker {
     if (first) this.#runInBackground(this.#watcher.sync());
   }
 
-  async #awaitSecretsAndConfigs(task: TaskItem, signal: AbortSignal): Promise<void> {
-    while (this.#payloadsFollow && !hasSecretsAndConfigs(task, this.#assignments))
-      await abortable(this.#changeSignal.promise, signal);
+  #awaitSecretsAndConfigs(task: TaskItem, signal: AbortSignal): Promise<void> {
+    return this.#waitUntil(() => !this.#payloadsFollow || hasSecretsAndConfigs(task, this.#assignments), signal);
+  }
+
+  async #waitUntil(condition: () => boolean, signal: AbortSignal): Promise<void> {
+    while (!condition()) await abortable(this.#changeSignal.promise, signal);
   }
 
   /** The only place where assignments change. They go to the data plane first, then to the tasks. Returns the changed and dropped items. */

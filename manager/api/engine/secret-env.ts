@@ -1,4 +1,4 @@
-import { secretEnvLabel } from "../../../model/template/secret-env.ts";
+import { secretEnvLabel } from "../../../model/service/secret-env.ts";
 import { splitUrl } from "../http/api-version.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
 

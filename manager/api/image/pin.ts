@@ -91,7 +91,7 @@ function hasTag(reference: string): boolean {
 }
 
 /** Leaves the architecture unconstrained for 32-bit ARM, because nodes report it under many names. */
-function getPlacementPlatforms({ platforms }: StoredImage) {
+export function getPlacementPlatforms({ platforms }: StoredImage) {
   return platforms.map(({ architecture, os }) => ({
     ...(architecture !== "arm" && { Architecture: architecture }),
     OS: os,
@@ -102,7 +102,7 @@ function getPlacementPlatforms({ platforms }: StoredImage) {
  * Without this check, a deployer could push a name that an admin's privileged service uses, and get root access on the
  * nodes with the admin's next deploy. Clients keep the tag when they resolve a name, so a digest alone is deliberate.
  */
-function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: StoredImage): void {
+export function rejectPrivilegeEscalation(view: View, spec: ServiceSpec, image: StoredImage): void {
   const { Image: reference } = spec.TaskTemplate.ContainerSpec;
   const isDigestOnly = reference.includes("@") && !hasTag(reference);
   if (image.isUnprivileged !== true || isDigestOnly) return;

@@ -7,6 +7,7 @@ import type { Rows, TableName, View } from "../../../model/cluster/view.ts";
 import { encryptionLabels } from "../../../model/network/encryption.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { NodeSpec } from "../../../model/node/node.ts";
+import { imageCacheLabel } from "../../../model/registry/cache.ts";
 import type { ServiceSpec } from "../../../model/service/spec.ts";
 import { describeChanges, findChangedFields } from "../../../model/service/spec-change.ts";
 import { auditedBackupCommands, describeTargetChanges } from "../backup/audit.ts";
@@ -224,9 +225,9 @@ function describeClusterChanges(
   ];
 }
 
-/** Encryption settings are stored in labels. Their values are not secret, and an omitted label keeps its value. */
+/** The encryption and image cache settings are stored in labels. Their values are not secret, and an omitted label keeps its value. */
 function describeSettingChanges(before: SwarmSpec, after: SwarmSpec): readonly string[] {
-  const names = Object.values(encryptionLabels);
+  const names = [...Object.values(encryptionLabels), imageCacheLabel];
   const withoutEncryptionLabels = (spec: SwarmSpec): object => ({ ...spec, Labels: omit(spec.Labels, names) });
   const changed = names.filter((name) => name in after.Labels && after.Labels[name] !== before.Labels[name]);
   return [

@@ -3,6 +3,7 @@ import type { NetworkId } from "../../../base/id.ts";
 import type { Command, CommandResult, SeedCommand } from "../../../model/cluster/command.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
+import { withImageCacheLabel } from "../../../model/registry/cache.ts";
 import { chooseMeshPool } from "../../../overlay-net/ipam/node-index.ts";
 import { allocateSubnet, chooseGateway, type SubnetRequest } from "../../../overlay-net/ipam/subnet.ts";
 import { ingressVni } from "../../../overlay-net/ipam/vni.ts";
@@ -25,7 +26,7 @@ export function seedCluster(draft: Draft, command: SeedCommand, context: Context
   draft.put("cluster", {
     id: clusterId,
     meta,
-    spec,
+    spec: { ...spec, Labels: withImageCacheLabel(spec.Labels, {}) },
     rootCa,
     joinTokens,
     defaultAddressPool,
@@ -61,7 +62,8 @@ export function updateCluster(
   const joinTokens = { ...cluster.joinTokens, ...command.newTokens };
   const isExpiryShortened = command.spec.CAConfig.NodeCertExpiry < cluster.spec.CAConfig.NodeCertExpiry;
   const older = isExpiryShortened ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) } : {};
-  const spec = withEncryptionLabels(command.spec, cluster.spec);
+  const Labels = withImageCacheLabel(command.spec.Labels, cluster.spec.Labels);
+  const spec = withEncryptionLabels({ ...command.spec, Labels }, cluster.spec);
   const changed = { ...cluster, ...older, ...getUpdatedUnlockKeys(draft, command), spec, joinTokens };
   draft.put("cluster", command.root === undefined ? changed : applyRootChange(draft, changed, command.root));
   updateEncryption(draft, context);

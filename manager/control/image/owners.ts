@@ -2,7 +2,7 @@ import { SkeinError } from "../../../base/error.ts";
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { ImageCommand } from "../../../model/image/command.ts";
 import type { ImageOwner, StoredImage } from "../../../model/image/image.ts";
-import { getImageOwner, getStackName } from "../../../model/image/lookup.ts";
+import { getImageOwner, getStackName, normalizeTag } from "../../../model/image/lookup.ts";
 import { listImageReferences } from "../../../model/image/references.ts";
 import type { Draft } from "../../store/draft.ts";
 import type { Context } from "../context.ts";
@@ -24,7 +24,7 @@ export function putOrDropImage(draft: Draft, image: StoredImage): void {
  */
 export function shareImage(
   draft: Draft,
-  { spec, storedImage }: Command & { kind: "createService" | "updateService" },
+  { spec, storedImage }: Pick<Command & { kind: "createService" | "updateService" }, "spec" | "storedImage">,
   { now }: Context,
 ): void {
   if (storedImage === undefined) return;
@@ -34,7 +34,12 @@ export function shareImage(
     throw new SkeinError("CONFLICT", { reason });
   }
   const stack = getStackName(spec.Labels);
-  if (getImageOwner(image, stack) === undefined) draft.put("image", withOwner(image, { stack, tags: [], at: now }));
+  const owner = getImageOwner(image, stack);
+  const { sharedTags = [], ...rest } = owner ?? { stack, tags: [], at: now };
+  const tag = normalizeTag(spec.TaskTemplate.ContainerSpec.Image);
+  const isNewTag = stack !== "" && getImageOwner(image, "")?.tags.includes(tag) === true && !sharedTags.includes(tag);
+  if (isNewTag) draft.put("image", withOwner(image, { ...rest, sharedTags: [...sharedTags, tag] }));
+  else if (owner === undefined) draft.put("image", withOwner(image, rest));
 }
 
 export function removeImage(

@@ -6,6 +6,7 @@ import type { Placement, ServiceSpec } from "../../../model/service/spec.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
+import { shareImage } from "../image/owners.ts";
 import { updateService } from "./service.ts";
 
 /** Applies the result of a tag check. A tag that has moved causes an ordinary service update. */
@@ -22,6 +23,7 @@ export function followTag(draft: Draft, command: Command & { kind: "followTag" }
   if (isBusy(service) || !isNewDigest(service, check.digest)) return done;
   const to = `${getTaggedName(image)}@${check.digest}`;
   const spec = withImage(service.spec, to, check.platforms);
+  if (check.isStored) shareImage(draft, { spec, storedImage: check.digest }, context);
   const update = { id, version: service.meta.version, spec, registryAuthFrom: "spec", rollback: false } as const;
   const result = updateService(draft, { kind: "updateService", ...update, ...(by !== undefined && { by }) }, context);
   const updated = requireRow(draft, "service", id);

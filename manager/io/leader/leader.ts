@@ -58,8 +58,9 @@ import { CanaryMonitor } from "../monitoring/canary-monitor.ts";
 import { UsageCollector } from "../monitoring/usage-collector.ts";
 import { VolumeCollector } from "../monitoring/volume-collector.ts";
 import { post } from "../monitoring/webhook.ts";
+import { ImageCacheCoordinator } from "../registry/cache-coordinator.ts";
 import { followTags } from "../registry/follow-loop.ts";
-import { checkRegistryTag } from "../registry/tag-source.ts";
+import { checkTag } from "../registry/tag-source.ts";
 import type { Store } from "../store.ts";
 import { MoveLoop } from "../volume-move/loop.ts";
 import { AsyncQueue } from "./async-queue.ts";
@@ -101,6 +102,7 @@ export class Leader implements ManagerBackend {
   readonly tunnels: Tunnels;
   readonly channels: ChannelRelay;
   readonly usage: UsageCollector;
+  readonly imageCache: ImageCacheCoordinator;
   /** Raft IDs of the managers that are currently joining. */
   readonly joining = new Set<number>();
   readonly #options: LeaderOptions;
@@ -153,6 +155,11 @@ export class Leader implements ManagerBackend {
     );
     this.#managers = getManagerAddresses(store.state);
     const volumes = new VolumeCollector(this, { log, signal: this.#shutdown.signal });
+    this.imageCache = new ImageCacheCoordinator({
+      view: () => store.state,
+      clock,
+      submit: (command, signal) => this.submit(command, signal),
+    });
     this.#images = new ImageLoop({
       leaderId: options.self,
       view: () => store.state,
@@ -483,7 +490,7 @@ export class Leader implements ManagerBackend {
     followTags({
       view: () => this.view(),
       random,
-      checkTag: (service, signal) => checkRegistryTag(engine, service, signal),
+      checkTag: (service, signal) => checkTag(engine, this.view(), service, signal),
       submit: (command, signal) => this.submit(command, signal),
       onCommit: (listener) => store.onCommit(listener),
       log,

@@ -1,5 +1,13 @@
 import { hasOwnProxy, RegistryClient, RegistryError } from "../../../base/io/registry-client.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import {
+  findTaskImage,
+  getImageOwner,
+  getStackName,
+  normalizeTag,
+  resolveStoredTag,
+} from "../../../model/image/lookup.ts";
 import { getTaggedName, parseRegistryReference } from "../../../model/registry/reference.ts";
 import { listRegistryOrigins, type RegistryInfo, toRegistrySettings } from "../../../model/registry/settings.ts";
 import { isNewDigest, type TagCheck } from "../../../model/service/follow.ts";
@@ -7,10 +15,36 @@ import { getAuthForImage, withRegistryBoundAuth } from "../../../model/service/r
 import type { Service } from "../../../model/service/service.ts";
 import { bufferResponse } from "../../api/call.ts";
 import type { Engine } from "../../api/engine/engine.ts";
+import { getPlacementPlatforms, rejectPrivilegeEscalation } from "../../api/image/pin.ts";
 import { parseDistribution, toPaddedBase64Url } from "../../api/image/resolve.ts";
 import { asObject } from "../../api/json.ts";
 
 const timeoutMs = { head: 15_000, engine: 30_000 } as const;
+
+/** A service follows the source of its current image, so that a push can never replace an image from a registry. */
+export async function checkTag(engine: Engine, view: View, service: Service, signal: AbortSignal): Promise<TagCheck> {
+  return checkStoredTag(view, service) ?? (await checkRegistryTag(engine, service, signal));
+}
+
+/** Returns undefined if the service does not run a pushed image. Throws FORBIDDEN if the pusher lacked a privilege. */
+export function checkStoredTag(view: View, service: Service): TagCheck | undefined {
+  const { spec } = service;
+  const stack = getStackName(spec.Labels);
+  const current = findTaskImage(view, { spec: spec.TaskTemplate, serviceLabels: spec.Labels });
+  const owner = current && getImageOwner(current, stack);
+  if (owner === undefined || owner.source !== undefined) return undefined;
+  const tag = normalizeTag(spec.TaskTemplate.ContainerSpec.Image);
+  // A deployer can write any name before a digest, which must not give access to another image without a stack.
+  const shared = owner.sharedTags?.includes(tag) === true ? resolveStoredTag(view, "", tag) : undefined;
+  const image = resolveStoredTag(view, stack, tag) ?? shared;
+  if (image === undefined) {
+    const reason = `tag ${tag} not found in the image store: push it${stack === "" ? "" : ` with --stack ${stack}`}`;
+    return { kind: "failed", reason };
+  }
+  if (!isNewDigest(service, image.id)) return { kind: "known", digest: image.id };
+  rejectPrivilegeEscalation(view, spec, image);
+  return { kind: "moved", digest: image.id, platforms: getPlacementPlatforms(image), isStored: true };
+}
 
 /**
  * Checks a service's tag in its registry. A check normally costs one HEAD request. The engine, which downloads the

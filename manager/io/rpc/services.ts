@@ -21,6 +21,7 @@ import { unary } from "./calls.ts";
 type AttachRequest = ReturnType<typeof dispatcher.attach.requestDeserialize>;
 type ReadPointRequest = ReturnType<typeof managers.readPoint.requestDeserialize>;
 type DetachRequest = ReturnType<typeof dispatcher.detach.requestDeserialize>;
+type CacheImageRequest = ReturnType<typeof dispatcher.cacheImage.requestDeserialize>;
 type PublishHandler = grpc.handleClientStreamingCall<
   ReturnType<typeof dispatcher.publishLog.requestDeserialize>,
   Parameters<typeof dispatcher.publishLog.responseSerialize>[0]
@@ -84,6 +85,11 @@ export function addServices(server: grpc.Server, manager: () => Manager): void {
     attach: unary(({ request }: AttachRequest, call, signal) => {
       const document = parseAttachmentJson(request ?? new Uint8Array());
       return attach(requireCaughtUpLeader(manager()), requireIdentity(call).nodeId, { document, signal });
+    }),
+    cacheImage: unary(async ({ request }: CacheImageRequest, call, signal) => {
+      const { imageCache } = requireCaughtUpLeader(manager());
+      const response = await imageCache.handle(requireIdentity(call).nodeId, request ?? new Uint8Array(), signal);
+      return { response: Buffer.from(JSON.stringify(response)) };
     }),
     detach: unary(async ({ id }: DetachRequest, call, signal) => {
       await detach(requireCaughtUpLeader(manager()), requireIdentity(call).nodeId, asId(id ?? ""), signal);

@@ -1,5 +1,5 @@
 import { chmodSync, mkdtempSync, rmSync } from "node:fs";
-import { request } from "node:http";
+import { type OutgoingHttpHeaders, type RequestOptions, request } from "node:http";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { realClock, realRandom } from "../../../base/io/real.ts";
@@ -36,7 +36,7 @@ export interface TestNode {
   readonly socket: string;
   /** The leader addresses that this node's Raft member passed to its worker component, in order. */
   readonly announcedLeaders: readonly string[];
-  readonly request: (method: string, path: string, body?: unknown) => Promise<Reply>;
+  readonly request: (method: string, path: string, body?: unknown, headers?: OutgoingHttpHeaders) => Promise<Reply>;
   /**
    * Stops the node as abruptly as possible within one process. Other nodes are not notified, and leadership is not
    * transferred.
@@ -142,7 +142,7 @@ export class TestCluster {
       engineSocket,
       socket,
       announcedLeaders,
-      request: (method, path, body) => sendRequest(socket, method, path, body),
+      request: (method, path, body, headers = {}) => sendRequest({ socketPath: socket, method, path, headers }, body),
       stop: async () => {
         this.#machines.delete(name);
         await api.close();
@@ -204,10 +204,13 @@ export async function until<Value>(
   }
 }
 
-export function sendRequest(socketPath: string, method: string, path: string, body: unknown): Promise<Reply> {
+export function sendRequest(
+  options: RequestOptions & { readonly headers: OutgoingHttpHeaders },
+  body: unknown,
+): Promise<Reply> {
   const { promise, resolve, reject } = Promise.withResolvers<Reply>();
-  const headers = body === undefined ? {} : { "content-type": "application/json" };
-  const call = request({ socketPath, method, path, headers }, (response) => {
+  const headers = { ...(body !== undefined && { "content-type": "application/json" }), ...options.headers };
+  const call = request({ ...options, headers }, (response) => {
     const parts: Buffer[] = [];
     response.on("data", (part: Buffer) => parts.push(part));
     response.on("end", () => {

@@ -1,3 +1,4 @@
+import { type RegistryInfo, toRegistrySettings } from "../../../model/registry/settings.ts";
 import type { GenericResource } from "../../../model/service/spec.ts";
 import type { LimitName } from "../../../model/service/unsupported-limits.ts";
 import type { ContainerNetwork, ContainerState, ContainerStatus, Health } from "../../container.ts";
@@ -85,7 +86,7 @@ export interface NetworkResponse {
   readonly IPAM: { readonly Config: readonly { readonly Subnet?: string }[] | null };
 }
 
-export interface InfoResponse {
+export interface InfoResponse extends RegistryInfo {
   readonly Name: string;
   readonly ServerVersion: string;
   readonly Architecture: string;
@@ -179,6 +180,7 @@ export function toEngineInfo(response: InfoResponse): EngineInfo {
     labels: Object.fromEntries((response.Labels ?? []).map(splitLabel)),
     plugins,
     unsupportedLimits: unsupportedLimits(response),
+    registries: toRegistrySettings(response),
     ...(hasSecurityOption(response, "selinux") && { hasSelinux: true }),
     ...(hasSecurityOption(response, "userns") && remappedRoot(response)),
   };

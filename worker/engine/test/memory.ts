@@ -55,6 +55,8 @@ export class MemoryEngine implements Engine {
   readonly layers = new Set<string>();
   /** For each tag that has moved to another image, the current image ID locally and in the registry. */
   readonly #movedTags = { here: new Map<string, string>(), registry: new Map<string, string>() };
+  /** Set it to let the image cache contact registries. */
+  registries: EngineInfo["registries"];
   /** Makes pulls hang, as with a very slow registry. */
   pullsHang = false;
   /** Makes pulls fail with a registry timeout. */
@@ -159,6 +161,7 @@ export class MemoryEngine implements Engine {
       plugins: [],
       genericResources: [],
       directory: "/",
+      registries: this.registries,
     };
   }
 

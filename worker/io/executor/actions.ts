@@ -17,6 +17,7 @@ import { containerLabels, containerName, label } from "../../naming.ts";
 import { expandTaskSpec } from "../../secret-env.ts";
 import { findPublishedTasksWithoutOverlay } from "../../task-endpoints.ts";
 import type { NodeImageStore } from "../image-store/store.ts";
+import type { ImageCacheOptions } from "../images/cache.ts";
 import { ImageManager, type PullStatus } from "../images/manager.ts";
 import type { Log } from "../log.ts";
 import { NetworkManager } from "../network/manager.ts";
@@ -34,6 +35,7 @@ export interface ContainerActionsOptions {
   readonly socket: string;
   readonly log: Log;
   readonly imageStore?: Pick<NodeImageStore, "serve">;
+  readonly imageCache?: ImageCacheOptions;
   describe(): Promise<NodeDescription>;
   assignments(): Assignments;
   /** Whether a restore is replacing the volume's data. */
@@ -57,7 +59,7 @@ export class ContainerActions {
 
   constructor(options: ContainerActionsOptions) {
     this.#options = options;
-    this.images = new ImageManager(options.engine, options.clock, options.imageStore);
+    this.images = new ImageManager(options.engine, options.clock, options.imageStore, options.imageCache);
     this.networks = new NetworkManager(options.engine);
     this.taskFiles = new TaskFiles(options.directories);
     this.#volumes = new VolumeManager(options.engine, options.log);

@@ -175,6 +175,11 @@ export class NodeImageStore {
     }
   }
 
+  /** Restarts the grace period of blobs that the leader has not assigned yet. */
+  keepBlobs(digests: readonly string[]): void {
+    for (const digest of digests) this.#collector.recordWrite(digest);
+  }
+
   /** Deletes expired blobs, fetches lost blobs, and verifies the blobs if that is due. */
   maintain(): Promise<void> {
     return this.#maintenance.request();

@@ -14,6 +14,7 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { NodeImageStore } from "../image-store/store.ts";
+import { ImageCache, type ImageCacheOptions } from "./cache.ts";
 import { Puller } from "./puller.ts";
 import { isRateLimit } from "./rate-limits.ts";
 import { PullTimeout } from "./shared-pull.ts";
@@ -49,6 +50,8 @@ const stallMs = { first: 5 * 60_000, max: 24 * 3_600_000 } as const;
  * The maximum number of entries in `#checks`. Evicting a service's entry only causes one extra request to the registry.
  */
 const maxRecordedChecks = 1_000;
+/** The delay between attempts while the nodes with a cached image are unreachable, but not yet marked as down. */
+const cacheRetryMs = 5_000;
 
 /**
  * Ensures that task images are present on this node. A tag is pulled once for each version of a service. If that pull
@@ -59,36 +62,43 @@ export class ImageManager {
   readonly #clock: Pick<Clock, "now">;
   readonly #puller: Puller;
   readonly #storedImages: StoredImagePuller | undefined;
+  readonly #cache: ImageCache | undefined;
   readonly #inspections = new Map<string, Promise<string | undefined>>();
   /** IDs of the images that were pulled for tasks, and when a task last needed each. Excludes images that users pulled. */
   readonly pulled = new Map<string, Instant>();
   /** For each service, the task spec for which its image tag was last pulled, and whether that pull failed. */
   readonly #checks = new Map<ServiceId, { readonly spec: TaskSpec; readonly hasFailed: boolean }>();
 
-  constructor(engine: Engine, clock: Pick<Clock, "now">, store?: Pick<NodeImageStore, "serve">) {
+  constructor(
+    engine: Engine,
+    clock: Pick<Clock, "now">,
+    store?: Pick<NodeImageStore, "serve">,
+    cache?: ImageCacheOptions,
+  ) {
     this.#engine = engine;
     this.#clock = clock;
     const onNewImage = (id: string): void => void this.pulled.set(id, clock.now());
     this.#puller = new Puller(engine, onNewImage);
     this.#storedImages = store && new StoredImagePuller(engine, store, onNewImage);
+    this.#cache = cache && this.#storedImages && new ImageCache(engine, this.#storedImages, cache);
   }
 
   /** Returns the name under which the engine has the task's image after `ensure`. */
-  getEngineName({ spec, storedImage }: TaskItem): string {
-    const image = spec.ContainerSpec.Image;
-    return storedImage === undefined ? image : getEngineImageName(image, storedImage);
+  getEngineName(task: TaskItem): string {
+    return this.#cache?.getEngineName(task) ?? getPrimaryName(task);
   }
 
   /** Throws EngineError "refused" if the task's image is not on the node and cannot be pulled. */
   async ensure(task: TaskItem, signal: AbortSignal, onStatus: PullContext["onStatus"] = () => {}): Promise<void> {
     const context = { task, signal, onStatus };
     const image = task.spec.ContainerSpec.Image;
-    if (task.storedImage === undefined) await rejectStoredImage(this.#engine, image);
+    const pushedImage = getPushedImage(task);
+    if (pushedImage === undefined) await rejectStoredImage(this.#engine, image);
     const id = await this.#inspect(this.getEngineName(task));
     if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
-    if (task.storedImage !== undefined) {
+    if (pushedImage !== undefined) {
       const storedImages = assertPresent(this.#storedImages, "the image store");
-      if (id === undefined) await storedImages.pull({ image, digest: task.storedImage }, signal, onStatus);
+      if (id === undefined) await storedImages.pull({ image, digest: pushedImage }, signal, onStatus);
     } else if (id === undefined) await this.#pullMissingImage(context);
     else if (this.#needsRefresh(task)) return await this.#refresh(context, id);
     onStatus({});
@@ -113,15 +123,18 @@ export class ImageManager {
   }
 
   /**
-   * Pulls an image that is not on the node. Retries after rate limits and stalled pulls for as long as the task is
-   * desired.
+   * Pulls an image that is not on the node, through the image cache if possible. Retries after rate limits and stalled
+   * pulls for as long as the task is desired.
    */
   async #pullMissingImage(context: PullContext): Promise<void> {
     const { task, signal, onStatus } = context;
     const image = task.spec.ContainerSpec.Image;
     let retry: PullStatus = {};
     for (let stalls = 0; ; ) {
-      await this.#awaitBackoff(context);
+      const cached = await this.#cache?.pull(task, signal, (status) => onStatus({ ...retry, ...status }));
+      if (cached === "pulled") return await this.#recordUse(task);
+      // Another node may have cached the image during the backoff.
+      if (await this.#awaitBackoff(context)) continue;
       try {
         await this.#puller.pull(task, undefined, {
           signal,
@@ -133,6 +146,12 @@ export class ImageManager {
       } catch (error) {
         if (signal.aborted || isEngineError(error, "away")) throw error;
         if (isRateLimit(error)) continue;
+        if (cached === "unreachable" && !(error instanceof PullTimeout)) {
+          retry = { warning: `waiting for the image cache or the registry: ${getErrorMessage(error)}` };
+          onStatus(retry);
+          await wait(cacheRetryMs, signal);
+          continue;
+        }
         if (!(error instanceof PullTimeout)) throw new EngineError("refused", describeMissingImage(task, error), error);
         stalls += 1;
         retry = { warning: `restarted the pull of ${image}: ${error.message}` };
@@ -141,13 +160,22 @@ export class ImageManager {
     }
   }
 
-  async #awaitBackoff({ task, signal, onStatus }: PullContext): Promise<void> {
+  /** Keeps the image cleaner from removing an image that the engine already had. */
+  async #recordUse(task: TaskItem): Promise<void> {
+    const id = await this.#inspect(this.getEngineName(task));
+    if (id !== undefined && this.pulled.has(id)) this.pulled.set(id, this.#clock.now());
+  }
+
+  /** Returns whether it has waited. */
+  async #awaitBackoff({ task, signal, onStatus }: PullContext): Promise<boolean> {
+    if (this.#puller.backoffFor(task) === undefined) return false;
     for (let backoff = this.#puller.backoffFor(task); backoff; backoff = this.#puller.backoffFor(task)) {
       onStatus({
         warning: `registry rate limit, retrying the pull after ${formatWaitTime(backoff.delayMs)}: ${backoff.reason}`,
       });
       await wait(Math.ceil(backoff.until - performance.now()), signal);
     }
+    return true;
   }
 
   async #refresh({ task, signal, onStatus }: PullContext, id: string): Promise<void> {
@@ -194,6 +222,16 @@ export class ImageManager {
     if (oldest !== undefined && this.#checks.size >= maxRecordedChecks) this.#checks.delete(oldest);
     this.#checks.set(serviceId, { spec, hasFailed });
   }
+}
+
+/** Returns the digest of the task's image if only the image store has that image. */
+function getPushedImage({ storedImage, isImageCached }: TaskItem): string | undefined {
+  return isImageCached === true ? undefined : storedImage;
+}
+
+function getPrimaryName(task: TaskItem): string {
+  const [image, digest] = [task.spec.ContainerSpec.Image, getPushedImage(task)];
+  return digest === undefined ? image : getEngineImageName(image, digest);
 }
 
 /** Starts with Docker's own message, which clients match on. */

@@ -124,6 +124,11 @@ export class Session {
     return attempt && { address: attempt.address, signal: attempt.abortController.signal };
   }
 
+  /** The connection of the current session. Undefined without a session. */
+  get client(): grpc.Client | undefined {
+    return this.#currentAttempt?.client;
+  }
+
   get managers(): readonly string[] {
     return this.#search.known;
   }

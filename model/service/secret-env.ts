@@ -1,7 +1,7 @@
+import { limits } from "../../base/limit.ts";
 import { lex } from "../../base/template/lex.ts";
 import { TemplateError } from "../../base/template/problem.ts";
-import type { ContainerSpec } from "../service/spec.ts";
-import { createBudget } from "./evaluate.ts";
+import type { ContainerSpec } from "./spec.ts";
 
 /*
  * An environment variable can include a secret: `PASSWORD={{secret "db_password"}}`. The spec stores only the template,
@@ -24,7 +24,7 @@ export function listSecretEnvNames({ Env = [] }: Pick<ContainerSpec, "Env">): re
 export function callsSecret(template: string): boolean {
   if (!template.includes("{{") || !template.includes("secret")) return false;
   try {
-    return lex(template, createBudget()).some(
+    return lex(template, { words: limits.templateTokensMax }).some(
       (segment) =>
         segment.kind === "action" && segment.words.some(({ kind, text }) => kind === "name" && text === "secret"),
     );

@@ -1,0 +1,216 @@
+import { hash } from "node:crypto";
+import type { Clock, MonotonicTime } from "../../../base/clock.ts";
+import { SkeinError } from "../../../base/error.ts";
+import { asId, type NodeId, type TaskId } from "../../../base/id.ts";
+import { abortable } from "../../../base/io/abortable.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import type { Command } from "../../../model/cluster/command.ts";
+import type { View } from "../../../model/cluster/view.ts";
+import { copyCount } from "../../../model/image/copies.ts";
+import { type ImageContent, isDigest } from "../../../model/image/image.ts";
+import { getStackName } from "../../../model/image/lookup.ts";
+import { getHostname } from "../../../model/node/description.ts";
+import type { Node } from "../../../model/node/node.ts";
+import {
+  type CacheRequest,
+  type CacheResponse,
+  cacheRequestBytesMax,
+  cacheTimes,
+  isImageCacheOn,
+} from "../../../model/registry/cache.ts";
+import { describeImage, type ManifestDocument } from "../../../model/registry/manifest.ts";
+import { parseRegistryReference } from "../../../model/registry/reference.ts";
+import { asArray, asObject, asString } from "../../api/json.ts";
+import {
+  findUsableCopy,
+  getNodePlatform,
+  listClusterPlatforms,
+  planDownload,
+  type WantedImage,
+} from "../../images/cache.ts";
+
+export interface CachePort {
+  readonly view: () => View;
+  readonly clock: Pick<Clock, "monotonic">;
+  readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
+}
+
+interface Lease {
+  readonly taskId: TaskId;
+  readonly nodeId: NodeId;
+  until: MonotonicTime;
+  readonly ended: PromiseWithResolvers<void>;
+}
+
+/** A task that needs an outside image. */
+interface Claimant {
+  readonly taskId: TaskId;
+  readonly node: Node;
+  readonly wanted: WantedImage;
+}
+
+const useEngine: CacheResponse = { action: "useEngine" };
+
+/**
+ * Selects one task to download each outside image, and adds the result to the image store. Leases are kept only in
+ * memory, because a lost lease costs at most a second download.
+ */
+export class ImageCacheCoordinator {
+  readonly #port: CachePort;
+  /** The key includes the repository, so that a slow registry cannot hold up the same digest from another registry. */
+  readonly #leases = new Map<string, Lease>();
+  /** The key includes the stack, because another stack may have valid credentials. */
+  readonly #failedUntil = new Map<string, MonotonicTime>();
+
+  constructor(port: CachePort) {
+    this.#port = port;
+  }
+
+  /** Serves the RPC `CacheImage`. Throws SkeinError. */
+  async handle(nodeId: NodeId, json: Uint8Array, signal: AbortSignal): Promise<CacheResponse> {
+    const request = parseRequest(json);
+    const claimant = this.#findClaimant(nodeId, request.taskId);
+    if (claimant === undefined) return useEngine;
+    this.#removeExpired();
+    switch (request.step) {
+      case "claim":
+        return await this.#claim(claimant, signal);
+      case "renew":
+        this.#acquire(claimant);
+        return { action: "none" };
+      case "release":
+        this.#release(claimant, request.hasFailed);
+        return { action: "none" };
+      case "plan": {
+        const { plan, documents } = this.#plan(claimant, request.manifests);
+        const blobs = plan?.missing.filter(({ digest }) => !documents.some((document) => document.digest === digest));
+        return blobs === undefined ? useEngine : { action: "getBlobs", blobs };
+      }
+      case "finish":
+        return await this.#finish(claimant, request, signal);
+    }
+  }
+
+  /** Returns undefined unless the cache applies to the task. The image and the stack come from the leader's own rows. */
+  #findClaimant(nodeId: NodeId, taskId: TaskId): Claimant | undefined {
+    const view = this.#port.view();
+    const [node, task] = [view.node(nodeId), view.task(taskId)];
+    if (node === undefined || task?.nodeId !== nodeId || !isImageCacheOn(view.cluster()?.spec.Labels)) return undefined;
+    const { registry, path, digest } = parseRegistryReference(task.spec.ContainerSpec.Image);
+    if (!isDigest(digest)) return undefined;
+    return { taskId, node, wanted: { stack: getStackName(task.serviceLabels), source: `${registry}/${path}`, digest } };
+  }
+
+  async #claim(claimant: Claimant, signal: AbortSignal): Promise<CacheResponse> {
+    const response = this.#decide(claimant);
+    const lease = this.#leases.get(getLeaseKey(claimant.wanted));
+    if (response.action !== "wait" || lease === undefined) return response;
+    // The next claim makes the decision, so that a worker that has disconnected never receives the lease.
+    await withTimeout(cacheTimes.pollMs, signal, (limited) => abortable(lease.ended.promise, limited)).catch(() =>
+      signal.throwIfAborted(),
+    );
+    return response;
+  }
+
+  #decide(claimant: Claimant): CacheResponse {
+    const { node, wanted } = claimant;
+    const view = this.#port.view();
+    const copy = findUsableCopy(view, wanted, node);
+    if (copy !== undefined) return { action: "useStore", blobCount: copy.blobs.length };
+    if (this.#failedUntil.has(getFailureKey(wanted)) || !hasSeveralNodes(view)) return useEngine;
+    const hasSpace = (node.description?.fullDisks ?? []).length === 0;
+    if (!hasSpace && !this.#leases.has(getLeaseKey(wanted))) return useEngine;
+    const lease = this.#acquire(claimant);
+    if (lease.taskId === claimant.taskId) return { action: "getManifests", platforms: listClusterPlatforms(view) };
+    const downloader = view.node(lease.nodeId);
+    return { action: "wait", hostname: downloader === undefined ? lease.nodeId : getHostname(downloader) };
+  }
+
+  /** Takes or extends the lease, unless another task has it. Returns the current lease. */
+  #acquire({ taskId, node, wanted }: Claimant): Lease {
+    const until = this.#port.clock.monotonic() + cacheTimes.leaseMs;
+    const key = getLeaseKey(wanted);
+    const lease = this.#leases.get(key) ?? { taskId, nodeId: node.id, until, ended: Promise.withResolvers<void>() };
+    if (lease.taskId === taskId) lease.until = until;
+    this.#leases.set(key, lease);
+    return lease;
+  }
+
+  #release({ taskId, wanted }: Claimant, hasFailed: boolean): void {
+    const lease = this.#leases.get(getLeaseKey(wanted));
+    if (lease?.taskId !== taskId) return;
+    if (hasFailed) this.#failedUntil.set(getFailureKey(wanted), this.#port.clock.monotonic() + cacheTimes.failureMs);
+    this.#leases.delete(getLeaseKey(wanted));
+    lease.ended.resolve();
+  }
+
+  #removeExpired(): void {
+    const now = this.#port.clock.monotonic();
+    for (const [key, until] of this.#failedUntil) if (until <= now) this.#failedUntil.delete(key);
+    for (const [key, { until, nodeId, ended }] of this.#leases) {
+      if (until > now && this.#port.view().node(nodeId)?.status.state !== "down") continue;
+      this.#leases.delete(key);
+      ended.resolve();
+    }
+  }
+
+  #plan({ node, wanted }: Claimant, manifests: readonly string[]) {
+    const documents = manifests.map(toDocument);
+    const content: ImageContent = describeImage(wanted.digest, documents, getNodePlatform(node));
+    return { documents, content, plan: planDownload(this.#port.view(), wanted, content) };
+  }
+
+  async #finish(
+    claimant: Claimant,
+    { manifests, downloaded }: CacheRequest & { readonly step: "finish" },
+    signal: AbortSignal,
+  ): Promise<CacheResponse> {
+    // The download is planned again, because a reused image may have been removed in the meantime.
+    const { content, plan } = this.#plan(claimant, manifests);
+    if (plan === undefined || plan.missing.some(({ digest }) => !downloaded.includes(digest))) return useEngine;
+    const seeds = [claimant.node.id, ...plan.seeds];
+    // Any deployer can cause a download, so a cached copy must not make a later push of the same digest count as trusted.
+    await this.#port.submit({ kind: "stageImage", ...claimant.wanted, content, seeds, isUnprivileged: true }, signal);
+    this.#release(claimant, false);
+    return { action: "useStore", blobCount: content.blobs.length };
+  }
+}
+
+/** A single node would only store every image twice. */
+function hasSeveralNodes(view: View): boolean {
+  return [...view.nodes()].filter(({ description }) => description?.hasImageStore === true).length >= copyCount;
+}
+
+function getLeaseKey({ source, digest }: WantedImage): string {
+  return `${source}@${digest}`;
+}
+
+function getFailureKey(wanted: WantedImage): string {
+  return `${getLeaseKey(wanted)} ${wanted.stack}`;
+}
+
+function toDocument(base64: string): ManifestDocument {
+  const bytes = Buffer.from(base64, "base64");
+  return { digest: `sha256:${hash("sha256", bytes)}`, size: bytes.length, text: bytes.toString("utf8") };
+}
+
+function parseRequest(json: Uint8Array): CacheRequest {
+  const fields = json.length <= cacheRequestBytesMax ? parseObject(json) : {};
+  const taskId = asId<"task">(asString(fields["taskId"]));
+  const manifests = [...new Set(asArray(fields["manifests"]).slice(0, 64).map(asString))];
+  const { step } = fields;
+  if (step === "claim" || step === "renew") return { taskId, step };
+  if (step === "release") return { taskId, step, hasFailed: fields["hasFailed"] === true };
+  if (step === "plan") return { taskId, step, manifests };
+  if (step === "finish") return { taskId, step, manifests, downloaded: asArray(fields["downloaded"]).map(asString) };
+  const reason = `an image cache request must be a JSON object of at most ${cacheRequestBytesMax} bytes with a known step`;
+  throw new SkeinError("BAD_REQUEST", { reason });
+}
+
+function parseObject(json: Uint8Array): Readonly<Record<string, unknown>> {
+  try {
+    return asObject(JSON.parse(Buffer.from(json).toString("utf8")));
+  } catch {
+    return {}; // The caller rejects a request without a step.
+  }
+}

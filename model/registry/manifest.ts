@@ -1,0 +1,120 @@
+import { invalid } from "../../base/error.ts";
+import { type BlobDescriptor, type ImageContent, type ImagePlatform, isDigest, mediaTypes } from "../image/image.ts";
+import { imageLimits } from "../image/limits.ts";
+
+/*
+ * Parses the manifests of outside registries, which are untrusted input. Every function throws INVALID for an image that
+ * the cache does not support. The engine then pulls that image itself.
+ */
+
+const indexTypes: readonly string[] = [mediaTypes.index, "application/vnd.docker.distribution.manifest.list.v2+json"];
+const manifestTypes: readonly string[] = [mediaTypes.manifest, "application/vnd.docker.distribution.manifest.v2+json"];
+
+/** A manifest or an index whose digest the caller has computed. */
+export interface ManifestDocument {
+  readonly digest: string;
+  readonly size: number;
+  readonly text: string;
+}
+
+interface IndexEntry {
+  readonly digest: string;
+  readonly platform: ImagePlatform;
+}
+
+export function isIndex(mediaType: string): boolean {
+  return indexTypes.includes(mediaType);
+}
+
+/** Variants are ignored, because only the engine can select the variant that its CPU supports. */
+export function isSamePlatform(left: ImagePlatform, right: ImagePlatform): boolean {
+  return left.os === right.os && left.architecture === right.architecture;
+}
+
+/** Returns the digests of an index's manifests for the platforms. Returns no digests for a single manifest. */
+export function selectManifests(root: ManifestDocument, platforms: readonly ImagePlatform[]): readonly string[] {
+  const { mediaType, fields } = parseDocument(root);
+  if (!isIndex(mediaType)) return [];
+  const entries = listEntries(fields).filter(({ platform }) => platforms.some((one) => isSamePlatform(one, platform)));
+  const digests = [...new Set(entries.map(({ digest }) => digest))];
+  if (digests.length > 0 && digests.length <= imageLimits.platformsMax) return digests;
+  throw invalid(`the image has ${digests.length} manifests for the platforms of the nodes`);
+}
+
+/**
+ * Describes the image with this digest. `documents` holds its manifest, or its index and some of the index's manifests.
+ * A single manifest does not name its platform, so `defaultPlatform` is used.
+ */
+export function describeImage(
+  digest: string,
+  documents: readonly ManifestDocument[],
+  defaultPlatform: ImagePlatform,
+): ImageContent {
+  const root = documents.find((document) => document.digest === digest);
+  if (root === undefined) throw invalid(`the manifest does not have the digest ${digest}`);
+  const { mediaType, fields } = parseDocument(root);
+  if (!isIndex(mediaType)) return { mediaType, blobs: toDistinct(listBlobs(root)), platforms: [defaultPlatform] };
+  const included = listEntries(fields).flatMap(({ digest: child, platform }) =>
+    documents.filter((document) => document.digest === child).map((document) => ({ document, platform })),
+  );
+  if (included.length === 0 || included.length > imageLimits.platformsMax)
+    throw invalid(`the image has ${included.length} manifests for the platforms of the nodes`);
+  const blobs = [{ digest, size: root.size, mediaType }, ...included.flatMap(({ document }) => listBlobs(document))];
+  return { mediaType, blobs: toDistinct(blobs), platforms: included.map(({ platform }) => platform) };
+}
+
+function listBlobs(document: ManifestDocument): readonly BlobDescriptor[] {
+  const { mediaType, fields } = parseDocument(document);
+  const { config, layers } = fields;
+  if (isIndex(mediaType) || !Array.isArray(layers) || layers.length > imageLimits.layersMax)
+    throw invalid(`manifest ${document.digest} must have a list of at most ${imageLimits.layersMax} layers`);
+  return [{ digest: document.digest, size: document.size, mediaType }, ...[config, ...layers].map(toBlob)];
+}
+
+function toBlob(descriptor: unknown): BlobDescriptor {
+  const { digest, size, mediaType, urls } = toObject(descriptor);
+  if (Array.isArray(urls) && urls.length > 0) throw invalid("the image has layers outside of its registry");
+  const hasSize = typeof size === "number" && Number.isSafeInteger(size) && size >= 0;
+  // The media type is later sent in a header.
+  const hasType = typeof mediaType === "string" && /^[\w.+-]{1,32}\/[\w.+-]{1,96}$/.test(mediaType);
+  if (isDigest(digest) && hasSize && hasType) return { digest, size, mediaType };
+  throw invalid("a layer or config lacks a SHA-256 digest, a size or a media type");
+}
+
+function listEntries({ manifests }: Readonly<Record<string, unknown>>): readonly IndexEntry[] {
+  return (Array.isArray(manifests) ? manifests : []).flatMap((entry: unknown) => {
+    const { digest, platform } = toObject(entry);
+    const { os, architecture, variant } = toObject(platform);
+    if (!isDigest(digest) || !isWord(os) || !isWord(architecture)) return [];
+    return [{ digest, platform: { os, architecture, ...(isWord(variant) && { variant }) } }];
+  });
+}
+
+function parseDocument({ digest, text }: ManifestDocument): {
+  readonly mediaType: string;
+  readonly fields: Readonly<Record<string, unknown>>;
+} {
+  let fields: Readonly<Record<string, unknown>>;
+  try {
+    fields = toObject(JSON.parse(text));
+  } catch {
+    throw invalid(`manifest ${digest} is not valid JSON`);
+  }
+  // The OCI formats do not require the media type.
+  const { schemaVersion, mediaType = "manifests" in fields ? mediaTypes.index : mediaTypes.manifest } = fields;
+  const known = [...indexTypes, ...manifestTypes].find((type) => type === mediaType);
+  if (schemaVersion !== 2 || known === undefined) throw invalid(`manifest ${digest} has an unsupported format`);
+  return { mediaType: known, fields };
+}
+
+function toDistinct(blobs: readonly BlobDescriptor[]): readonly BlobDescriptor[] {
+  return blobs.filter(({ digest }, at) => blobs.findIndex((other) => other.digest === digest) === at);
+}
+
+function toObject(value: unknown): Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null ? { ...value } : {};
+}
+
+function isWord(value: unknown): value is string {
+  return typeof value === "string" && /^[\w.-]{1,32}$/.test(value);
+}

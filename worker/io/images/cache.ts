@@ -1,0 +1,162 @@
+import { isEngineError } from "../../../base/docker/error.ts";
+import { getErrorMessage } from "../../../base/error.ts";
+import type { TaskId } from "../../../base/id.ts";
+import { hasOwnProxy, RegistryClient } from "../../../base/io/registry-client.ts";
+import { withTimeout } from "../../../base/io/with-timeout.ts";
+import { getEngineImageName } from "../../../model/image/engine-name.ts";
+import { type ImagePlatform, isDigest } from "../../../model/image/image.ts";
+import { type CacheRequest, type CacheResponse, type CacheStep, cacheTimes } from "../../../model/registry/cache.ts";
+import { parseRegistryReference } from "../../../model/registry/reference.ts";
+import { listRegistryOrigins } from "../../../model/registry/settings.ts";
+import type { Assignments, TaskItem } from "../../../model/task/assignment.ts";
+import type { Engine, PullRequest } from "../../engine/engine.ts";
+import { SourcesUnavailableError } from "../image-store/fetcher.ts";
+import type { NodeImageStore } from "../image-store/store.ts";
+import type { Log } from "../log.ts";
+import { downloadImage } from "./cache-download.ts";
+import type { PullStatus } from "./manager.ts";
+import { SharedPull } from "./shared-pull.ts";
+import type { StoredImagePuller } from "./stored-images.ts";
+
+export interface ImageCacheOptions {
+  readonly store: Pick<NodeImageStore, "blobs" | "keepBlobs">;
+  readonly log: Log;
+  /** Aborts when the worker stops. */
+  readonly signal: AbortSignal;
+  assignments(): Assignments;
+  /** Resolves when the condition holds. It is evaluated whenever the assignments change. */
+  waitFor(condition: () => boolean, signal: AbortSignal): Promise<void>;
+  /** Calls the leader's RPC `CacheImage`. */
+  call(request: CacheRequest, signal: AbortSignal): Promise<CacheResponse>;
+}
+
+/** `unreachable`: the cluster has the image, and a later attempt may succeed. */
+export type CacheOutcome = "pulled" | "unreachable" | "absent";
+
+interface Pull {
+  readonly task: TaskItem;
+  readonly digest: string;
+  readonly signal: AbortSignal;
+  onStatus(status: PullStatus): void;
+}
+
+/** The timeouts are short, because the engine's own pull follows. */
+const timeoutMs = { response: 5_000, stall: 60_000, assignment: 15_000 } as const;
+
+/** Gets images of outside registries through the cluster's image store, so that only one node downloads each image. */
+export class ImageCache {
+  readonly #engine: Engine;
+  readonly #puller: StoredImagePuller;
+  readonly #options: ImageCacheOptions;
+  /** The engine's name of the image, for each task whose image came from the store. */
+  readonly #names = new Map<TaskId, string>();
+
+  constructor(engine: Engine, puller: StoredImagePuller, options: ImageCacheOptions) {
+    this.#engine = engine;
+    this.#puller = puller;
+    this.#options = options;
+  }
+
+  getEngineName({ id }: TaskItem): string | undefined {
+    return this.#names.get(id);
+  }
+
+  /** Throws only if the signal aborts or the engine is unavailable. The engine must pull the image after other errors. */
+  async pull(task: TaskItem, signal: AbortSignal, onStatus: Pull["onStatus"]): Promise<CacheOutcome> {
+    const { assignments, log } = this.#options;
+    const image = task.spec.ContainerSpec.Image;
+    const { digest } = parseRegistryReference(image);
+    this.#names.delete(task.id);
+    if (!isDigest(digest)) return "absent";
+    const pull = { task, digest, signal, onStatus };
+    const name = getEngineImageName(image, digest);
+    // All stacks share the engine's images, so only the assignment shows whether this task may use the image.
+    const isPresent = async (): Promise<boolean> =>
+      this.#isAssigned(pull) && (await this.#engine.imageId(name)) !== undefined;
+    try {
+      if (!(await isPresent())) {
+        if (!(await this.#addToStore(pull))) return "absent";
+        const onProgress = (progress: string): void => onStatus({ progress });
+        if (!(await isPresent()))
+          await this.#puller.pullOnce({ image, digest }, { signal, responseTimeoutMs: undefined, onProgress });
+      }
+    } catch (error) {
+      if (signal.aborted || isEngineError(error, "away")) throw error;
+      log("info", "failed to get an image through the image cache; the engine pulls it", {
+        image,
+        reason: getErrorMessage(error),
+      });
+      return error instanceof SourcesUnavailableError ? "unreachable" : "absent";
+    }
+    for (const id of this.#names.keys()) if (!assignments().has(`task/${id}`)) this.#names.delete(id);
+    this.#names.set(task.id, name);
+    return "pulled";
+  }
+
+  #isAssigned({ task, digest }: Pull, blobCount = 0): boolean {
+    const assignments = this.#options.assignments();
+    const [current, item] = [assignments.get(`task/${task.id}`), assignments.get(`image/${digest}`)];
+    const hasAccess = current?.kind === "task" && current.storedImage === digest;
+    return hasAccess && item?.kind === "image" && item.blobs.length >= blobCount;
+  }
+
+  /** Returns whether the store has the image for this task. */
+  async #addToStore(pull: Pull): Promise<boolean> {
+    const { task, signal, onStatus } = pull;
+    const { assignments, call, waitFor } = this.#options;
+    const self = assignments().get("self");
+    if (self?.kind !== "self" || self.hasImageStore !== true) return false;
+    const { registry, path } = parseRegistryReference(task.spec.ContainerSpec.Image);
+    const origins = listRegistryOrigins(registry, (await this.#engine.info()).registries, hasOwnProxy());
+    if (origins.length === 0) return this.#isAssigned(pull);
+    for (let waits = 0; ; waits += 1) {
+      let response = await call({ taskId: task.id, step: "claim" }, signal);
+      if (response.action === "getManifests") {
+        const client = new RegistryClient({ origins, path, auth: task.registryAuth });
+        response = await this.#download(pull, client, response.platforms);
+      }
+      if (response.action === "useStore") {
+        const { blobCount } = response;
+        await withTimeout(timeoutMs.assignment, signal, (limited) =>
+          waitFor(() => this.#isAssigned(pull, blobCount), limited),
+        );
+        return true;
+      }
+      if (response.action !== "wait") return false;
+      // Each status causes a Raft write, so a short wait is not reported.
+      if (waits === 1) onStatus({ progress: `pulling image: waiting for the download on ${response.hostname}` });
+    }
+  }
+
+  /** A download continues for a while after its task has stopped, because other tasks may be waiting for it. */
+  async #download(pull: Pull, registry: RegistryClient, platforms: readonly ImagePlatform[]): Promise<CacheResponse> {
+    const { task, digest, signal, onStatus } = pull;
+    const { store, call, signal: stopped } = this.#options;
+    const send = (step: CacheStep): Promise<CacheResponse> => call({ taskId: task.id, ...step }, stopped);
+    let response: CacheResponse = { action: "useEngine" };
+    const run = async (request: Omit<PullRequest, "registryAuth">): Promise<void> => {
+      const downloaded: string[] = [];
+      const renewal = setInterval(() => {
+        store.keepBlobs(downloaded);
+        send({ step: "renew" }).catch(() => undefined); // The next renewal reaches the new leader.
+      }, cacheTimes.renewMs);
+      try {
+        response = await downloadImage({
+          ...{ digest, platforms, registry, downloaded, blobs: store.blobs, call: send },
+          signal: AbortSignal.any([request.signal, stopped]),
+          onProgress: (event) => request.onProgress?.(event),
+        });
+      } finally {
+        clearInterval(renewal);
+        // If the request fails, the lease expires.
+        if (response.action !== "useStore")
+          send({ step: "release", hasFailed: !signal.aborted }).catch(() => undefined);
+      }
+    };
+    const download = new SharedPull({ stallMs: timeoutMs.stall, run });
+    download.done.catch(() => undefined); // `join` reports the error while the task needs the image.
+    const onProgress = (progress: string): void => onStatus({ progress });
+    await download.join({ signal, responseTimeoutMs: timeoutMs.response, onProgress });
+    return response;
+  }
+}
