@@ -5,7 +5,8 @@ import { setTimeout as delay } from "node:timers/promises";
 /*
  * An in-memory image registry (distribution API v2) that runs on the client host until its standard input closes. It
  * requires a password if one is given, and prints a line for each manifest request. `GET /faults?NAME=VALUE` sets the
- * fields of `faults`. Usage: node registry.ts PORT [USER:PASSWORD]
+ * fields of `faults`. `GET /requests` returns and clears the list of reads. `GET /index?image=NAME/TAG` replaces the
+ * tag's manifest with an index. Usage: node registry.ts PORT [USER:PASSWORD]
  */
 
 const [port = "5000", credentials] = process.argv.slice(2);
@@ -14,6 +15,7 @@ const uploads = new Map<string, Buffer[]>();
 /** The keys are "name/reference", where the reference is a tag or a digest. */
 const manifests = new Map<string, { readonly type: string; readonly digest: string; readonly body: Buffer }>();
 const faults = { manifestDelayMs: 0, blobDelayMs: 0, isRateLimited: 0 };
+const requests: string[] = [];
 
 createServer((request, response) => {
   handleRequest(request, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
@@ -31,11 +33,15 @@ async function handleRequest(request: IncomingMessage, response: ServerResponse)
     for (const [fault, value] of searchParams) Object.assign(faults, { [fault]: Number(value) });
     return reply(200);
   }
+  if (pathname === "/requests") return reply(200, {}, Buffer.from(requests.splice(0).join("\n")));
+  if (pathname === "/index") return reply(wrapInIndex(searchParams.get("image") ?? "") ? 200 : 404);
   if (credentials !== undefined && request.headers.authorization !== `Basic ${btoa(credentials)}`) {
     return reply(401, { "www-authenticate": 'Basic realm="test"' });
   }
   const [, name = "", kind, reference = ""] =
     /^\/v2\/(.+)\/(manifests|blobs\/uploads|blobs)\/?(.*)$/.exec(pathname) ?? [];
+  if (kind !== undefined && ["GET", "HEAD"].includes(request.method ?? ""))
+    requests.push(`${request.method} ${kind} ${reference}`);
   switch (`${request.method} ${kind}`) {
     case "POST blobs/uploads": {
       const upload = `upload-${uploads.size + 1}`;
@@ -81,6 +87,28 @@ async function handleRequest(request: IncomingMessage, response: ServerResponse)
     default:
       return reply(pathname === "/v2/" ? 200 : 404, { "docker-distribution-api-version": "registry/2.0" });
   }
+}
+
+/** Like an index on Docker Hub, the index also lists another platform and an attestation. Their manifests are missing. */
+function wrapInIndex(key: string): boolean {
+  const manifest = manifests.get(key);
+  if (manifest === undefined) return false;
+  const entry = { mediaType: manifest.type, size: manifest.body.length };
+  const annotations = {
+    "vnd.docker.reference.type": "attestation-manifest",
+    "vnd.docker.reference.digest": manifest.digest,
+  };
+  const architecture = process.arch === "x64" ? "amd64" : process.arch;
+  const entries = [
+    { ...entry, digest: `sha256:${"1".repeat(64)}`, platform: { os: "linux", architecture: "s390x" } },
+    { ...entry, digest: manifest.digest, platform: { os: "linux", architecture } },
+    { ...entry, digest: `sha256:${"2".repeat(64)}`, platform: { os: "unknown", architecture: "unknown" }, annotations },
+  ];
+  const type = "application/vnd.oci.image.index.v1+json";
+  const body = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: type, manifests: entries }));
+  const digest = `sha256:${createHash("sha256").update(body).digest("hex")}`;
+  for (const name of [key, key.replace(/[^/]+$/, digest)]) manifests.set(name, { type, digest, body });
+  return true;
 }
 
 async function readBody(request: IncomingMessage): Promise<Buffer> {

@@ -103,7 +103,7 @@ test("rolls out an update only if the tag points to a new image", async () => {
   await docker("m1", "service", "rm", "app");
   await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", "w1");
   const images = async (host: string): Promise<string> => await engine(host, "images", "--format", "{{.Repository}}");
-  await eventually("no image of the service", async () => !(await images("w1")).includes("/team/app"), 120_000);
+  await eventually("no image of the service", async () => !(await images("w1")).includes("/app"), 120_000);
   expect(await images("w1")).toContain("busybox");
   await docker("m1", "node", "update", "--label-rm", "skein.image-limit", "w1");
 });
