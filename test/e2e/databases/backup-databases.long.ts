@@ -1,0 +1,177 @@
+import { mkdirSync } from "node:fs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
+import type { RunSummary } from "../../../model/backup/api.ts";
+import { createFastRepository } from "../../../worker/io/backup/test/fast-repository.ts";
+import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
+import { eventually } from "../harness/cluster.ts";
+import { DatabaseLab } from "./harness.ts";
+
+/* Backs up and restores real PostgreSQL and SQLite databases under constant writes, with a directory as the target. */
+
+const shop = new DatabaseLab("db");
+const { lab } = shop;
+const skein = (args: string): Promise<string> => shop.run("m1", `skein ${args}`);
+const restic = (args: string): Promise<string> =>
+  shop.run("m1", `RESTIC_PASSWORD=$(skein backup password --key-file backup.key stacks/shop) restic --no-cache --no-lock -r target/stacks/shop ${args}`);
+const listBackups = (): Promise<string> => skein("backup ls -q shop_db");
+const isPaused = async (id: string): Promise<boolean> =>
+  ((await tryGetJson(lab.host("w1").engineSocket, `/containers/${id}/json`)) as { State: { Paused: boolean } }).State.Paused;
+const getRun = async (id: string): Promise<RunSummary | undefined> =>
+  (await tryGetJson(lab.host("m1").skeinSocket, `/skein/v1/backups/runs/${id}`)) as RunSummary | undefined;
+const waitForRun = (id: string): Promise<RunSummary> =>
+  eventually(`run ${id} to end`, async () => {
+    const run = await getRun(id);
+    return run?.EndedAt !== undefined && run;
+  });
+const listProcesses = () => findHostProcesses(readProcesses(), lab.host("w1")).all;
+
+async function configure(labels: Readonly<Record<string, string>>): Promise<void> {
+  const flags = Object.entries(labels).map(([key, value]) => (value === "" ? `--label-rm skein.backup.${key}` : `--label-add 'skein.backup.${key}=${value}'`));
+  await skein(`service update --detach ${flags.join(" ")} shop_db`);
+}
+
+/** Starts a backup, and returns its ID while the task is paused. restic is stopped, so that the pause lasts. */
+async function holdPause(container: string): Promise<string> {
+  const id = await skein("backup run --detach shop_db");
+  await expect
+    .poll(
+      () => {
+        const pass = listProcesses().find(({ argv }) => argv[0] === "restic" && argv.includes(`--tag=backup=${id}`) && argv.includes("backup") && !argv.includes("--tag=first-pass"));
+        return pass !== undefined && process.kill(pass.pid, "SIGSTOP");
+      },
+      { interval: 10, timeout: 90_000 },
+    )
+    .toBe(true);
+  expect(await isPaused(container)).toBe(true);
+  return id;
+}
+
+beforeAll(async () => {
+  await shop.recreate();
+  mkdirSync(`${shop.directory}/target`);
+  await skein(`backup target add offsite ${shop.directory}/target > backup.key`);
+  createFastRepository(`${shop.directory}/target/stacks/shop`, await skein("backup password --key-file backup.key stacks/shop"));
+  await shop.deploy({ keep: "3l" });
+  await shop.createTables();
+  await shop.startWriters();
+});
+afterAll(() => shop.close());
+
+test("twenty backups in a row restore and pass the integrity checks", async () => {
+  const container = await shop.findContainer();
+  const pauses: number[] = [];
+  let rows = await shop.countRows();
+  for (let round = 0; round < 20; round += 1) {
+    rows = await shop.waitForWrites(rows);
+    shop.requireRows(rows);
+    const id = await skein("backup run --quiet shop_db");
+    expect(await skein("backup verify shop_db")).toContain(`backup ${id} was verified`);
+    pauses.push((await getRun(id))?.DowntimeMs ?? 0);
+  }
+  expect(Math.min(...pauses)).toBeGreaterThan(0);
+  console.log(`pauses in ms: ${pauses.sort((left, right) => left - right).join(" ")}`);
+  // The engine reports a paused container as unhealthy, which must not replace the task.
+  expect(await shop.findContainer()).toBe(container);
+  await eventually("three backups of two volumes", async () => JSON.parse(await restic("snapshots --json")).length === 6);
+  await eventually("no scratch volumes", async () => (await shop.engine("volume ls -q")) === "shop_data\nshop_lite");
+}, 1_800_000);
+
+test("verification fails when the backup lacks acknowledged rows", async () => {
+  shop.requireRows(await shop.countRows());
+  await skein("backup run shop_db");
+  shop.requireRows({ postgres: 1e9 });
+  expect(await shop.attempt("m1", "skein backup verify shop_db")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("the check command exited with code 1"),
+  });
+});
+
+test("the task resumes when skeind is killed during a pause and stays down", async () => {
+  const container = await shop.findContainer();
+  const before = await listBackups();
+  const id = await holdPause(container);
+  await lab.killAgent("w1");
+  await eventually("the task to resume", async () => !(await isPaused(container)));
+  await shop.waitForWrites(await shop.countRows());
+  await eventually("restic to exit", async () => !listProcesses().some(({ argv }) => argv[0] === "restic"));
+  expect(await listBackups()).toBe(before);
+  await lab.start("w1");
+  await waitForRun(id);
+  expect(await shop.findContainer()).toBe(container);
+  // The killed restic has left its lock in the repository.
+  shop.requireRows(await shop.countRows());
+  await skein("backup run shop_db");
+  await skein("backup verify shop_db");
+});
+
+test("a restarted skeind resumes the task when the pause watchdog was killed too", async () => {
+  const container = await shop.findContainer();
+  const id = await holdPause(container);
+  const { agent, all } = findHostProcesses(readProcesses(), lab.host("w1"));
+  const watchdog = all.find(({ parent, argv }) => parent === agent?.pid && argv.some((word) => word.startsWith(container)));
+  if (agent === undefined || watchdog === undefined) throw new Error("skeind has no watchdog");
+  process.kill(agent.pid, "SIGSTOP");
+  process.kill(watchdog.pid, "SIGKILL");
+  await lab.killAgent("w1");
+  expect(await isPaused(container)).toBe(true);
+  await skein(`backup cancel ${id}`);
+  await lab.start("w1");
+  await eventually("the task to resume", async () => !(await isPaused(container)));
+  expect(await listBackups()).not.toContain(id);
+  expect(await shop.findContainer()).toBe(container);
+});
+
+test("the task resumes and the backup fails when the pause exceeds max-downtime", async () => {
+  const container = await shop.findContainer();
+  await configure({ "max-downtime": "8s" });
+  const id = await holdPause(container);
+  expect((await waitForRun(id)).Error).toContain("raise skein.backup.max-downtime");
+  expect(await isPaused(container)).toBe(false);
+  expect(await listBackups()).not.toContain(id);
+  await configure({ "max-downtime": "" });
+});
+
+test("a restore of a stop-mode backup replaces the data and keeps the previous volumes", async () => {
+  shop.requireRows(await shop.countRows());
+  await configure({ mode: "stop" });
+  await skein("backup run shop_db");
+  await eventually("the database to start", async () => (await shop.exec("pg_isready -q && echo up || :")) === "up");
+  await shop.exec("psql -c 'drop table pgbench_history'; echo newer > /lite/note");
+  const [, previous] = /(shop_lite\.before-\w+)/.exec(await skein("backup restore shop_db")) ?? [];
+  await shop.exec("sh /checks/check.sh; test ! -e /lite/note");
+  expect(await shop.exec("stat -c '%u %a' /data")).toBe("999 700");
+  expect(await shop.engine(`run --rm --network none -v ${previous}:/old databases cat /old/note`)).toBe("newer");
+  await configure({ mode: "" });
+});
+
+test("a dump is listed only if its command succeeds, and is restored through the restore command", async () => {
+  await shop.startWriters();
+  const before = await listBackups();
+  await configure({ command: "pg_dump postgres | head -c 500000; echo connection lost >&2; exit 7", "restore-command": "psql -q -v ON_ERROR_STOP=1" });
+  expect(await shop.attempt("m1", "skein backup run shop_db")).toMatchObject({
+    code: 1,
+    stderr: expect.stringMatching(/the dump command exited with code 7: .*connection lost/s),
+  });
+  expect(await listBackups()).toBe(before);
+  expect(JSON.parse(await restic("snapshots --json --tag mode=command")) ?? []).toEqual([]);
+
+  await configure({ command: "pg_dump postgres" });
+  shop.requireRows({ postgres: (await shop.countRows()).postgres });
+  await skein("backup run shop_db");
+  await skein("backup verify shop_db");
+  expect(await restic("dump --tag complete,mode=command latest dump | tail -n 8")).toContain("dump complete");
+  await shop.exec("psql -c 'delete from pgbench_history'");
+  await skein("backup restore shop_db");
+  await shop.exec("sh /checks/check.sh");
+});
+
+test("canceling a backup kills its dump command", async () => {
+  await configure({ command: "echo partial; sleep 7777" });
+  const id = await skein("backup run --detach shop_db");
+  const isDumping = async (): Promise<boolean> => listProcesses().some(({ argv }) => argv.join(" ").startsWith("sleep 7777"));
+  await eventually("the dump command to start", isDumping);
+  await skein(`backup cancel ${id}`);
+  await eventually("the dump command to exit", async () => !(await isDumping()));
+  expect(await listBackups()).not.toContain(id);
+});

@@ -1,0 +1,177 @@
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { text } from "node:stream/consumers";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { InstallJob, RestoreJob, Snapshot } from "../../../model/backup/job.ts";
+import { taskWith } from "../../test/sample.ts";
+import { toScratchPlan } from "./scratch-container.ts";
+import { BackupStore } from "./store.ts";
+import { BackupNode } from "./test/node.ts";
+
+let node: BackupNode;
+beforeEach(async () => {
+  node = await BackupNode.create();
+  writeFileSync(node.path("data", "rows"), "old");
+});
+afterEach(() => node.close());
+
+const staged = { name: "data", stagingName: "staging" };
+const read = (volume: string): string => readFileSync(node.path(volume, "rows"), "utf8");
+const toSnapshot = ({ snapshotIds = [] }: { readonly snapshotIds?: readonly string[] }): Snapshot => ({ id: snapshotIds[0] ?? "", tags: [] });
+const install = (...names: readonly string[]): InstallJob => ({
+  kind: "install",
+  volumes: names.map((name) => ({ name, stagingName: name === "data" ? "staging" : `${name}-staging`, previousName: `${name}.before` })),
+  stack: "shop",
+});
+
+async function createVolume(name: string, rows: string): Promise<void> {
+  await node.engine.createVolume(name, {});
+  writeFileSync(node.path(name, "rows"), rows);
+}
+
+describe("restore", () => {
+  test("restores into a staging volume, then switches the volume and keeps the previous data", async () => {
+    chmodSync(node.path("data"), 0o710);
+    symlinkSync("/etc", node.path("data", "link"));
+    const snapshot = toSnapshot(await node.run({ kind: "volumes", volumes: [{ name: "data", tags: [] }] }));
+    writeFileSync(node.path("data", "rows"), "newer");
+    chmodSync(node.path("data"), 0o755);
+    expect(await node.run({ kind: "restore", volumes: [{ ...staged, snapshot }] })).toMatchObject({ state: "complete" });
+    expect(read("data")).toBe("newer");
+    expect((await node.run(install("data"))).error).toBe("volume data is in use by container db: stop that container");
+    node.engine.exit("db", 0);
+    expect(await node.run(install("data"))).toEqual({ state: "complete", previousVolumes: ["data.before"] });
+    expect([read("data"), read("data.before")]).toEqual(["old", "newer"]);
+    expect(readdirSync(node.path("data")).sort()).toEqual(["link", "rows"]);
+    expect(statSync(node.path("data")).mode & 0o777).toBe(0o710);
+    node.runner.update([]);
+    await node.runner.idle();
+    expect(readdirSync(`${node.directory}/volumes`).sort()).toEqual(["data", "data.before"]);
+  });
+
+  test("rejects a snapshot whose root is a symbolic link", async () => {
+    node.wrapRestic(`case "$*" in *" restore "*) ln -s ${node.directory} _data/_data; exit;; esac`);
+    const report = await node.run({ kind: "restore", volumes: [{ ...staged, snapshot: { id: "0123abcd", tags: [] } }] });
+    expect(report.error).toContain("not a backup of a volume");
+  });
+
+  test("never takes over an existing volume as a staging volume", async () => {
+    await createVolume("staging", "mine");
+    expect((await node.run({ kind: "restore", volumes: [staged] })).error).toContain("already exists");
+    node.runner.update([]);
+    await node.runner.idle();
+    expect(read("staging")).toBe("mine");
+  });
+
+  test("keeps the staging volumes and the report after a restart, until the leader drops the run", async () => {
+    const job: RestoreJob = { kind: "restore", volumes: [staged] };
+    await node.run(job);
+    writeFileSync(node.path("staging", "rows"), "restored");
+    await node.restart();
+    node.runner.cleanUp();
+    await node.runner.idle();
+    node.runner.update([{ kind: "backupJob", id: "job-1", runId: "run", job }]);
+    expect(await node.poll("job-1")).toEqual({ state: "complete" });
+    expect(read("staging")).toBe("restored");
+  });
+
+  test("pipes a dump into the restore command, runs the check, and stops the scratch container", async () => {
+    node.engine.onExec = async ({ onOutput }) => {
+      await onOutput?.(Buffer.from("insert"));
+      return { exitCode: 0, messages: "" };
+    };
+    const snapshot = toSnapshot(await node.run({ kind: "dump", taskId: node.taskId, command: "dump", tags: [] }));
+    const commands: string[] = [];
+    node.engine.onExec = async ({ command, input }, { spec }) => {
+      commands.push(`${command} ${input ? await text(input) : "-"} ${spec.ContainerSpec.Mounts?.[0]?.Source}`);
+      return { exitCode: 0, messages: "" };
+    };
+    const job: RestoreJob = { kind: "restore", volumes: [staged], dump: { snapshot, command: "load" }, checkCommand: "check" };
+    expect(await node.run(job)).toEqual({ state: "complete", bytes: 6 });
+    expect(commands).toEqual(["load insert staging", "check - staging"]);
+    expect(node.engine.calls.slice(-2)).toEqual(["signal skein-scratch-run SIGTERM", "remove skein-scratch-run"]);
+  });
+
+  test("cancels the restore command without ending its input when restic fails", async () => {
+    node.wrapRestic('case "$*" in *" dump "*) echo partial; echo pack is damaged >&2; exit 1;; esac');
+    let isEnded = false;
+    node.engine.onExec = ({ input, signal }) =>
+      new Promise((_, reject) => {
+        input?.resume().on("end", () => {
+          isEnded = true;
+        });
+        signal.addEventListener("abort", () => reject(signal.reason));
+      });
+    const dump = { snapshot: { id: "0123abcd", tags: [] }, command: "load" };
+    expect((await node.run({ kind: "restore", volumes: [staged], dump })).error).toContain("pack is damaged");
+    expect(isEnded).toBe(false);
+  });
+
+  test("isolates the scratch container from everything that the service uses", () => {
+    const { spec } = taskWith("db", {
+      Labels: { "skein.pid": "host", "traefik.enable": "true" },
+      Mounts: [
+        { Type: "volume", Source: "data", Target: "/data" },
+        { Type: "volume", Source: "other", Target: "/other" },
+        { Type: "bind", Source: "/srv/uploads", Target: "/uploads" },
+        { Type: "bind", Source: "/srv/settings", Target: "/settings", ReadOnly: true },
+        { Type: "bind", Source: "/run/skein/skein.sock", Target: "/docker.sock", ReadOnly: true },
+      ],
+    });
+    const networking = { dns: ["10.0.0.1"], attachments: [] };
+    const plan = toScratchPlan({ name: "db", labels: { "traefik.enable": "true" }, spec, networking, files: [] }, "run", [staged]);
+    expect(plan.spec.ContainerSpec.Mounts?.map(({ Source, Target }) => `${Source ?? ""}:${Target}`)).toEqual([
+      "staging:/data",
+      ":/other",
+      "/srv/settings:/settings",
+    ]);
+    expect(plan.labels).toEqual({ "skein.staging": "run" });
+    expect(plan.spec.ContainerSpec.Labels).not.toHaveProperty("skein.pid");
+  });
+});
+
+describe("install", () => {
+  beforeEach(async () => {
+    node.engine.exit("db", 0);
+    await createVolume("staging", "new");
+  });
+
+  test("creates the volume on a node that has no copy", async () => {
+    await createVolume("logs-staging", "new");
+    expect(await node.run(install("logs"))).toEqual({ state: "complete", previousVolumes: [] });
+    expect(read("logs")).toBe("new");
+    expect((await node.engine.volume("logs"))?.labels).toEqual({ "com.docker.stack.namespace": "shop" });
+  });
+
+  test("returns every volume to its old data when one volume cannot be switched", async () => {
+    for (const name of ["logs", "logs-staging", "logs.before"]) await createVolume(name, name);
+    expect((await node.run(install("data", "logs"))).error).toContain("still have their data");
+    await node.restart();
+    expect(["data", "logs", "logs.before"].map(read)).toEqual(["old", "logs", "logs.before"]);
+    expect(await node.engine.volume("data.before")).toBeUndefined();
+  });
+
+  test.each([0, 1, 2])("finishes the switch on startup when skeind was killed after %i renames", async (renames) => {
+    await node.engine.createVolume("data.before", {});
+    const [current = "", staging = "", previous = ""] = ["data", "staging", "data.before"].map((name) => node.path(name).slice(0, -1));
+    const inode = (path: string): string => `${statSync(path, { bigint: true }).ino}`;
+    const store = new BackupStore(`${node.directory}/state`);
+    const swap = { current, staged: staging, previous, currentInode: inode(current), stagedInode: inode(staging) };
+    store.installs.set("job-1", { swaps: [swap], previousVolumes: ["data.before"], createdVolumes: ["data.before"] });
+    await store.save();
+    if (renames > 0) renameSync(current, previous);
+    if (renames > 1) renameSync(staging, current);
+    await node.restart();
+    expect([read("data"), read("data.before")]).toEqual(["new", "old"]);
+    expect(node.runner.isReplacing("data")).toBe(true);
+    expect(await node.run(install("data"))).toEqual({ state: "complete", previousVolumes: ["data.before"] });
+    expect([read("data"), read("data.before"), node.runner.isReplacing("data")]).toEqual(["new", "old", false]);
+  });
+
+  test("changes nothing while the plan cannot be saved", async () => {
+    mkdirSync(`${node.directory}/state/jobs.json`, { recursive: true });
+    const id = node.assign(install("data"));
+    await expect.poll(async () => (await node.poll(id, 20)).message, { timeout: 20_000 }).toContain("failed to switch");
+    expect(read("data")).toBe("old");
+    expect(existsSync(node.path("data.before", "rows"))).toBe(false);
+  });
+});
