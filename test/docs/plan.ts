@@ -91,6 +91,7 @@ function buildComposeScript(compose: string): Script {
       object?.external === true ? [object.name ?? key] : [],
     );
   const before = [
+    ...(compose.includes("to: offsite") ? ["skein backup target add --skip-check offsite /backups"] : []),
     ...Object.entries(composeFiles).flatMap(([name, command]) => (compose.includes(`file: ${name}`) ? [command] : [])),
     ...["secret", "config"].flatMap((kind) =>
       listExternalNames(`${kind}s`).map((name) => `echo x | docker ${kind} create ${name} -`),

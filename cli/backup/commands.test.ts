@@ -1,0 +1,96 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { type Outcome, skein } from "../test/session.ts";
+import { type Stub, startStub } from "../test/stub.ts";
+import type { Json } from "../test/stub-state.ts";
+
+const key = `AGE-SECRET-KEY-1${"Q".repeat(58)}`;
+const now = Date.parse("2026-03-01T12:00:00Z");
+const backup = { ID: "b1", Service: "db", Slot: 1, CreatedAt: "2026-03-01T09:00:00Z", Mode: "pause", Snapshots: [{ ID: "0123abcd9999", Volume: "data" }] };
+const Plan = { Backup: backup, AgeSeconds: 10_800, NodeID: "n2", Hostname: "w2", Volumes: ["data"], Abandons: ["w1"] };
+let stub: Stub;
+let directory: string;
+beforeEach(async () => {
+  stub = await startStub();
+  directory = mkdtempSync(`${tmpdir()}/skein-cli-backup-`);
+  writeFileSync(`${directory}/backup.key`, `# a comment\n${key}\n`);
+});
+afterEach(async () => {
+  await stub.stop();
+  rmSync(directory, { recursive: true });
+});
+
+function run(line: string, environment: Readonly<Record<string, string>> = {}): Promise<Outcome> {
+  return skein(line.split(" "), { host: stub.host, directory, environment, now: () => now });
+}
+
+/** Sets the responses by the end of the path. */
+function respond(responses: Readonly<Record<string, Json>>, status = 200): void {
+  stub.state.respond = ({ path }) => {
+    const [, json] = Object.entries(responses).find(([suffix]) => path.endsWith(suffix)) ?? [];
+    return json === undefined ? { status: 200 } : { status, json };
+  };
+}
+
+test("`backup target add` sends the S3 keys of the environment, and prints the key that it generated", async () => {
+  respond({ targets: { Warnings: [] } });
+  const { stdout } = await run("backup target add offsite s3:host/bucket", { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" });
+  const [Key] = /AGE-SECRET-KEY-\w+/.exec(stdout) ?? [];
+  const Credentials = { AccessKeyId: "id", SecretAccessKey: "secret" };
+  expect(stub.writes()[0]?.body).toEqual({ Name: "offsite", URL: "s3:host/bucket", Key, Credentials });
+});
+
+test("`backup target add` prints no key that the user supplied or that the daemon rejected", async () => {
+  respond({ targets: { Warnings: [] } });
+  expect((await run("backup target add --key-file backup.key disk /backups")).stdout).toBe("disk\n");
+  expect(stub.writes()[0]?.body).toMatchObject({ Key: key });
+  respond({ targets: { message: "invalid URL" } }, 400);
+  expect(await run("backup target add disk backups")).toMatchObject({ exitCode: 1, stdout: "" });
+});
+
+test.each([
+  ["backup target add offsite s3:host/bucket", "AWS_SECRET_ACCESS_KEY"],
+  ["backup target add nas sftp:user@host:path", "--known-hosts"],
+  ["backup target add --ssh-key missing nas sftp:user@host:path", "failed to read --ssh-key missing"],
+  ["backup target update offsite", "at least one setting"],
+  ["backup target remvoe offsite", "skein backup target --help"],
+  ["backup run", "either a service"],
+  ["backup run --target offsite db", "either a service"],
+  ["backup ls --cluster", "either a service"],
+  ["backup password --key-file backup.key shop", "stacks/STACK"],
+  ["service recover db", "--from-backup is required"],
+])("`%s` fails without a request", async (line, message) => {
+  expect(await run(line)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) });
+  expect(stub.requests).toEqual([]);
+});
+
+test("`backup run` waits for every replica, and exits with code 1 if any run fails", async () => {
+  const common = { Kind: "backup", Service: "db" };
+  respond({
+    "db/backup": { Runs: ["r1", "r2"], Warnings: [] },
+    r1: { ...common, ID: "r1", Slot: 1, State: "complete", Bytes: 2_048, AddedBytes: 1_024, DowntimeMs: 1_240 },
+    r2: { ...common, ID: "r2", Slot: 2, State: "failed", Error: "no space left" },
+  });
+  expect(await run("backup run db")).toEqual({
+    exitCode: 1,
+    stdout: "db.1: backup r1 is complete (2KiB, 1KiB new, downtime 1.2s)\n",
+    stderr: "db.2: backup r2 failed: no space left\n",
+  });
+});
+
+test("`service recover` shows the age of the data, and then requests exactly that backup and node", async () => {
+  respond({ recover: { Runs: ["r1"], Plan, Warnings: ["the image differs"] } });
+  const dryRun = await run("service recover db --from-backup --dry-run");
+  expect(dryRun.stdout).toMatch(/its data is 3 hours old.*The data on w1 is abandoned/s);
+  const { stdout, stderr } = await run("service recover db --from-backup --detach");
+  expect(stdout).toBe("r1\n");
+  expect(stderr.match(/the image differs|3 hours old/g)).toHaveLength(2);
+  expect(stub.writes().map(({ body }) => body)).toEqual([{ DryRun: true }, { DryRun: true }, { Backup: "b1", Node: "n2" }]);
+});
+
+test("`backup ls` shows a service's backups, or the status of all services", async () => {
+  respond({ snapshots: [backup], backups: [{ Target: "offsite", Schedule: "@daily", Suspended: true, Problems: ["too old"] }] });
+  expect((await run("backup ls db")).stdout).toMatch(/^b1 +db\.1 +2026-03-01T09:00:00Z +3 hours ago +pause +data=0123abcd$/m);
+  expect((await run("backup ls")).stdout).toMatch(/^\(cluster state\) +offsite +@daily \(suspended\) +never +never +too old$/m);
+});

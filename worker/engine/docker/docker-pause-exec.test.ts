@@ -1,0 +1,96 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { text } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { DockerEngine } from "./client.ts";
+
+/** Starts an engine that runs exec commands on this host. It drops the output that follows the first `outputLimit` bytes. */
+async function startEngine(outputLimit = Number.POSITIVE_INFINITY) {
+  const directory = mkdtempSync(`${tmpdir()}/skein-engine-`);
+  const socket = `${directory}/engine.sock`;
+  const state = { isPaused: false, command: [] as string[], exitCode: null as number | null };
+  const server = createServer(async (request, response) => {
+    const body = await text(request);
+    const action = request.url?.split("/").at(-1);
+    response.setHeader("Api-Version", "1.41");
+    if (action === "exec") state.command = JSON.parse(body).Cmd;
+    if (action !== "pause" && action !== "unpause")
+      return void response.end(JSON.stringify({ Id: "e1", Running: state.exitCode === null, ExitCode: state.exitCode, Pid: 0 }));
+    if (state.isPaused === (action === "pause"))
+      return void response.writeHead(state.isPaused ? 409 : 500).end(`{"message":"Container c1 is ${state.isPaused ? "already" : "not"} paused"}`);
+    state.isPaused = action === "pause";
+    response.writeHead(204).end();
+    server.emit(action);
+  });
+  server.on("upgrade", (_, stream) => {
+    stream.write("HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
+    const [program = "", ...args] = state.command;
+    const child = spawn(program, args);
+    stream.on("end", () => child.stdin.end()).resume();
+    let sent = 0;
+    // One byte per frame splits the end marker at every position.
+    child.stdout.on("data", (chunk: Buffer) => {
+      for (const byte of chunk) if (sent++ < outputLimit) stream.write(Buffer.from([1, 0, 0, 0, 0, 0, 0, 1, byte]));
+      if (sent > outputLimit) child.stdin.end();
+    });
+    child.on("close", (code) => {
+      state.exitCode = code;
+      stream.end();
+    });
+  });
+  await once(server.listen(socket), "listening");
+  const engine = new DockerEngine(socket);
+  onTestFinished(() => {
+    engine.close();
+    server.close();
+    rmSync(directory, { recursive: true });
+  });
+  return { engine, server, socket, state };
+}
+
+async function dump(engine: DockerEngine, command: string): Promise<readonly [number, string]> {
+  const chunks: Uint8Array[] = [];
+  const onOutput = async (chunk: Uint8Array): Promise<void> => void chunks.push(chunk);
+  const { exitCode } = await engine.exec("c1", { command, onOutput, signal: new AbortController().signal });
+  return [exitCode, Buffer.concat(chunks).toString()];
+}
+
+test("exec returns exactly the command's output and exit code", async () => {
+  const { engine } = await startEngine();
+  expect(await dump(engine, `cat; printf '%s' "it's"; exit 4 # comment`)).toEqual([4, "it's"]);
+});
+
+test("exec fails when the engine drops the end of the output of a successful command", async () => {
+  const { engine } = await startEngine(50);
+  await expect(dump(engine, "seq 100")).rejects.toThrow("truncated");
+});
+
+test("a container is unpaused when its time limit expires", async () => {
+  const { engine, state } = await startEngine();
+  const pause = await engine.pause("c1", 1);
+  if (!pause.ended.aborted) await once(pause.ended, "abort");
+  expect(state.isPaused).toBe(false);
+  expect(await pause.unpause()).toBe(false);
+});
+
+test("a second pause fails and does not end the first pause", async () => {
+  const { engine } = await startEngine();
+  const pause = await engine.pause("c1", 600_000);
+  await expect(engine.pause("c1", 1)).rejects.toMatchObject({ kind: "conflict", message: "Container c1 is already paused" });
+  expect(await pause.unpause()).toBe(true);
+});
+
+test("a container is unpaused when the process that paused it is killed", async () => {
+  const { server, socket } = await startEngine();
+  const script = `
+    import { DockerEngine } from ${JSON.stringify(`${import.meta.dirname}/client.ts`)};
+    await new DockerEngine(${JSON.stringify(socket)}).pause("c1", 600_000);
+    process.kill(process.pid, "SIGKILL");`;
+  const unpaused = once(server, "unpause");
+  const parent = spawn(process.execPath, ["--input-type=module", "-e", script], { stdio: "inherit" });
+  expect(await once(parent, "exit")).toEqual([null, "SIGKILL"]);
+  await unpaused;
+});
