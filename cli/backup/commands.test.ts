@@ -7,7 +7,14 @@ import type { Json } from "../test/stub-state.ts";
 
 const key = `AGE-SECRET-KEY-1${"Q".repeat(58)}`;
 const now = Date.parse("2026-03-01T12:00:00Z");
-const backup = { ID: "b1", Service: "db", Slot: 1, CreatedAt: "2026-03-01T09:00:00Z", Mode: "pause", Snapshots: [{ ID: "0123abcd9999", Volume: "data" }] };
+const backup = {
+  ID: "b1",
+  Service: "db",
+  Slot: 1,
+  CreatedAt: "2026-03-01T09:00:00Z",
+  Mode: "pause",
+  Snapshots: [{ ID: "0123abcd9999", Volume: "data" }],
+};
 const Plan = { Backup: backup, AgeSeconds: 10_800, NodeID: "n2", Hostname: "w2", Volumes: ["data"], Abandons: ["w1"] };
 let stub: Stub;
 let directory: string;
@@ -35,7 +42,10 @@ function respond(responses: Readonly<Record<string, Json>>, status = 200): void 
 
 test("`backup target add` sends the S3 keys of the environment, and prints the key that it generated", async () => {
   respond({ targets: { Warnings: [] } });
-  const { stdout } = await run("backup target add offsite s3:host/bucket", { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" });
+  const { stdout } = await run("backup target add offsite s3:host/bucket", {
+    AWS_ACCESS_KEY_ID: "id",
+    AWS_SECRET_ACCESS_KEY: "secret",
+  });
   const [Key] = /AGE-SECRET-KEY-\w+/.exec(stdout) ?? [];
   const Credentials = { AccessKeyId: "id", SecretAccessKey: "secret" };
   expect(stub.writes()[0]?.body).toEqual({ Name: "offsite", URL: "s3:host/bucket", Key, Credentials });
@@ -86,11 +96,22 @@ test("`service recover` shows the age of the data, and then requests exactly tha
   const { stdout, stderr } = await run("service recover db --from-backup --detach");
   expect(stdout).toBe("r1\n");
   expect(stderr.match(/the image differs|3 hours old/g)).toHaveLength(2);
-  expect(stub.writes().map(({ body }) => body)).toEqual([{ DryRun: true }, { DryRun: true }, { Backup: "b1", Node: "n2" }]);
+  expect(stub.writes().map(({ body }) => body)).toEqual([
+    { DryRun: true },
+    { DryRun: true },
+    { Backup: "b1", Node: "n2" },
+  ]);
 });
 
 test("`backup ls` shows a service's backups, or the status of all services", async () => {
-  respond({ snapshots: [backup], backups: [{ Target: "offsite", Schedule: "@daily", Suspended: true, Problems: ["too old"] }] });
-  expect((await run("backup ls db")).stdout).toMatch(/^b1 +db\.1 +2026-03-01T09:00:00Z +3 hours ago +pause +data=0123abcd$/m);
-  expect((await run("backup ls")).stdout).toMatch(/^\(cluster state\) +offsite +@daily \(suspended\) +never +never +too old$/m);
+  respond({
+    snapshots: [backup],
+    backups: [{ Target: "offsite", Schedule: "@daily", Suspended: true, Problems: ["too old"] }],
+  });
+  expect((await run("backup ls db")).stdout).toMatch(
+    /^b1 +db\.1 +2026-03-01T09:00:00Z +3 hours ago +pause +data=0123abcd$/m,
+  );
+  expect((await run("backup ls")).stdout).toMatch(
+    /^\(cluster state\) +offsite +@daily \(suspended\) +never +never +too old$/m,
+  );
 });

@@ -1,9 +1,9 @@
 import { mkdirSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findHostProcesses, readProcesses } from "../../../deploy/lab/processes.ts";
+import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import type { RunSummary } from "../../../model/backup/api.ts";
 import { createFastRepository } from "../../../worker/io/backup/test/fast-repository.ts";
-import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { eventually } from "../harness/cluster.ts";
 import { DatabaseLab } from "./harness.ts";
 
@@ -13,10 +13,14 @@ const shop = new DatabaseLab("db");
 const { lab } = shop;
 const skein = (args: string): Promise<string> => shop.run("m1", `skein ${args}`);
 const restic = (args: string): Promise<string> =>
-  shop.run("m1", `RESTIC_PASSWORD=$(skein backup password --key-file backup.key stacks/shop) restic --no-cache --no-lock -r target/stacks/shop ${args}`);
+  shop.run(
+    "m1",
+    `RESTIC_PASSWORD=$(skein backup password --key-file backup.key stacks/shop) restic --no-cache --no-lock -r target/stacks/shop ${args}`,
+  );
 const listBackups = (): Promise<string> => skein("backup ls -q shop_db");
 const isPaused = async (id: string): Promise<boolean> =>
-  ((await tryGetJson(lab.host("w1").engineSocket, `/containers/${id}/json`)) as { State: { Paused: boolean } }).State.Paused;
+  ((await tryGetJson(lab.host("w1").engineSocket, `/containers/${id}/json`)) as { State: { Paused: boolean } }).State
+    .Paused;
 const getRun = async (id: string): Promise<RunSummary | undefined> =>
   (await tryGetJson(lab.host("m1").skeinSocket, `/skein/v1/backups/runs/${id}`)) as RunSummary | undefined;
 const waitForRun = (id: string): Promise<RunSummary> =>
@@ -27,7 +31,9 @@ const waitForRun = (id: string): Promise<RunSummary> =>
 const listProcesses = () => findHostProcesses(readProcesses(), lab.host("w1")).all;
 
 async function configure(labels: Readonly<Record<string, string>>): Promise<void> {
-  const flags = Object.entries(labels).map(([key, value]) => (value === "" ? `--label-rm skein.backup.${key}` : `--label-add 'skein.backup.${key}=${value}'`));
+  const flags = Object.entries(labels).map(([key, value]) =>
+    value === "" ? `--label-rm skein.backup.${key}` : `--label-add 'skein.backup.${key}=${value}'`,
+  );
   await skein(`service update --detach ${flags.join(" ")} shop_db`);
 }
 
@@ -37,7 +43,13 @@ async function holdPause(container: string): Promise<string> {
   await expect
     .poll(
       () => {
-        const pass = listProcesses().find(({ argv }) => argv[0] === "restic" && argv.includes(`--tag=backup=${id}`) && argv.includes("backup") && !argv.includes("--tag=first-pass"));
+        const pass = listProcesses().find(
+          ({ argv }) =>
+            argv[0] === "restic" &&
+            argv.includes(`--tag=backup=${id}`) &&
+            argv.includes("backup") &&
+            !argv.includes("--tag=first-pass"),
+        );
         return pass !== undefined && process.kill(pass.pid, "SIGSTOP");
       },
       { interval: 10, timeout: 90_000 },
@@ -51,7 +63,10 @@ beforeAll(async () => {
   await shop.recreate();
   mkdirSync(`${shop.directory}/target`);
   await skein(`backup target add offsite ${shop.directory}/target > backup.key`);
-  createFastRepository(`${shop.directory}/target/stacks/shop`, await skein("backup password --key-file backup.key stacks/shop"));
+  createFastRepository(
+    `${shop.directory}/target/stacks/shop`,
+    await skein("backup password --key-file backup.key stacks/shop"),
+  );
   await shop.deploy({ keep: "3l" });
   await shop.createTables();
   await shop.startWriters();
@@ -73,7 +88,10 @@ test("twenty backups in a row restore and pass the integrity checks", async () =
   console.log(`pauses in ms: ${pauses.sort((left, right) => left - right).join(" ")}`);
   // The engine reports a paused container as unhealthy, which must not replace the task.
   expect(await shop.findContainer()).toBe(container);
-  await eventually("three backups of two volumes", async () => JSON.parse(await restic("snapshots --json")).length === 6);
+  await eventually(
+    "three backups of two volumes",
+    async () => JSON.parse(await restic("snapshots --json")).length === 6,
+  );
   await eventually("no scratch volumes", async () => (await shop.engine("volume ls -q")) === "shop_data\nshop_lite");
 }, 1_800_000);
 
@@ -109,7 +127,9 @@ test("a restarted skeind resumes the task when the pause watchdog was killed too
   const container = await shop.findContainer();
   const id = await holdPause(container);
   const { agent, all } = findHostProcesses(readProcesses(), lab.host("w1"));
-  const watchdog = all.find(({ parent, argv }) => parent === agent?.pid && argv.some((word) => word.startsWith(container)));
+  const watchdog = all.find(
+    ({ parent, argv }) => parent === agent?.pid && argv.some((word) => word.startsWith(container)),
+  );
   if (agent === undefined || watchdog === undefined) throw new Error("skeind has no watchdog");
   process.kill(agent.pid, "SIGSTOP");
   process.kill(watchdog.pid, "SIGKILL");
@@ -148,7 +168,10 @@ test("a restore of a stop-mode backup replaces the data and keeps the previous v
 test("a dump is listed only if its command succeeds, and is restored through the restore command", async () => {
   await shop.startWriters();
   const before = await listBackups();
-  await configure({ command: "pg_dump postgres | head -c 500000; echo connection lost >&2; exit 7", "restore-command": "psql -q -v ON_ERROR_STOP=1" });
+  await configure({
+    command: "pg_dump postgres | head -c 500000; echo connection lost >&2; exit 7",
+    "restore-command": "psql -q -v ON_ERROR_STOP=1",
+  });
   expect(await shop.attempt("m1", "skein backup run shop_db")).toMatchObject({
     code: 1,
     stderr: expect.stringMatching(/the dump command exited with code 7: .*connection lost/s),
@@ -169,7 +192,8 @@ test("a dump is listed only if its command succeeds, and is restored through the
 test("canceling a backup kills its dump command", async () => {
   await configure({ command: "echo partial; sleep 7777" });
   const id = await skein("backup run --detach shop_db");
-  const isDumping = async (): Promise<boolean> => listProcesses().some(({ argv }) => argv.join(" ").startsWith("sleep 7777"));
+  const isDumping = async (): Promise<boolean> =>
+    listProcesses().some(({ argv }) => argv.join(" ").startsWith("sleep 7777"));
   await eventually("the dump command to start", isDumping);
   await skein(`backup cancel ${id}`);
   await eventually("the dump command to exit", async () => !(await isDumping()));

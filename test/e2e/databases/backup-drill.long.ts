@@ -19,11 +19,14 @@ let rclone = "";
 
 /** Returns an rclone that has `serve s3`, which Debian 12's version lacks. */
 async function findRclone(): Promise<string> {
-  const onPath = (await attempt(["sh", "-c", "rclone serve s3 --help | grep -q auth-key && command -v rclone"])).stdout.trim();
+  const onPath = (
+    await attempt(["sh", "-c", "rclone serve s3 --help | grep -q auth-key && command -v rclone"])
+  ).stdout.trim();
   if (onPath !== "") return onPath;
   const prefix = `${cacheDirectory}/rclone`;
   if (!existsSync(`${prefix}/bin/rclone`)) {
-    if ((await attempt(["micromamba", "--version"])).code !== 0) throw new Error("install rclone 1.65 or later, or micromamba");
+    if ((await attempt(["micromamba", "--version"])).code !== 0)
+      throw new Error("install rclone 1.65 or later, or micromamba");
     await run(["micromamba", "create", "--yes", "--prefix", prefix, "--channel", "conda-forge", "rclone"]);
   }
   return `${prefix}/bin/rclone`;
@@ -33,7 +36,15 @@ async function findRclone(): Promise<string> {
 async function serve(protocol: "s3" | "sftp", port: number, flags: readonly string[]): Promise<void> {
   const { address } = lab.host("client");
   mkdirSync(`${directory}/${protocol}/backups`, { recursive: true });
-  const server = [rclone, "serve", protocol, "--config=/dev/null", `--addr=${address}:${port}`, ...flags, `${directory}/${protocol}`];
+  const server = [
+    rclone,
+    "serve",
+    protocol,
+    "--config=/dev/null",
+    `--addr=${address}:${port}`,
+    ...flags,
+    `${directory}/${protocol}`,
+  ];
   const [program = "", ...args] = lab.wrapCommand("client", server);
   spawn(program, args, { stdio: "ignore" });
   await eventually(`the ${protocol} server`, async () => (await shop.run("client", "ss -Hltn")).includes(`:${port}`));
@@ -50,7 +61,10 @@ function runExample(text: string): Promise<string> {
   if (example === undefined) throw new Error(`the guide has no example with "${text}"`);
   unusedExamples.delete(example);
   const commands = example.text.replaceAll("https://s3.example.com", `http://${lab.host("client").address}:${s3.port}`);
-  return shop.run("m1", `export AWS_ACCESS_KEY_ID=${s3.id} AWS_SECRET_ACCESS_KEY='${s3.secret}' RESTIC_CACHE_DIR=$PWD/cache\n${commands}`);
+  return shop.run(
+    "m1",
+    `export AWS_ACCESS_KEY_ID=${s3.id} AWS_SECRET_ACCESS_KEY='${s3.secret}' RESTIC_CACHE_DIR=$PWD/cache\n${commands}`,
+  );
 }
 
 /** Returns the command lines and environments of the worker's processes. */
@@ -87,17 +101,30 @@ test("restores the cluster state and a database from S3 after all nodes were des
   }, 200);
   const newest = await shop.run("m1", "skein backup run --quiet shop_db").finally(() => clearInterval(sampler));
   const password = await shop.run("m1", "skein backup password --key-file backup.key stacks/shop");
-  const observed = [...processes, shop.readLogs(), await shop.run("m1", "skein audit; skein backup target ls --format json")].join("\n");
+  const observed = [
+    ...processes,
+    shop.readLogs(),
+    await shop.run("m1", "skein audit; skein backup target ls --format json"),
+  ].join("\n");
   expect(observed).toContain("--tag=first-pass");
   for (const secret of [s3.secret, password, "AGE-SECRET-KEY"]) expect(observed.includes(secret), secret).toBe(false);
 
   await recreateLab();
   for (const host of ["w1", "m1"]) await shop.run(host, "skein swarm leave --force");
   await runExample("swarm restore");
-  await shop.run("w1", `skein swarm join --token ${await shop.run("m1", "skein swarm join-token -q worker")} ${lab.host("m1").address}`);
-  await eventually("the old nodes to be down", async () => (await shop.run("m1", "skein node ls")).match(/ Down /g)?.length === 2, 180_000);
+  await shop.run(
+    "w1",
+    `skein swarm join --token ${await shop.run("m1", "skein swarm join-token -q worker")} ${lab.host("m1").address}`,
+  );
+  await eventually(
+    "the old nodes to be down",
+    async () => (await shop.run("m1", "skein node ls")).match(/ Down /g)?.length === 2,
+    180_000,
+  );
   expect(await shop.engine("volume ls -q")).toBe("");
-  expect(await runExample("service recover")).toMatch(new RegExp(`Backup ${newest} was made at .*, so its data is .* old`));
+  expect(await runExample("service recover")).toMatch(
+    new RegExp(`Backup ${newest} was made at .*, so its data is .* old`),
+  );
   await shop.exec("sh /checks/check.sh");
   expect(await shop.exec("cat /lite/note")).toBe("after the cluster state");
   expect(await shop.run("m1", "skein backup ls")).toContain("@yearly (suspended)");
@@ -112,7 +139,9 @@ test("restores a backup in place, and with restic alone", async () => {
   const mounts = `-v ${directory}/restored/_data:/data -v ${directory}/checks:/checks:ro`;
   shop.requireRows({ postgres: Number(readFileSync(`${directory}/checks/postgres`, "utf8")) });
   await shop.engine(`run --detach --name stock --network none ${mounts} databases`);
-  await eventually("PostgreSQL to start", async () => (await shop.engine("exec stock pg_isready || :")).includes("accepting"));
+  await eventually("PostgreSQL to start", async () =>
+    (await shop.engine("exec stock pg_isready || :")).includes("accepting"),
+  );
   await shop.engine("exec stock sh /checks/check.sh");
   await shop.engine("rm --force stock");
   expect([...unusedExamples]).toEqual([]);
@@ -120,8 +149,14 @@ test("restores a backup in place, and with restic alone", async () => {
 
 test("rejects an S3 target with a wrong secret key", async () => {
   const url = `s3:http://${lab.host("client").address}:${s3.port}/backups/other`;
-  const { code, stderr } = await shop.attempt("m1", `AWS_ACCESS_KEY_ID=${s3.id} AWS_SECRET_ACCESS_KEY=wrong skein backup target add other ${url}`);
-  expect({ code, stderr }).toMatchObject({ code: 1, stderr: expect.stringContaining("failed to read the backup target") });
+  const { code, stderr } = await shop.attempt(
+    "m1",
+    `AWS_ACCESS_KEY_ID=${s3.id} AWS_SECRET_ACCESS_KEY=wrong skein backup target add other ${url}`,
+  );
+  expect({ code, stderr }).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("failed to read the backup target"),
+  });
 });
 
 test("backs up to an SFTP server only if it has the pinned host key", async () => {
@@ -134,6 +169,9 @@ test("backs up to an SFTP server only if it has the pinned host key", async () =
   expect((await shop.attempt("m1", add("other"))).stderr).toContain("Host key verification failed");
   await shop.run("m1", add("host"));
   shop.requireRows(await shop.countRows());
-  await shop.run("m1", "skein service update --detach --label-add skein.backup.to=nas shop_db; skein backup run shop_db; skein backup verify shop_db");
+  await shop.run(
+    "m1",
+    "skein service update --detach --label-add skein.backup.to=nas shop_db; skein backup run shop_db; skein backup verify shop_db",
+  );
   expect(existsSync(`${directory}/sftp/backups/stacks/shop/config`)).toBe(true);
 });

@@ -67,7 +67,10 @@ export class DatabaseLab {
   }
 
   findContainer(): Promise<string> {
-    return eventually("the database's container", async () => (await this.engine("ps -q --filter name=shop_db.1")) || undefined);
+    return eventually(
+      "the database's container",
+      async () => (await this.engine("ps -q --filter name=shop_db.1")) || undefined,
+    );
   }
 
   /** Runs a shell script in the database's container. */
@@ -83,7 +86,10 @@ export class DatabaseLab {
       deploy: { placement: { constraints: ["node.role == worker"] }, update_config: { monitor: "1s" } },
       "x-skein": { backup: { to: "offsite", "verify-command": "sh /checks/check.sh", ...backup } },
     };
-    writeFileSync(`${this.directory}/compose.yml`, JSON.stringify({ services: { db }, volumes: { data: {}, lite: {} } }));
+    writeFileSync(
+      `${this.directory}/compose.yml`,
+      JSON.stringify({ services: { db }, volumes: { data: {}, lite: {} } }),
+    );
     await this.run("m1", "skein stack deploy --resolve-image never -c compose.yml shop");
   }
 
@@ -95,7 +101,10 @@ export class DatabaseLab {
   async startWriters(): Promise<void> {
     const before = await this.countRows();
     await this.exec("pgbench --no-vacuum --client 2 --rate 100 --time 9999", "-d");
-    await this.exec(`while :; do echo "${sqliteTransaction}"; usleep 10000; done | sqlite3 -cmd ".timeout 60000" /lite/db`, "-d");
+    await this.exec(
+      `while :; do echo "${sqliteTransaction}"; usleep 10000; done | sqlite3 -cmd ".timeout 60000" /lite/db`,
+      "-d",
+    );
     await this.waitForWrites(before);
   }
 

@@ -18,9 +18,13 @@ async function startEngine(outputLimit = Number.POSITIVE_INFINITY) {
     response.setHeader("Api-Version", "1.41");
     if (action === "exec") state.command = JSON.parse(body).Cmd;
     if (action !== "pause" && action !== "unpause")
-      return void response.end(JSON.stringify({ Id: "e1", Running: state.exitCode === null, ExitCode: state.exitCode, Pid: 0 }));
+      return void response.end(
+        JSON.stringify({ Id: "e1", Running: state.exitCode === null, ExitCode: state.exitCode, Pid: 0 }),
+      );
     if (state.isPaused === (action === "pause"))
-      return void response.writeHead(state.isPaused ? 409 : 500).end(`{"message":"Container c1 is ${state.isPaused ? "already" : "not"} paused"}`);
+      return void response
+        .writeHead(state.isPaused ? 409 : 500)
+        .end(`{"message":"Container c1 is ${state.isPaused ? "already" : "not"} paused"}`);
     state.isPaused = action === "pause";
     response.writeHead(204).end();
     server.emit(action);
@@ -79,7 +83,10 @@ test("a container is unpaused when its time limit expires", async () => {
 test("a second pause fails and does not end the first pause", async () => {
   const { engine } = await startEngine();
   const pause = await engine.pause("c1", 600_000);
-  await expect(engine.pause("c1", 1)).rejects.toMatchObject({ kind: "conflict", message: "Container c1 is already paused" });
+  await expect(engine.pause("c1", 1)).rejects.toMatchObject({
+    kind: "conflict",
+    message: "Container c1 is already paused",
+  });
   expect(await pause.unpause()).toBe(true);
 });
 

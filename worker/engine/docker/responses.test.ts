@@ -16,9 +16,12 @@ test.each([
   ["starting", 4, 5],
   ["unhealthy", 3, undefined],
   ["unhealthy", 1, 1],
-])("reads an unhealthy status as %s after %i failed checks with %s retries, because a pause also sets it", (health, FailingStreak, Retries) => {
-  const Health = { Status: "unhealthy", FailingStreak };
-  const State = { Status: "running", Running: true, Pid: 42, ExitCode: 0, Error: "", OOMKilled: false, Health };
-  const Config = { Labels: null, Healthcheck: Retries === undefined ? {} : { Retries } };
-  expect(toContainerStatus({ Id: "c1", Name: "/db", Config, State }).health).toBe(health);
-});
+])(
+  "reads an unhealthy status as %s after %i failed checks with %s retries, because a pause also sets it",
+  (health, FailingStreak, Retries) => {
+    const Health = { Status: "unhealthy", FailingStreak };
+    const State = { Status: "running", Running: true, Pid: 42, ExitCode: 0, Error: "", OOMKilled: false, Health };
+    const Config = { Labels: null, Healthcheck: Retries === undefined ? {} : { Retries } };
+    expect(toContainerStatus({ Id: "c1", Name: "/db", Config, State }).health).toBe(health);
+  },
+);

@@ -1,4 +1,15 @@
-import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { EngineError } from "../../../base/docker/error.ts";
 import type { BackupJob, VolumesJob } from "../../../model/backup/job.ts";
@@ -169,7 +180,8 @@ describe("dumps", () => {
   });
 
   test("stores the cluster state from chunks that arrive before the job", async () => {
-    const send = (offset: number, text: string, isLast = false) => node.query("backupState", { id: "job-1", offset, data: btoa(text), isLast });
+    const send = (offset: number, text: string, isLast = false) =>
+      node.query("backupState", { id: "job-1", offset, data: btoa(text), isLast });
     await send(0, "abandoned");
     await send(0, "cluster ");
     await expect(send(3, "x")).rejects.toThrow("expected the chunk at offset 8");
@@ -201,7 +213,9 @@ describe("restic", () => {
     const credentials = { accessKeyId: "KEYID", secretAccessKey: "secret#key" };
     node.access = { ...node.access, targetUrl: "s3:http://127.0.0.1/bucket", credentials };
     const record = `{ echo "$*"; env; } > ${node.directory}/process`;
-    node.wrapRestic(`[ "$1" = version ] || { ${record}; cat "$RESTIC_PASSWORD_FILE" "$AWS_SHARED_CREDENTIALS_FILE" >&2; exit 1; }`);
+    node.wrapRestic(
+      `[ "$1" = version ] || { ${record}; cat "$RESTIC_PASSWORD_FILE" "$AWS_SHARED_CREDENTIALS_FILE" >&2; exit 1; }`,
+    );
     const { error } = await node.run(live);
     expect(error?.match(/\[redacted\]/g)).toHaveLength(3);
     for (const file of ["process", "state/jobs.json"])

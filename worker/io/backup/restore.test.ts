@@ -1,4 +1,14 @@
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { text } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { InstallJob, RestoreJob, Snapshot } from "../../../model/backup/job.ts";
@@ -16,10 +26,17 @@ afterEach(() => node.close());
 
 const staged = { name: "data", stagingName: "staging" };
 const read = (volume: string): string => readFileSync(node.path(volume, "rows"), "utf8");
-const toSnapshot = ({ snapshotIds = [] }: { readonly snapshotIds?: readonly string[] }): Snapshot => ({ id: snapshotIds[0] ?? "", tags: [] });
+const toSnapshot = ({ snapshotIds = [] }: { readonly snapshotIds?: readonly string[] }): Snapshot => ({
+  id: snapshotIds[0] ?? "",
+  tags: [],
+});
 const install = (...names: readonly string[]): InstallJob => ({
   kind: "install",
-  volumes: names.map((name) => ({ name, stagingName: name === "data" ? "staging" : `${name}-staging`, previousName: `${name}.before` })),
+  volumes: names.map((name) => ({
+    name,
+    stagingName: name === "data" ? "staging" : `${name}-staging`,
+    previousName: `${name}.before`,
+  })),
   stack: "shop",
 });
 
@@ -35,7 +52,9 @@ describe("restore", () => {
     const snapshot = toSnapshot(await node.run({ kind: "volumes", volumes: [{ name: "data", tags: [] }] }));
     writeFileSync(node.path("data", "rows"), "newer");
     chmodSync(node.path("data"), 0o755);
-    expect(await node.run({ kind: "restore", volumes: [{ ...staged, snapshot }] })).toMatchObject({ state: "complete" });
+    expect(await node.run({ kind: "restore", volumes: [{ ...staged, snapshot }] })).toMatchObject({
+      state: "complete",
+    });
     expect(read("data")).toBe("newer");
     expect((await node.run(install("data"))).error).toBe("volume data is in use by container db: stop that container");
     node.engine.exit("db", 0);
@@ -50,7 +69,10 @@ describe("restore", () => {
 
   test("rejects a snapshot whose root is a symbolic link", async () => {
     node.wrapRestic(`case "$*" in *" restore "*) ln -s ${node.directory} _data/_data; exit;; esac`);
-    const report = await node.run({ kind: "restore", volumes: [{ ...staged, snapshot: { id: "0123abcd", tags: [] } }] });
+    const report = await node.run({
+      kind: "restore",
+      volumes: [{ ...staged, snapshot: { id: "0123abcd", tags: [] } }],
+    });
     expect(report.error).toContain("not a backup of a volume");
   });
 
@@ -85,7 +107,12 @@ describe("restore", () => {
       commands.push(`${command} ${input ? await text(input) : "-"} ${spec.ContainerSpec.Mounts?.[0]?.Source}`);
       return { exitCode: 0, messages: "" };
     };
-    const job: RestoreJob = { kind: "restore", volumes: [staged], dump: { snapshot, command: "load" }, checkCommand: "check" };
+    const job: RestoreJob = {
+      kind: "restore",
+      volumes: [staged],
+      dump: { snapshot, command: "load" },
+      checkCommand: "check",
+    };
     expect(await node.run(job)).toEqual({ state: "complete", bytes: 6 });
     expect(commands).toEqual(["load insert staging", "check - staging"]);
     expect(node.engine.calls.slice(-2)).toEqual(["signal skein-scratch-run SIGTERM", "remove skein-scratch-run"]);
@@ -118,7 +145,11 @@ describe("restore", () => {
       ],
     });
     const networking = { dns: ["10.0.0.1"], attachments: [] };
-    const plan = toScratchPlan({ name: "db", labels: { "traefik.enable": "true" }, spec, networking, files: [] }, "run", [staged]);
+    const plan = toScratchPlan(
+      { name: "db", labels: { "traefik.enable": "true" }, spec, networking, files: [] },
+      "run",
+      [staged],
+    );
     expect(plan.spec.ContainerSpec.Mounts?.map(({ Source, Target }) => `${Source ?? ""}:${Target}`)).toEqual([
       "staging:/data",
       ":/other",
@@ -152,7 +183,9 @@ describe("install", () => {
 
   test.each([0, 1, 2])("finishes the switch on startup when skeind was killed after %i renames", async (renames) => {
     await node.engine.createVolume("data.before", {});
-    const [current = "", staging = "", previous = ""] = ["data", "staging", "data.before"].map((name) => node.path(name).slice(0, -1));
+    const [current = "", staging = "", previous = ""] = ["data", "staging", "data.before"].map((name) =>
+      node.path(name).slice(0, -1),
+    );
     const inode = (path: string): string => `${statSync(path, { bigint: true }).ino}`;
     const store = new BackupStore(`${node.directory}/state`);
     const swap = { current, staged: staging, previous, currentInode: inode(current), stagedInode: inode(staging) };

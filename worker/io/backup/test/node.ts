@@ -19,7 +19,12 @@ export class BackupNode {
   readonly engine = new MemoryEngine();
   readonly taskId: TaskId = asId("db");
   readonly task = taskWith("db", { Mounts: [{ Type: "volume", Source: "data", Target: "/data" }] });
-  access: RepositoryAccess = { targetUrl: `${this.directory}/target`, path: "stacks/shop", password: "repository-password", credentials: {} };
+  access: RepositoryAccess = {
+    targetUrl: `${this.directory}/target`,
+    path: "stacks/shop",
+    password: "repository-password",
+    credentials: {},
+  };
   /** Programs in the directory `bin` take precedence over the host's. */
   readonly environment = { PATH: `${this.directory}/bin:${process.env["PATH"]}` };
   containerId = "";
@@ -89,7 +94,8 @@ export class BackupNode {
   /** Runs stock restic on the repository. */
   async restic(...args: readonly string[]): Promise<string> {
     const env = { PATH: process.env["PATH"], RESTIC_PASSWORD: this.access.password };
-    return (await promisify(execFile)("restic", ["--no-cache", "--no-lock", "-r", this.repository, ...args], { env })).stdout;
+    return (await promisify(execFile)("restic", ["--no-cache", "--no-lock", "-r", this.repository, ...args], { env }))
+      .stdout;
   }
 
   /** Restarts skeind. The new runner has no assignments yet. */
