@@ -28,3 +28,13 @@ test.each([
 ])("reports the file location of an invalid container setting (%s)", (key, value, args) => {
   expect(getDeployRequests(buildDocumentWithKey("services", key, value)).problems).toContain(`services.web.${args}`);
 });
+
+test("converts a list of backup volumes, and reports the location of an invalid backup setting", () => {
+  const deploy = (backup: object) =>
+    getDeployRequests({
+      services: { web: { image: "web", volumes: ["a:/a", "b:/b"], "x-skein": { backup: { to: "nas", ...backup } } } },
+      volumes: { a: {}, b: {} },
+    });
+  expect(JSON.stringify(deploy({ volumes: ["a", "b"] }))).toContain('"skein.backup.volumes":"a,b"');
+  expect(deploy({ keep: "7" }).problems).toMatch(/services\.web\.x-skein.*is not a retention policy/);
+});

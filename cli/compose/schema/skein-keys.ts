@@ -59,6 +59,7 @@ function flattenValue(value: unknown, key: string, location: SourceLocation): En
   if (key === "http" || (setting !== undefined && isMapping(value))) return flattenRoute(value, key, location);
   if (setting !== undefined) return [[key, parseRouteValue(value, setting, location)]];
   if (isMapping(value)) return flattenKeys(value, `${key}.`, location);
+  if (key === "backup.volumes" && Array.isArray(value) && value.every(isScalar)) return [[key, value.join(",")]];
   // In YAML, `canary` cannot be both a value and a mapping of further settings.
   if (key === "canary.replicas" && isScalar(value)) return [["canary", String(value)]];
   const formatList = listFormats.get(key);

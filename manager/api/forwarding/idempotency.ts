@@ -93,6 +93,7 @@ function rebuildResponse({ method, path }: ClusterRoute, { id, warnings }: Comma
   if (method === "DELETE") return empty(isSecretOrConfig || noun === "networks" ? 204 : 200);
   if (/^\/skein\/.*\/:id\/(backup|verify|restore|recover)$/.test(path))
     return json(200, { Runs: id?.split(",") ?? [], Warnings: warnings });
+  if (path.startsWith("/skein/v1/backups/")) return json(200, { Warnings: warnings });
   if (path === "/networks/create") return json(201, { Id: id, Warning: warnings.join("; ") });
   if (path.endsWith("/create"))
     return json(201, isSecretOrConfig ? { ID: id } : { ID: id, Warnings: reportedWarnings });

@@ -117,7 +117,9 @@ test.each([
   expect(summary).toMatchObject({ State: "complete", PreviousVolumes: [`shop_data.before-${summary.ID}`] });
   expect(await query("w1", "select name from sqlite_master")).toBe("t");
   const mount = ["-v", `${summary.PreviousVolumes?.[0]}:/old`];
-  expect(await engine("w1", "run", "--rm", ...mount, databaseImage, "sqlite3", "/old/db", ".tables")).toContain("later");
+  expect(await engine("w1", "run", "--rm", ...mount, databaseImage, "sqlite3", "/old/db", ".tables")).toContain(
+    "later",
+  );
 });
 
 test("recovers onto a manager while the node is cut off, and stops the old task when the node returns", async () => {
@@ -142,7 +144,9 @@ test("runs scheduled backups of the service and the cluster state, and prunes th
     "the scheduled runs",
     async () => {
       const runs = (await get<readonly RunSummary[]>("/skein/v1/backups/runs")) ?? [];
-      const scheduled = runs.filter(({ Kind, Scheduled, State }) => Kind === "backup" && Scheduled && State === "complete");
+      const scheduled = runs.filter(
+        ({ Kind, Scheduled, State }) => Kind === "backup" && Scheduled && State === "complete",
+      );
       return new Set(scheduled.map(({ Service }) => Service)).size === 2 && runs.every(({ EndedAt }) => EndedAt);
     },
     180_000,
