@@ -7,6 +7,7 @@ import type { View } from "../../model/cluster/view.ts";
 import { holdsData, type Volume, volumeId } from "../../model/cluster/volume.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isLive } from "../../model/task/task.ts";
+import { isMoveActive } from "../../model/volume/move.ts";
 import { getConstraints, satisfiesConstraints } from "../../scheduler/constraint.ts";
 import { getAvailability } from "../volume/copies.ts";
 import {
@@ -145,6 +146,7 @@ export function findNodeObstacle(view: View, replica: Replica, node: Node): stri
     return "the service's constraints exclude it";
   const taken = listVolumes(view, replica, node.id).find(({ name }) => {
     const copy = view.volume(volumeId(node.id, name));
+    if (copy?.reservedBy !== undefined) return true;
     return copy?.content === "data" && holdsData(copy) && getAvailability(view, copy) === "available";
   });
   return taken && `it has other data in volume ${taken.name}`;
@@ -165,6 +167,8 @@ function requireSoleUser(view: View, replica: Replica, nodeId: NodeId, job: Rest
 /** Checks that the node can receive the backup now. Returns the copies that become stale. */
 export function checkDestination(view: View, input: Omit<RestoreInput, "backup">, job: RestoreJob): readonly Volume[] {
   const { kind, nodeId } = input;
+  if (isMoveActive(input.service.move))
+    throw fail(`service ${input.service.spec.Name} is being moved: wait for the move to end, or cancel it`);
   const lostCopies = kind === "recover" ? findLostCopies(view, input) : [];
   const dataNodeId = kind === "recover" ? undefined : findRestoreNode(view, input);
   if (dataNodeId !== undefined && dataNodeId !== nodeId)

@@ -100,7 +100,11 @@ function checkSpec(key: string, { name, compose, locate }: Stack): void {
   const secrets = requested.secrets.map((usage) => ({ ...usage.reference, SecretID: "id", SecretName: usage.source }));
   const configs = requested.configs.map((usage) => ({ ...usage.reference, ConfigID: "id", ConfigName: usage.source }));
   const specError = findSpecError(toServiceSpec(name, key, compose, { secrets, configs }));
-  if (specError !== undefined) addError(locate(["services", key, ...specError.path]), specError.reason);
+  if (specError === undefined) return;
+  // The spec does not show whether a label came from `deploy.labels` or from `x-skein`.
+  const [, skeinKey = ""] = /^label skein\.([\w.-]*\w)/.exec(specError.reason) ?? [];
+  const isSkeinKey = compose.services?.[key]?.["x-skein"]?.[skeinKey] !== undefined;
+  addError(locate(["services", key, ...(isSkeinKey ? ["x-skein"] : specError.path)]), specError.reason);
 }
 
 function checkVolumes(service: Service, { compose }: Stack, reportError: ReportError): void {

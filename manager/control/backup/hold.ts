@@ -6,7 +6,8 @@ import type { BackupRun } from "../../../model/backup/run.ts";
 import { findHold } from "../../../model/service/hold.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Obstacle } from "../../backup/backup-job.ts";
-import { findUsers, isLost, type Replica } from "../../backup/replica.ts";
+import { omit } from "../../../base/collections.ts";
+import { findUsers, isLost, listTasks, type Replica } from "../../backup/replica.ts";
 import type { Draft } from "../../store/draft.ts";
 import { holdSlot } from "../service/hold.ts";
 import { switchVolumes } from "../volume-move/switch.ts";
@@ -41,6 +42,9 @@ export function switchReplica(
   // Without `from`, the copies of other replicas that are not running at the moment would be abandoned, too.
   for (const from of new Set([to, ...abandoned]))
     switchVolumes(draft, { serviceId: service.id, slot, names, to, from, now });
+  // A task that was waiting for the lost node still advises the user to abandon the data and start empty.
+  for (const task of listTasks(draft, { service, slot }).filter(({ status }) => status.runningAt === undefined))
+    draft.put("task", { ...task, status: omit(task.status, ["error", "blocked"]) });
   for (const nodeId of abandoned.filter((id) => isLost(draft, id)))
     abandonTasks(draft, findUsers(draft, nodeId, names), now);
 }

@@ -242,6 +242,17 @@ describe("restores", () => {
     expect(listHosts(simulation.wait(minuteMs))).toEqual(["w2"]);
   });
 
+  test("suggests a recovery while the node is down, and removes the suggestion afterwards", () => {
+    const simulation = withBackup();
+    const listErrors = () => [...simulation.state.tasks()].map(({ status }) => status.error ?? "").join("");
+    simulation.setStatus("w1", "down");
+    const id = simulation.wait(minuteMs).restore("recoverService", "w2");
+    expect(listErrors()).toMatch(/skein service recover db --from-backup.*skein volume forget/);
+    simulation.stepUntil(id, "install");
+    simulation.stepUntil(id, undefined);
+    expect(listErrors()).toBe("");
+  });
+
   test("moves another service that shares the volume, and stops its old task when the node returns", () => {
     const simulation = withBackup();
     simulation.run({ kind: "createService", spec: serviceSpec("app", ["volume=wal:/wal"]) });

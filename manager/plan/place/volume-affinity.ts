@@ -1,3 +1,4 @@
+import { backupLabel } from "../../../model/backup/policy.ts";
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -149,7 +150,9 @@ export function explainVolumeWait(task: Task, { node }: Host, reason: string): s
   const { status, spec } = node;
   const cause = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
   const names = getVolumeNames(task, getTemplateNode(node.id, node));
-  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${formatAbandonHint(names, getHostname(node) || node.id)}`;
+  const canRecover = status.state === "down" && backupLabel.to in task.serviceLabels;
+  const recovery = canRecover ? `to restore a backup, run "skein service recover ${task.serviceName} --from-backup"; ` : "";
+  return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${recovery}${formatAbandonHint(names, getHostname(node) || node.id)}`;
 }
 
 /**
