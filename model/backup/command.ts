@@ -37,7 +37,7 @@ export type BackupCommand =
 
 export type TargetSettings = Omit<BackupTarget, "id" | "meta">;
 
-export interface RestoreRequest {
+interface RestoreRequest {
   readonly target: string;
   readonly backup: StoredBackup;
   readonly slot: number;

@@ -65,13 +65,13 @@ export interface StateJob {
  * Adds `completeTag` to the snapshots. A snapshot without that tag is never listed or restored. Tagging changes a
  * snapshot's ID, so a repeated job must also accept a snapshot whose `original` field has the ID.
  */
-export interface CommitJob {
+interface CommitJob {
   readonly kind: "commit";
   readonly snapshotIds: readonly string[];
 }
 
 /** Removes the snapshots that still exist, and prunes the repository. */
-export interface ForgetJob {
+interface ForgetJob {
   readonly kind: "forget";
   readonly snapshotIds: readonly string[];
 }

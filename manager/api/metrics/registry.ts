@@ -86,9 +86,8 @@ export class Metrics {
     const parts = await Promise.all([
       queriesNodes ? renderUsageMetrics(leader.manager) : "",
       renderRouteMetrics(leader.manager, queriesNodes),
-      renderBackupMetrics(leader.manager.view()),
     ]);
-    return own + parts.join("");
+    return own + parts.join("") + renderBackupMetrics(leader.manager.view());
   }
 
   /**

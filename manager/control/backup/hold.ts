@@ -1,4 +1,5 @@
 import type { Instant } from "../../../base/clock.ts";
+import { omit } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../model/backup/policy.ts";
@@ -6,7 +7,6 @@ import type { BackupRun } from "../../../model/backup/run.ts";
 import { findHold } from "../../../model/service/hold.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Obstacle } from "../../backup/backup-job.ts";
-import { omit } from "../../../base/collections.ts";
 import { findUsers, isLost, listTasks, type Replica } from "../../backup/replica.ts";
 import type { Draft } from "../../store/draft.ts";
 import { holdSlot } from "../service/hold.ts";

@@ -1,6 +1,6 @@
-import { backupLabel } from "../../../model/backup/policy.ts";
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { backupLabel } from "../../../model/backup/policy.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { hasNodeVolumes } from "../../../model/labels/volume-affinity.ts";
@@ -151,7 +151,9 @@ export function explainVolumeWait(task: Task, { node }: Host, reason: string): s
   const cause = status.state === "ready" ? availabilities[spec.Availability] : `, which is ${status.state}`;
   const names = getVolumeNames(task, getTemplateNode(node.id, node));
   const canRecover = status.state === "down" && backupLabel.to in task.serviceLabels;
-  const recovery = canRecover ? `to restore a backup, run "skein service recover ${task.serviceName} --from-backup"; ` : "";
+  const recovery = canRecover
+    ? `to restore a backup, run "skein service recover ${task.serviceName} --from-backup"; `
+    : "";
   return `${describeVolumeNode([task.slot], node)}${cause ?? `: ${reason}`}; ${recovery}${formatAbandonHint(names, getHostname(node) || node.id)}`;
 }
 

@@ -42,7 +42,7 @@ const post = (path: string, body?: object) => follower.request("POST", `/skein/v
 function requestAs(as: Caller, line: string, body?: object): ReturnType<TestNode["request"]> {
   caller = as;
   const [method = "", path = ""] = line.split(" ");
-  return sendRequest(`${cluster.directory}/restricted.sock`, method, path, body);
+  return sendRequest({ socketPath: `${cluster.directory}/restricted.sock`, method, path, headers: {} }, body);
 }
 
 function waitForRun(id: string): Promise<RunSummary> {
