@@ -15,6 +15,7 @@ import {
   protocolError,
   readControlFrame,
 } from "./channel-frames.ts";
+import { countStreamedBytes } from "./streamed-bytes.ts";
 import { withTimeout } from "./with-timeout.ts";
 
 type Callback = (error?: Error | null) => void;
@@ -102,6 +103,7 @@ export class ChannelStream extends Duplex {
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: Callback): void {
     const socket = this.#socket;
+    countStreamedBytes(chunk.length);
     socket.cork();
     socket.write(encodeFrameHead(frameTypes.data, chunk.length));
     socket.write(chunk, (error) => {
@@ -124,6 +126,7 @@ export class ChannelStream extends Duplex {
   }
 
   #receive(chunk: Buffer): void {
+    countStreamedBytes(chunk.length);
     let rest = this.#partial.length === 0 ? chunk : Buffer.concat([this.#partial, chunk]);
     while (rest.length > 0 && !this.destroyed) {
       const consumed = this.#remaining > 0 ? this.#receiveData(rest) : this.#receiveFrame(rest);

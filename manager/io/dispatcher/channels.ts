@@ -11,6 +11,7 @@ import {
   protocolError,
 } from "../../../base/io/channel-frames.ts";
 import { ChannelStream } from "../../../base/io/channel-stream.ts";
+import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -150,6 +151,7 @@ function relay(from: Socket, to: Socket): void {
   };
   to.write(encodeControlFrame(frameTypes.ready));
   from.pipe(to, { end: false });
+  from.on("data", (chunk: Buffer) => countStreamedBytes(chunk.length));
   if (from.destroyed) close();
   else from.once("end", close).once("close", close);
 }

@@ -17,11 +17,6 @@ const storeOf = (host: string): string => `${lab.host(host).stateDirectory}/skei
 const processesOf = (host: string) => findHostProcesses(readProcesses(), lab.host(host));
 const agentPid = (host: string): number => assertPresent(processesOf(host).agent, `skeind on ${host}`).pid;
 
-async function startLab(engineDirectory?: string): Promise<void> {
-  await lab.down();
-  await lab.up({ managers: 1, workers: 2, agents: true, images: [], engine: engineDirectory });
-}
-
 function create(name: string, image: string, host: string, ...options: readonly string[]): Promise<string> {
   const placement = ["--constraint", `node.hostname==${host}`, "--restart-condition", "none"];
   return docker("m1", "service", "create", "--detach", "--name", name, ...placement, ...options, image);
@@ -77,7 +72,9 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
   let digest = "";
 
   beforeAll(async () => {
-    await startLab(store === "containerd" ? await downloadContainerdEngine() : undefined);
+    const engineDirectory = store === "containerd" ? await downloadContainerdEngine() : undefined;
+    await lab.down();
+    await lab.up({ managers: 1, workers: 2, agents: true, images: [], engine: engineDirectory });
   });
 
   test("runs a pushed image on every node, also when the engine has an HTTP proxy that is down", async () => {
@@ -185,17 +182,21 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
 test("adds less than 50 MB to the memory of each skeind while a 2 GB image is pushed, copied and pulled", async () => {
   const readMemory = (host: string, field: string): number =>
     1_024 * Number(new RegExp(`${field}:\\s*(\\d+)`).exec(readFileSync(`/proc/${agentPid(host)}/status`, "utf8"))?.[1]);
-  await startLab();
+  await lab.down();
+  await lab.up({ managers: 2, workers: 1, agents: true, images: [] });
+  const nodes = ["m1", "m2", "w1"];
+  // A follower relays the upload, so that every kind of transfer is measured.
+  const { skeinSocket } = lab.host("m2");
   // A small image loads the code first, because that memory does not depend on the size of an image.
-  await push("small:v1");
+  await pushImage(skeinSocket, "small:v1", [busyboxLayer]);
   await docker("m1", "service", "create", "--detach", "--name", "small", "--mode", "global", "small:v1");
   expect(await awaitTasks("small", 3)).toEqual(running(3));
-  for (const host of hosts) writeFileSync(`/proc/${agentPid(host)}/clear_refs`, "5"); // Resets the peak.
-  const before = hosts.map((host) => readMemory(host, "VmRSS"));
-  const measure = (): number[] => hosts.map((host, index) => (readMemory(host, "VmHWM") - (before[index] ?? 0)) / 1e6);
-  const { Nodes } = await push("large:v1", randomLayer(2_000));
-  console.log(`MB added to ${hosts.join(", ")} by the push to ${Nodes.join(", ")}: ${measure().join(", ")}`);
-  await create("large", "large:v1", hosts.find((host) => !Nodes.includes(host)) ?? "");
+  for (const host of nodes) writeFileSync(`/proc/${agentPid(host)}/clear_refs`, "5"); // Resets the peak.
+  const before = nodes.map((host) => readMemory(host, "VmRSS"));
+  const measure = (): number[] => nodes.map((host, index) => (readMemory(host, "VmHWM") - (before[index] ?? 0)) / 1e6);
+  const { Nodes } = await pushImage(skeinSocket, "large:v1", [busyboxLayer, randomLayer(2_000)]);
+  console.log(`MB added to ${nodes.join(", ")} by the push to ${Nodes.join(", ")}: ${measure().join(", ")}`);
+  await create("large", "large:v1", nodes.find((host) => !Nodes.includes(host)) ?? "");
   expect(await awaitTasks("large")).toEqual(running());
   console.log(`MB added after the pull: ${measure().join(", ")}`);
   expect(Math.max(...measure())).toBeLessThan(50);

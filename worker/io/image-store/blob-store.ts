@@ -3,6 +3,7 @@ import { type FileHandle, open, readdir, rename, rm, stat } from "node:fs/promis
 import { join } from "node:path";
 import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
 import { createDurableDirectory, syncDirectory } from "../../../base/io/durable-directory.ts";
+import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { isDigest } from "../../../model/image/image.ts";
 import { getDiskSpace, isExhausted } from "../usage/disk-space.ts";
 
@@ -186,6 +187,7 @@ export class BlobStore {
       size += chunk.length;
       if (size > (expectedSize ?? size)) break;
       hash.update(chunk);
+      countStreamedBytes(chunk.length);
       await onDisk(file.writeFile(chunk));
       if (size - flushedSize < flushBytes) continue;
       flushedSize = size;

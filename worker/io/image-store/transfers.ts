@@ -4,6 +4,7 @@ import { pipeline } from "node:stream/promises";
 import { createGunzip, createZstdDecompress } from "node:zlib";
 import { getErrorMessage, invalid, SkeinError } from "../../../base/error.ts";
 import { type BlobReceipt, writeChunks } from "../../../base/io/blob-channel.ts";
+import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { isDigest } from "../../../model/image/image.ts";
 import type { BlobStore } from "./blob-store.ts";
 
@@ -57,7 +58,10 @@ async function inspectLayer(
   if (compression === undefined) return { diffId: digest, compression: "none" };
   const hash = createHash("sha256");
   const hashChunks = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
-    for await (const chunk of chunks) hash.update(chunk);
+    for await (const chunk of chunks) {
+      hash.update(chunk);
+      countStreamedBytes(2 * chunk.length); // The compressed bytes were in a buffer too.
+    }
   };
   try {
     const source = Readable.from(store.read(digest), { objectMode: false });
