@@ -34,7 +34,7 @@ export function backupStatusRoutes(): readonly ClusterRoute[] {
   ];
 }
 
-async function listStatuses(rows: ReadBackend, { caller }: Call): Promise<ApiResponse> {
+async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
   const [view, now] = [rows.view(), rows.now()];
   const services = listVisibleServices(view).sort((left, right) => left.spec.Name.localeCompare(right.spec.Name));
   const ofServices = services.flatMap((service) => {
@@ -51,9 +51,10 @@ async function listStatuses(rows: ReadBackend, { caller }: Call): Promise<ApiRes
       ...describeSchedule(view, view.backupSchedule(service.id), findServiceBackupProblems(view, service, now)),
     });
   });
-  const ofCluster = [...(caller.stacks === undefined ? view.backupTargets() : [])].flatMap((target) => {
-    if (target.clusterState === undefined) return [];
+  const ofCluster = [...view.backupTargets()].flatMap((target) => {
+    // A caller that is limited to stacks cannot see this schedule.
     const schedule = view.backupSchedule(getScheduleId(undefined, target.id));
+    if (target.clusterState === undefined || schedule === undefined) return [];
     return buildResponse<BackupStatus>({
       Service: undefined,
       Stack: undefined,

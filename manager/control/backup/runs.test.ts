@@ -176,6 +176,17 @@ describe("restores", () => {
     expect(simulation.node("w1").volumes.get("data")).toBeGreaterThan(before);
   });
 
+  test("restores a service with zero replicas in a new cluster, so that its first task has the data", () => {
+    const simulation = new Simulation();
+    simulation.target.snapshots = withBackup().target.snapshots;
+    const options = ["volume=data:/data", "volume+=wal:/wal", "skein.backup.to=offsite", "replicas=0"];
+    simulation.run({ kind: "createService", spec: serviceSpec("db", options) });
+    const id = simulation.restore("restoreService", "w2");
+    expect(simulation.wait(minuteMs).getRun(id).state).toBe("complete");
+    simulation.update("replicas=1");
+    expect(listHosts(simulation.settle())).toEqual(["w2"]);
+  });
+
   test("rejects a volume that another service uses", () => {
     const simulation = withBackup();
     simulation.run({ kind: "createService", spec: serviceSpec("app", ["volume=wal:/wal"]) });

@@ -85,6 +85,7 @@ const leaderOnly = [
   "/events",
   "/services/:id/logs",
   "/skein/v1/backup",
+  "/skein/v1/backups/snapshots",
   "/skein/v1/nodes/:id/outage",
   "/skein/v1/nodes/:id/usage",
   "/skein/v1/routes/traffic",

@@ -129,7 +129,9 @@ test("recovers onto a manager while the node is cut off, and stops the old task 
   await skein("service", "update", "--detach", "--constraint-rm", "node.role == worker", "shop_db");
   await lab.cut("w1");
   await waitForNodes((nodes) => nodes.some(({ Status }) => Status.State === "down"));
-  console.log(await skein("service", "recover", "--from-backup", "--yes", "--node", "m2", "shop_db"));
+  const output = await skein("service", "recover", "--from-backup", "--yes", "--node", "m2", "shop_db");
+  expect(output).toMatch(/its data is .* old/);
+  expect(output).not.toContain("start empty");
   expect(Number(await query("m2", "select count(*) from t"))).toBeGreaterThanOrEqual(rows);
   await lab.heal("w1");
   await waitForNodes(areReady);
@@ -154,5 +156,4 @@ test("runs scheduled backups of the service and the cluster state, and prunes th
   await skein("service", "update", "--detach", "--label-rm", "skein.backup.schedule", "shop_db");
   expect(await get<readonly BackupSummary[]>("/skein/v1/backups/snapshots?service=shop_db")).toHaveLength(2);
   expect(await get<readonly BackupStatus[]>("/skein/v1/backups")).toMatchObject([{ Problems: [] }, { Problems: [] }]);
-  console.log(await skein("backup", "runs"));
 });
