@@ -155,12 +155,18 @@ test("the task resumes and the backup fails when the pause exceeds max-downtime"
 test("a restore of a stop-mode backup replaces the data and keeps the previous volumes", async () => {
   shop.requireRows(await shop.countRows());
   await configure({ mode: "stop" });
+  const lite = await shop.engine("volume inspect --format '{{.Mountpoint}}' shop_lite");
+  await shop.exec("echo x > /lite/one; ln /lite/one /lite/two; chown 7:8 /lite /lite/one; chmod 4750 /lite/one");
+  const python = (code: string): Promise<string> => shop.run("w1", `cd ${lite}; python3 -c 'import os; ${code}'`);
+  await python('[os.setxattr(path, "user.note", b"kept") for path in (".", "one")]');
   await skein("backup run shop_db");
   await eventually("the database to start", async () => (await shop.exec("pg_isready -q && echo up || :")) === "up");
   await shop.exec("psql -c 'drop table pgbench_history'; echo newer > /lite/note");
   const [, previous] = /(shop_lite\.before-\w+)/.exec(await skein("backup restore shop_db")) ?? [];
   await shop.exec("sh /checks/check.sh; test ! -e /lite/note");
   expect(await shop.exec("stat -c '%u %a' /data")).toBe("999 700");
+  expect(await shop.exec("stat -c '%u:%g' /lite; stat -c '%u:%g %a %h' /lite/two")).toBe("7:8\n7:8 4750 2");
+  expect(await python('print(*(os.getxattr(path, "user.note").decode() for path in (".", "one")))')).toBe("kept kept");
   expect(await shop.engine(`run --rm --network none -v ${previous}:/old databases cat /old/note`)).toBe("newer");
   await configure({ mode: "" });
 });

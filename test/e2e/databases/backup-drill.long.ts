@@ -136,7 +136,7 @@ test("restores a backup in place, and with restic alone", async () => {
   expect(await shop.exec("cat /lite/note")).toBe("after the cluster state");
 
   await runExample("openssl dgst");
-  const mounts = `-v ${directory}/restored/_data:/data -v ${directory}/checks:/checks:ro`;
+  const mounts = `-v ${directory}/restored/_data:/data -v ${directory}/checks:/checks:ro -v ${directory}/token:/run/secrets/token:ro`;
   shop.requireRows({ postgres: Number(readFileSync(`${directory}/checks/postgres`, "utf8")) });
   await shop.engine(`run --detach --name stock --network none ${mounts} databases`);
   await eventually("PostgreSQL to start", async () =>

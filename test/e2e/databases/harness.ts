@@ -7,6 +7,7 @@ import { buildDatabaseImage, databaseImage } from "./image.ts";
 
 /** Fails unless both databases are intact, and have every transaction that was acknowledged before the backup. */
 const checkScript = `set -e
+test "$(cat /run/secrets/token)" = token
 pg_amcheck --install-missing --all --heapallindexed
 test "$(psql -Atc 'select sum(abalance) = (select sum(delta) from pgbench_history) from pgbench_accounts')" = t
 test "$(psql -Atc 'select count(*) from pgbench_history')" -ge "$(cat /checks/postgres)"
@@ -36,6 +37,7 @@ export class DatabaseLab {
     this.lab = new Lab(`${labName}${suffix}`);
     mkdirSync(`${this.directory}/checks`);
     writeFileSync(`${this.directory}/checks/check.sh`, checkScript);
+    writeFileSync(`${this.directory}/token`, "token");
   }
 
   /** Destroys all hosts with their disks, and starts new hosts. */
@@ -82,13 +84,14 @@ export class DatabaseLab {
     const db = {
       image: databaseImage,
       volumes: ["data:/data", "lite:/lite", `${this.directory}/checks:/checks:ro`],
+      secrets: ["token"],
       healthcheck: { test: ["CMD", "pg_isready"], interval: "2s", timeout: "10s", retries: 30 },
       deploy: { placement: { constraints: ["node.role == worker"] }, update_config: { monitor: "1s" } },
       "x-skein": { backup: { to: "offsite", "verify-command": "sh /checks/check.sh", ...backup } },
     };
     writeFileSync(
       `${this.directory}/compose.yml`,
-      JSON.stringify({ services: { db }, volumes: { data: {}, lite: {} } }),
+      JSON.stringify({ services: { db }, volumes: { data: {}, lite: {} }, secrets: { token: { file: "token" } } }),
     );
     await this.run("m1", "skein stack deploy --resolve-image never -c compose.yml shop");
   }

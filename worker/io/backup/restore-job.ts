@@ -1,3 +1,4 @@
+import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import { execFile } from "node:child_process";
 import { lstat, readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,7 +11,7 @@ import type { Repository } from "./restic/repository.ts";
 import { removeScratchContainer, withScratchContainer } from "./scratch-container.ts";
 import type { BackupStore } from "./store.ts";
 import { checkExit } from "./stream-jobs.ts";
-import { getMountPoint, runLabel } from "./volume.ts";
+import { getMountPoint } from "./volume.ts";
 
 /** Restores a backup into new staging volumes. A repeated job starts again with empty volumes. */
 export async function restoreBackup(
@@ -93,7 +94,7 @@ async function createStagingVolumes(
   await store.save();
   return await awaitAll(
     names.map(async (name) => {
-      await engine.createVolume(name, { [runLabel]: runId });
+      await engine.createVolume(name, { [stagingLabel]: runId });
       return await getMountPoint(engine, name);
     }),
   );

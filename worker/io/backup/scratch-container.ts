@@ -1,3 +1,4 @@
+import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import { nanosPerMs } from "../../../base/clock.ts";
 import { asId, type TaskId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
@@ -9,7 +10,6 @@ import type { ContainerStatus } from "../../container.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
 import type { BackupHost, JobContext } from "./context.ts";
-import { runLabel } from "./volume.ts";
 
 const pollMs = 100;
 /** A database that has just loaded a dump needs longer than usual to shut down. */
@@ -88,7 +88,7 @@ export function toScratchPlan(plan: ContainerPlan, runId: string, volumes: reado
   const { LogDriver: _logDriver, ...spec } = plan.spec;
   return {
     name: getScratchName(runId),
-    labels: { [runLabel]: runId },
+    labels: { [stagingLabel]: runId },
     spec: {
       ...spec,
       ContainerSpec: { ...container, Labels: containerOptions, Mounts: Mounts.flatMap(toScratchMounts) },

@@ -1,9 +1,6 @@
 import type { Engine } from "../../engine/engine.ts";
 import { requireLocalVolume, type VolumeDirectory } from "../volumes/local-directory.ts";
 
-/** Marks the staging volumes and the scratch container of a run. The value is the run's ID. */
-export const runLabel = "skein.staging";
-
 /** Returns the only path that backup jobs may use for a volume. */
 export async function getMountPoint(engine: Engine, name: string): Promise<VolumeDirectory> {
   return (await requireLocalVolume(engine, name)).directory;

@@ -78,6 +78,8 @@ function forSftp(
       [knownHostsFile]: `${knownHosts.trim()}\n`,
     },
     env: {},
-    flags: [`--option=sftp.command=ssh -F '${configFile}' target -s sftp`],
+    // Some servers close the session without an exit status, and restic 0.14 then fails to create a repository. The exit
+    // code of ssh adds nothing, because the server acknowledges every SFTP request.
+    flags: [`--option=sftp.command=sh -c 'IFS=; ssh -F $0 target -s sftp; exit 0' '${configFile}'`],
   };
 }
