@@ -1,10 +1,10 @@
-import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import { execFile } from "node:child_process";
 import { lstat, readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { Transform } from "node:stream";
 import { promisify } from "node:util";
 import { type BackupJobItem, dumpFileName, type RestoreJob } from "../../../model/backup/job.ts";
+import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { VolumeDirectory } from "../volumes/local-directory.ts";
 import { awaitAll, type BackupHost, type JobContext, type JobResult } from "./context.ts";
 import type { Repository } from "./restic/repository.ts";

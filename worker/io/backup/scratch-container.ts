@@ -1,4 +1,3 @@
-import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import { nanosPerMs } from "../../../base/clock.ts";
 import { asId, type TaskId } from "../../../base/id.ts";
 import { wait } from "../../../base/io/wait.ts";
@@ -6,6 +5,7 @@ import type { StagedVolume } from "../../../model/backup/job.ts";
 import { ipcLabel, pidLabel } from "../../../model/labels/container.ts";
 import type { Mount } from "../../../model/service/spec.ts";
 import type { TaskItem } from "../../../model/task/assignment.ts";
+import { stagingLabel } from "../../../model/volume/move-protocol.ts";
 import type { ContainerStatus } from "../../container.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { ContainerPlan } from "../../engine/plan.ts";
