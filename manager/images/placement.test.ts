@@ -111,3 +111,11 @@ test("keeps one copy on a single node, and adds the second copy when another nod
   scenario.place();
   expect(scenario.image("a")?.targets).toEqual(["m1", "w3"]);
 });
+
+test("selects a node that is reconnecting when no other node can store the second copy", () => {
+  scenario.setState("down", "w1", "w2", "w3");
+  scenario.setState("unknown", "w4");
+  scenario.stage("a");
+  scenario.place();
+  expect(scenario.image("a")?.targets).toEqual(["m1", "w4"]);
+});

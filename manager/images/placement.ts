@@ -89,7 +89,7 @@ class PlacementPlanner {
   #selectTargets(image: StoredImage, excluded: readonly NodeId[], count: number): readonly NodeId[] {
     if (count <= 0) return [];
     const candidates = [...this.#view.nodes()]
-      .filter((node) => isStoreAvailable(node) && node.status.state === "ready" && !excluded.includes(node.id))
+      .filter((node) => isStoreAvailable(node) && !excluded.includes(node.id))
       .map((node) => ({ id: node.id, cost: this.#getCost(image, node) }))
       .sort((left, right) => compareCosts(left.cost, right.cost) || (left.id < right.id ? -1 : 1));
     const selected = candidates.slice(0, count).map(({ id }) => id);
@@ -104,6 +104,7 @@ class PlacementPlanner {
       Number(getExhaustedDirectories(node).length > 0),
       Number((node.description?.fullDisks?.length ?? 0) > 0),
       blobs.reduce((sum, { digest, size }) => sum + (assigned.has(digest) ? 0 : size), 0),
+      Number(node.status.state !== "ready"),
       Number(node.id !== this.#inputs.leaderId),
       Number(node.spec.Availability === "drain"),
       [...assigned.values()].reduce((sum, size) => sum + size, 0),

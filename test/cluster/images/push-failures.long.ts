@@ -37,10 +37,10 @@ test("keeps the old tag when the leader fails with the only copy of a layer, and
   const commit = () => client.commit("app:1", ["base", "new"]);
   const interrupted = commit();
   await until("the second copy to start", async () => stalled.mock.calls.length > 0);
-  const stopped = leader.stop();
-  expect((await interrupted).status).toBe(503);
+  await leader.stop();
   resume();
-  await stopped;
+  // The follower repeats the request itself if it learns that the old leader did not complete the request.
+  expect([409, 503]).toContain((await interrupted).status);
 
   const retried = await until("a response from the new leader", async () => {
     const reply = await commit();
