@@ -54,13 +54,24 @@ async function startRegistry(): Promise<void> {
   writeFileSync(join(directory, "config.json"), JSON.stringify({ auths: { [address]: { auth: btoa("joe:opal") } } }));
 }
 
-/** Pushes busybox with one more layer, and leaves no copy in the engine. */
-async function push(version: number): Promise<void> {
+/** Creates an image on m1 that has busybox and one more layer. */
+async function commitVersion(name: string, version: number): Promise<void> {
   await engine("m1", "run", "--name", "base", "--network", "none", "busybox", "sh", "-c", `echo ${version} >/version`);
-  await engine("m1", "commit", "base", image);
+  await engine("m1", "commit", "base", name);
   await engine("m1", "rm", "base");
-  await engine("m1", ...login, "push", image);
-  await engine("m1", "rmi", image);
+}
+
+/** Pushes a version to the registry, and leaves no copy in the engine. Returns the digest. */
+async function push(version: number, name = image): Promise<string> {
+  await commitVersion(name, version);
+  const output = await engine("m1", ...login, "push", name);
+  await engine("m1", "rmi", name);
+  return /digest: (\S+)/.exec(output)?.[1] ?? "";
+}
+
+async function readVersions(service: string): Promise<readonly string[]> {
+  const containers = await runningContainers(service);
+  return await Promise.all(containers.map(({ host, id }) => engine(host, "exec", id, "cat", "/version").catch(String)));
 }
 
 async function takeRequests(): Promise<readonly string[]> {
@@ -71,13 +82,9 @@ const selectDownloads = (requests: readonly string[]): readonly string[] =>
   requests.filter((line) => line.startsWith("GET blobs"));
 
 async function awaitVersion(version: number, manager = "m1"): Promise<void> {
-  const readVersions = async (): Promise<readonly string[]> =>
-    Promise.all(
-      (await runningContainers("app")).map(({ host, id }) => engine(host, "exec", id, "cat", "/version").catch(String)),
-    );
   const isSettled = async (): Promise<boolean> =>
     (await docker(manager, "service", "inspect", "--format", "{{json .UpdateStatus}}", "app")).includes("completed");
-  const isEverywhere = async (): Promise<boolean> => (await readVersions()).join("") === String(version).repeat(5);
+  const isEverywhere = async (): Promise<boolean> => (await readVersions("app")).join("") === String(version).repeat(5);
   await eventually(`version ${version}`, async () => (await isSettled()) && (await isEverywhere()), 180_000);
 }
 
@@ -153,8 +160,38 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     expect(new Set(checks)).toEqual(new Set(["HEAD manifests 1"]));
     await push(2);
     await awaitVersion(2);
-    expect(selectDownloads(await takeRequests())).toHaveLength(2);
+    // One node downloads the config and the new layer. The leader's engine may also read the config for its platform.
+    const downloads = selectDownloads(await takeRequests());
+    expect(new Set(downloads).size).toBe(2);
+    expect(downloads.length).toBeLessThanOrEqual(3);
     expect(await skein("m1", "audit")).toMatch(/the label skein\.follow.*service update app/);
+  });
+
+  test("follows a tag that is pushed into the cluster", async () => {
+    const pushVersion = async (version: number): Promise<void> => {
+      await commitVersion("own:1", version);
+      await skein("m1", "image", "push", "own:1");
+    };
+    await pushVersion(7);
+    const options = ["--label", "skein.follow=10s", "--stop-signal", "KILL", "--constraint", "node.hostname==w2"];
+    await docker("m1", "service", "create", "--detach", "--name", "own", ...options, "own:1", "sleep", "9999");
+    await waitForContainers("own", 1);
+    await pushVersion(8);
+    await eventually("the new version", async () => (await readVersions("own")).join() === "8");
+    await docker("m1", "service", "rm", "own");
+  });
+
+  test("leaves the pull to the engine when the registry responds too slowly", async () => {
+    const slow = `${address}/slow:1`;
+    const digest = await push(9, slow);
+    await fetchFromClient(`http://${address}/faults?manifestDelayMs=6000`);
+    const options = ["--with-registry-auth", "--no-resolve-image", "--stop-signal", "KILL", `${slow}@${digest}`];
+    await docker("m1", ...login, "service", "create", "--detach", "--name", "slow", ...options, "sleep", "9999");
+    const [{ host, id } = { host: "", id: "" }] = await waitForContainers("slow", 1);
+    await fetchFromClient(`http://${address}/faults?manifestDelayMs=0`);
+    expect(await engine(host, "inspect", "--format", "{{.Config.Image}}", id)).toContain(slow);
+    await docker("m1", "service", "rm", "slow");
+    await takeRequests();
   });
 
   test("rolls back during a rate limit, although no engine has the previous image", async () => {
