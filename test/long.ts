@@ -24,6 +24,7 @@ const soakParts = [
   soak("model", "2,000 random histories of the planner", [
     "test/model/model.test.ts",
     "test/model/corrupt-rows.test.ts",
+    "manager/plan/release/held-update.test.ts",
   ]),
   soak("swarms", "random faults in clusters, with loss of quorum", ["test/cluster/membership/random-swarm.test.ts"]),
   soak("fuzz", "random worker messages, and all long inputs for parsers", [

@@ -102,7 +102,8 @@ function findExcessHistory(draft: Draft, service: Service, tasks: readonly Task[
   if (limit < 0) return [];
   const stoppedTasks = tasks.filter((task) => task.desiredState === "shutdown" && isTerminal(task));
   if (stoppedTasks.length <= limit) return [];
-  const releaseTaskId = service.updateStatus?.hold?.releaseTaskId;
+  // The update needs the result of its release task, and clients show the log of a failed release task.
+  const { releaseTaskId } = service.updateStatus?.hold ?? service.updateStatus?.failedHold ?? {};
   const getTaskSlot = (task: Task) => getSlotKey(service, task);
   const filledSlots = new Set(tasks.filter(isDesiredAlive).map(getTaskSlot));
   return [...Map.groupBy(stoppedTasks, getTaskSlot)].flatMap(([slot, history]) => {

@@ -83,6 +83,17 @@ export const recipes: readonly Recipe[] = [
   { matches: /\bstack deploy (?!.*--dry-run)/, after: ['test -n "$(docker service ls -q)"'] },
   { matches: /^skein alert add https:/, replace: [[/https:\/\/[^/]+/, "$WEBHOOK"]] },
 
+  // Release commands and canary updates. In-memory containers never exit, so a release command never finishes.
+  {
+    matches: /^skein service promote /,
+    before: ["skein service update --no-resolve-image --label-add skein.canary=1 --env-add N=2 web"],
+  },
+  {
+    matches: /^skein service (update|logs) .*(skein\.release\.command|web\.release)/,
+    replace: [[/service update/, "$& --detach"]],
+    after: ["retry sh -c 'skein service ps web | grep web.release'"],
+  },
+
   // Images.
   {
     matches: /^(docker build|skein image push) /,

@@ -38,6 +38,9 @@ import { parseSecretOrConfigSpec, validateSecretOrConfigSpec } from "../../model
 import { validateServiceSpec } from "../../model/parse/service-check.ts";
 import { parseServiceSpec } from "../../model/parse/service-spec.ts";
 import { parseSwarmSpec, validateSwarmSpec } from "../../model/parse/swarm-spec.ts";
+import { canaryLabels } from "../../model/release/canary.ts";
+import { releaseLabels } from "../../model/release/release-command.ts";
+import { validateReleaseLabels } from "../../model/release/validate.ts";
 import { isUnpinnedFormOf } from "../../model/service/canonical-spec.ts";
 import { isSameRegistry } from "../../model/service/registry-auth.ts";
 import { expandText } from "../../model/template/expand.ts";
@@ -132,6 +135,12 @@ export const stressCases: readonly StressCase[] = [
   ...[...scheduleLabels, ...affinityLabels, ...autoscaleLabels, publishOnLabel, minAvailableLabel].map(
     createServiceLabelCase,
   ),
+  ...[...Object.values(releaseLabels), ...Object.values(canaryLabels)].map((label) => ({
+    name: `label ${label}`,
+    length: limits.labelLengthMax,
+    parse: (text: string) =>
+      validateReleaseLabels(serviceSpec({}, { [releaseLabels.command]: "a", [canaryLabels.size]: "1", [label]: text })),
+  })),
   ...routeKeys.map(createRouteLabelCase),
   {
     name: "route name",

@@ -43,6 +43,7 @@ const changes: readonly (readonly [string, unknown?])[] = [
   ["POST /skein/v1/services/web/stop"],
   ["POST /skein/v1/services/web/start"],
   ["POST /skein/v1/services/web/restart"],
+  ["POST /skein/v1/services/web/promote"],
   ["POST /skein/v1/services/web/rebalance"],
   ["POST /skein/v1/services/web/rollback?to=1"],
   ["POST /skein/v1/services/web/backup"],

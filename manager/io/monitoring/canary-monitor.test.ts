@@ -1,0 +1,172 @@
+import { expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
+import { asId } from "../../../base/id.ts";
+import type { AccessLogEntry } from "../../../model/http/node-status.ts";
+import { isAvailable } from "../../../model/task/task.ts";
+import { findProblems } from "../../api/overview/problem.ts";
+import { computeItems } from "../../plan/scenario/items.ts";
+import { nodeStatus } from "../../plan/scenario/leader.ts";
+import { ScenarioRunner } from "../../plan/scenario/runner.ts";
+import { CanaryMonitor } from "./canary-monitor.ts";
+
+const route = "skein.http.host=shop.test skein.http.port=80 skein.http.tls=off";
+const { signal } = new AbortController();
+
+/** A service with two replicas and a held update, and a proxy whose access log the test fills. */
+class Fixture {
+  readonly script = new ScenarioRunner();
+  readonly world = this.script.world;
+  isProxyDown = false;
+  monitor = this.createMonitor();
+  readonly #log: AccessLogEntry[] = [];
+
+  constructor(options: string) {
+    const description = { ...assertPresent(this.world.state.node(asId("m1"))?.description, "m1"), proxy: {} };
+    this.world.observe({ ...nodeStatus(asId("m1"), "ready"), description });
+    this.run(`create web replicas=2 skein.canary=1 ${options}`, "work", "update web image=web:2", "work");
+  }
+
+  createMonitor(): CanaryMonitor {
+    return new CanaryMonitor({
+      view: () => this.world.state,
+      clock: { now: () => this.world.now },
+      submit: async (command) => this.world.turn([command]),
+      readAccessLog: async (_node, { since, limit }) => {
+        if (this.isProxyDown) throw new Error("no reply");
+        return this.#log.filter(({ time }) => time >= since).slice(-limit);
+      },
+      log: (message) => expect.unreachable(message),
+    });
+  }
+
+  run(...lines: readonly string[]): void {
+    for (const line of lines) this.script.run(line);
+  }
+
+  get service() {
+    return assertPresent(this.world.state.serviceByName("web"), "web");
+  }
+
+  /** Logs requests that a canary task or an old task has served. The proxy's clock differs from the leader's. */
+  respond(by: "canary" | "old", status: number, count: number): void {
+    const tasks = [...this.world.state.tasks()].filter(isAvailable);
+    const taskAddress = tasks.find(({ canary }) => (canary !== undefined) === (by === "canary"))?.gatewayAddress;
+    const common = { routeId: `${this.service.id}/`, client: "", bytes: 0, durationMs: 1, method: "GET", url: "/" };
+    for (let at = 0; at < count; at += 1) this.#log.push({ ...common, time: this.#log.length, status, taskAddress });
+  }
+
+  /** Returns the phase of the hold, or the state of the update if the hold has ended. */
+  async checkAfter(ms: number): Promise<string | undefined> {
+    this.run(`wait ${ms}`);
+    await this.monitor.runOnce(signal);
+    return this.service.updateStatus?.hold?.phase ?? this.service.updateStatus?.state;
+  }
+
+  get audit(): readonly string[] {
+    const changes = [...this.world.state.auditBatches()].flatMap((batch) => batch.changes);
+    return changes.map(({ by, asked, details }) => `${by}: ${asked}: ${details}`);
+  }
+}
+
+test("promotes a service without routes once its canary task has stayed up for the whole period", async () => {
+  const fixture = new Fixture("skein.canary.promote-after=1m skein.canary.max-restarts=1");
+  expect(await fixture.checkAfter(59_000)).toBe("canary_observing");
+  fixture.run("report web.1b=failed:1");
+  expect(await fixture.checkAfter(70_000)).toBe("canary_starting");
+  fixture.run("work");
+  expect(await fixture.checkAfter(59_000)).toBe("canary_observing");
+  expect(await fixture.checkAfter(1_000)).toBe("updating");
+  expect(fixture.audit).toEqual(["skein.canary: service promote web: healthy for 1m"]);
+});
+
+test("counts each response of the canary task once, and ignores old tasks and earlier requests", async () => {
+  const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
+  fixture.respond("canary", 500, 30);
+  await fixture.checkAfter(0);
+  fixture.respond("old", 500, 30);
+  fixture.respond("canary", 502, 1);
+  fixture.respond("canary", 404, 9);
+  expect(await fixture.checkAfter(30_000)).toBe("canary_observing");
+  fixture.respond("canary", 200, 10);
+  expect(await fixture.checkAfter(30_000)).toBe("updating");
+  expect(fixture.audit).toEqual([
+    "skein.canary: service promote web: healthy for 1m; 1 of 20 responses had a 5xx status",
+  ]);
+});
+
+test("rolls back before the period ends when many responses are errors", async () => {
+  const fixture = new Fixture(`${route} skein.canary.promote-after=10m onfail=rollback`);
+  await fixture.checkAfter(0);
+  fixture.respond("canary", 200, 90);
+  fixture.respond("canary", 500, 10);
+  expect(await fixture.checkAfter(2_000)).toBe("rollback_completed");
+  expect(fixture.service.spec.TaskTemplate.ContainerSpec.Image).toBe("web:1");
+  expect(fixture.audit).toEqual(["skein.canary: canary abort web: 10 of 100 responses had a 5xx status (limit: 5%)"]);
+  const titles = (now: number) => findProblems(fixture.world.state, now).map(({ title }) => title);
+  expect(titles(fixture.world.now)).toEqual(["The canary of web failed, and the update was rolled back"]);
+  expect(titles(fixture.world.now + 3_600_000)).toEqual([]);
+});
+
+test("fails at the end of the period when the few responses were errors", async () => {
+  const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
+  await fixture.checkAfter(0);
+  fixture.respond("canary", 500, 2);
+  expect(await fixture.checkAfter(30_000)).toBe("canary_observing");
+  expect(await fixture.checkAfter(30_000)).toBe("canary_failed");
+  expect([...fixture.world.state.tasks()].filter(isAvailable).map(({ specVersion }) => specVersion)).toEqual([1, 1]);
+  expect(findProblems(fixture.world.state, fixture.world.now)).toMatchObject([
+    { level: "error", title: "The canary of web failed", command: "skein service logs web" },
+  ]);
+});
+
+test("never promotes a manual canary, but applies its error limit", async () => {
+  const fixture = new Fixture(`${route} skein.canary.max-error-rate=50%`);
+  await fixture.checkAfter(0);
+  expect(await fixture.checkAfter(3_600_000)).toBe("canary_ready");
+  expect(findProblems(fixture.world.state, fixture.world.now)).toMatchObject([
+    { command: "skein service promote web" },
+  ]);
+  fixture.respond("canary", 500, 10);
+  expect(await fixture.checkAfter(2_000)).toBe("canary_failed");
+});
+
+test("observes for a whole period after a leader change, and does not promote while no proxy replies", async () => {
+  const fixture = new Fixture(`${route} skein.canary.promote-after=1m`);
+  await fixture.checkAfter(0);
+  fixture.monitor = fixture.createMonitor();
+  expect(await fixture.checkAfter(60_000)).toBe("canary_observing");
+  fixture.isProxyDown = true;
+  expect(await fixture.checkAfter(60_000)).toBe("canary_observing");
+  fixture.isProxyDown = false;
+  expect(await fixture.checkAfter(2_000)).toBe("updating");
+});
+
+test("ignores a decision about an earlier attempt", () => {
+  const { world, service } = new Fixture("skein.canary.promote-after=1m");
+  const decision = { id: service.id, attempt: "1/0", reason: "" };
+  const { changes } = world.turn([
+    { kind: "promoteService", ...decision },
+    { kind: "failCanary", ...decision },
+  ]);
+  expect(changes).toEqual([]);
+});
+
+test("sends only the preview route to the new tasks of a blue-green update", () => {
+  const preview = "skein.http.next.host=next.test skein.http.next.port=80 skein.http.next.tls=off";
+  const fixture = new Fixture(`${route} ${preview} skein.canary.traffic=0% skein.canary.preview-route=next`);
+  const listVersions = () => {
+    const { state } = fixture.world;
+    const item = computeItems(state, asId("m1")).get(`routes/${fixture.service.id}`);
+    const routes = item?.kind === "routes" ? item.routes : [];
+    return routes.map(({ name, backends }) => [name, ...backends.map(({ taskId }) => state.task(taskId)?.specVersion)]);
+  };
+  expect(listVersions()).toEqual([
+    ["", 1, 1],
+    ["next", 2],
+  ]);
+  fixture.run("rollback web");
+  expect(listVersions()).toEqual([
+    ["", 1, 1],
+    ["next", 1, 1],
+  ]);
+});
