@@ -14,6 +14,8 @@ export interface AccessLogRequest {
   readonly serviceId: string;
   /** Only entries at or after this time, in milliseconds since the Unix epoch. */
   readonly since: number;
+  /** Only requests that ended after this time. The log is in the order of end times, so this value works as a cursor. */
+  readonly endedAfter?: number;
   /** At most this many of the newest entries. */
   readonly limit: number;
 }
@@ -59,4 +61,8 @@ export interface AccessLogEntry {
   readonly method: string;
   /** The host and path, as the client sent them. The query string is not logged, because it may contain credentials. */
   readonly url: string;
+}
+
+export function getEndTime({ time, durationMs }: AccessLogEntry): number {
+  return time + Math.max(0, durationMs);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { assertPresent } from "../../../base/assert.ts";
 import { asId } from "../../../base/id.ts";
-import type { AccessLogEntry } from "../../../model/http/node-status.ts";
+import { type AccessLogEntry, getEndTime } from "../../../model/http/node-status.ts";
 import { isAvailable } from "../../../model/task/task.ts";
 import { findProblems } from "../../api/overview/problem.ts";
 import { computeItems } from "../../plan/scenario/items.ts";
@@ -31,9 +31,9 @@ class Fixture {
       view: () => this.world.state,
       clock: { now: () => this.world.now },
       submit: async (command) => this.world.turn([command]),
-      readAccessLog: async (_node, { since, limit }) => {
+      readAccessLog: async (_node, { endedAfter = 0, limit }) => {
         if (this.isProxyDown) throw new Error("no reply");
-        return this.#log.filter(({ time }) => time >= since).slice(-limit);
+        return this.#log.filter((entry) => getEndTime(entry) > endedAfter).slice(-limit);
       },
       log: (message) => expect.unreachable(message),
     });

@@ -6,7 +6,7 @@ import { accessLogTailMax } from "../../../model/api/route-responses.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Change, View } from "../../../model/cluster/view.ts";
 import { listIngressNodes } from "../../../model/http/ingress-node.ts";
-import type { AccessLogEntry, AccessLogRequest } from "../../../model/http/node-status.ts";
+import { type AccessLogRequest, getEndTime } from "../../../model/http/node-status.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { parseAccessLog } from "../../../model/parse/proxy-message.ts";
 import type { Canary } from "../../../model/release/canary.ts";
@@ -131,11 +131,8 @@ export class CanaryMonitor {
     // The first reply only sets the cursor. Earlier requests may have gone to another task with the same address.
     const limit = cursor === undefined ? 1 : accessLogTailMax;
     const timeout = AbortSignal.any([signal, AbortSignal.timeout(replyTimeoutMs)]);
-    // The request's filter applies to start times, so it must include slow requests that have ended only now.
-    const since = cursor === undefined ? 0 : Math.max(0, cursor - slowRequestMs);
-    const entries = parseAccessLog(
-      await this.#port.readAccessLog(node, { serviceId: service.id, since, limit }, timeout),
-    );
+    const request = { serviceId: service.id, since: 0, endedAfter: cursor ?? 0, limit };
+    const entries = parseAccessLog(await this.#port.readAccessLog(node, request, timeout));
     const last = entries.at(-1);
     tally.cursors.set(node, last === undefined ? (cursor ?? 0) : getEndTime(last));
     if (cursor === undefined) return;
@@ -145,19 +142,11 @@ export class CanaryMonitor {
         .flatMap((task) => task.gatewayAddress ?? []),
     );
     for (const entry of entries) {
-      if (getEndTime(entry) <= cursor || entry.status < 0 || !addresses.has(entry.taskAddress ?? "")) continue;
+      if (entry.status < 0 || !addresses.has(entry.taskAddress ?? "")) continue;
       tally.requests += 1;
       if (entry.status >= 500) tally.errors += 1;
     }
   }
-}
-
-/** A request that has taken longer than this is not counted. */
-const slowRequestMs = 10 * 60_000;
-
-/** A proxy logs a request when the request ends, so the end times are in order. */
-function getEndTime({ time, durationMs }: AccessLogEntry): number {
-  return time + Math.max(0, durationMs);
 }
 
 /** Returns the canary settings of a held update that the leader may have to promote or fail. Never throws. */

@@ -5,7 +5,7 @@ import type { Canary } from "../../../model/release/canary.ts";
 import type { Task } from "../../../model/task/task.ts";
 
 /** The responses of the canary tasks that the leader has counted. */
-export interface ResponseCounts {
+interface ResponseCounts {
   readonly requests: number;
   readonly errors: number;
 }

@@ -119,7 +119,9 @@ test("runs an image only after its release command has succeeded, and repeats no
       for (const [step, action] of steps.entries()) {
         if (action === "deploy" || action === "retry web") requested += 1;
         // If a slot has several stopping tasks, the two modes may name different predecessors.
-        const [actual, expected] = [act(incremental, action, step), act(script, action, step, migrated)].map((text) => text.replace(/ after=\S+/g, ""));
+        const [actual, expected] = [act(incremental, action, step), act(script, action, step, migrated)].map((text) =>
+          text.replace(/ after=\S+/g, ""),
+        );
         expect(actual).toBe(expected);
         const web = getWeb(script);
         const replicas = [...script.world.state.tasks()].filter(isReplica);
@@ -148,6 +150,9 @@ test("runs an image only after its release command has succeeded, and repeats no
       expect(left.filter(isAvailable).filter(isReplica).map(getImage)).toEqual(Array(Replicas).fill("web:new100"));
       expect(left).toHaveLength(Replicas);
     }),
-    { endOnFailure: true, ...soakSize({ sample: { numRuns: 15, seed: 1 }, full: { numRuns: 1_000, seed: Date.now() } }) },
+    {
+      endOnFailure: true,
+      ...soakSize({ sample: { numRuns: 15, seed: 1 }, full: { numRuns: 1_000, seed: Date.now() } }),
+    },
   );
 });

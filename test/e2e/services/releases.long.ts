@@ -1,9 +1,9 @@
-import { previousSkeind } from "../upgrade/previous-version.ts";
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { docker, dockerTry, engine, eventually, lab, skein, skeinTry, splitLines } from "../harness/cluster.ts";
 import { startSmallLab } from "../harness/small-lab.ts";
 import { startOnClient } from "../ingress/processes.ts";
+import { previousSkeind } from "../upgrade/previous-version.ts";
 
 /*
  * Release commands and canary updates with real engines, a real proxy and both CLIs. The service `db` is a web server
@@ -156,8 +156,16 @@ test("runs the release command and the canary task on a worker of the previous v
   process.env["SKEIN_LAB_SKEIND"] = await previousSkeind();
   await lab.start("w1").finally(() => delete process.env["SKEIN_LAB_SKEIND"]);
   // The release command works only if the empty label removes this entrypoint.
-  const labels = ["--label", "skein.release.command=true", "--label", "skein.release.entrypoint=", "--label", "skein.canary=1"];
-  const flags = "--no-resolve-image --name old --constraint node.role==worker --stop-grace-period 0s --update-monitor 500ms";
+  const labels = [
+    "--label",
+    "skein.release.command=true",
+    "--label",
+    "skein.release.entrypoint=",
+    "--label",
+    "skein.canary=1",
+  ];
+  const flags =
+    "--no-resolve-image --name old --constraint node.role==worker --stop-grace-period 0s --update-monitor 500ms";
   await skein("m1", "service", "create", ...flags.split(" "), ...labels, "--entrypoint", "sleep", "busybox", "1d");
   expect(await skein("m1", "service", "update", "--env-add", "VERSION=2", "old")).toContain("To continue");
   await skein("m1", "service", "promote", "old");

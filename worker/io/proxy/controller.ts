@@ -11,6 +11,7 @@ import {
   type AccessLogEntry,
   type AccessLogRequest,
   accessLogTopic,
+  getEndTime,
   type ProxyHealth,
   type ProxyStatus,
   proxyStatusTopic,
@@ -181,9 +182,16 @@ export class ProxyController {
     return { routes: Object.fromEntries(statistics ?? []), ...(acmeThumbprint !== undefined && { acmeThumbprint }) };
   }
 
-  async #getAccessLog({ serviceId, since, limit }: AccessLogRequest): Promise<readonly AccessLogEntry[]> {
+  async #getAccessLog({
+    serviceId,
+    since,
+    endedAfter = -1,
+    limit,
+  }: AccessLogRequest): Promise<readonly AccessLogEntry[]> {
     const all = (await this.#driver?.getAccessLog()) ?? [];
-    const entries = all.filter(({ routeId, time }) => routeId.startsWith(`${serviceId}/`) && time >= since);
+    const entries = all.filter(
+      (entry) => entry.routeId.startsWith(`${serviceId}/`) && entry.time >= since && getEndTime(entry) > endedAfter,
+    );
     return entries.slice(Math.max(0, entries.length - limit));
   }
 
