@@ -79,7 +79,10 @@ export class MoveRunner {
 
   async #prepare(): Promise<SourceReport> {
     const { from, to } = this.#move;
-    await this.#waitUntil(() => acceptsMoves(this.#port, from) && acceptsMoves(this.#port, to), {
+    // After a leader change, a node's session opens before its status is committed.
+    const isReady = (id: NodeId): boolean =>
+      acceptsMoves(this.#port, id) && this.#port.view().node(id)?.status.state === "ready";
+    await this.#waitUntil(() => isReady(from) && isReady(to), {
       ms: connectTimeoutMs,
       error: "the source or the target is not connected to the leader, or runs an older version",
     });

@@ -33,6 +33,7 @@ export class VolumeCluster {
   async start(name: string): Promise<TestNode> {
     const node = await this.cluster.start(name);
     node.engine.volumeRoot = join(this.cluster.directory, `${name}-volumes`);
+    mkdirSync(node.engine.volumeRoot, { recursive: true });
     this.#nodes.set(name, node);
     return node;
   }

@@ -71,7 +71,9 @@ test.each(cases)("has one writer and all data when $victim restarts $when $name"
   }
   await world.start(victim);
 
-  const { State } = await world.untilMoveEnds("db");
+  const { State, Error: error, StoppedAt } = await world.untilMoveEnds("db");
+  // A restart while the task runs only interrupts the copy, unless the node was marked as down.
+  if (StoppedAt === undefined) expect(error).toBe(`node ${victim} is down`);
   await world.untilRunningOn("db", State === "completed" ? "w2" : "w1");
   expect(violations).toEqual([]);
   await until("the cleanup", async () => (await world.copies("db_data"))["w2"]?.Reserved !== true);

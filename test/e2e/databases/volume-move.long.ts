@@ -1,9 +1,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { tryGetJson } from "../../../deploy/tools/unix-http.ts";
 import { until } from "../../../deploy/tools/until.ts";
 import type { ServiceMove } from "../../../model/api/volume-responses.ts";
-import { docker, engine, eventually, lab, skein, splitLines } from "../harness/cluster.ts";
+import { docker, engine, eventually, lab, skein, skeinTry, splitLines } from "../harness/cluster.ts";
 import { buildDatabaseImage, databaseImage } from "./image.ts";
 import { findContainer, PostgresWriter, query } from "./postgres-client.ts";
 
@@ -15,7 +15,7 @@ let writer: PostgresWriter | undefined;
 
 /** The lock detects a second writer. The task also replaces a directory with a symbolic link to the host's files. */
 const sqliteScript = `
-exec 9>/shared/lock; flock -n 9 || echo "second writer" >>/shared/violations
+{ echo 'begin exclusive;'; sleep 1d; } | { sqlite3 -bail /shared/lock || echo "second writer" >>/shared/violations; } &
 if [ ! -s /data/db ]; then
   [ -s /shared/acks ] && echo "empty start" >>/shared/violations
   sqlite3 /data/db 'pragma journal_mode = wal; create table acks (id text primary key, padding blob)'
@@ -30,10 +30,11 @@ i=0; while :; do
 done`;
 
 async function create(name: string, options: readonly string[], command: readonly string[]): Promise<void> {
-  const common = `service create -d --no-resolve-image --name ${name} --mount src=${name},dst=/data --constraint node.hostname==w1`;
+  const common = `service create -d --no-resolve-image --name ${name} --mount src=${name},dst=/data`;
+  await docker("m1", "node", "update", "--availability", "pause", "w2");
   await docker("m1", ...common.split(" "), ...options, databaseImage, ...command);
   await findContainer("w1", name);
-  await docker("m1", "service", "update", "-d", "--constraint-rm", "node.hostname==w1", name);
+  await docker("m1", "node", "update", "--availability", "active", "w2");
 }
 
 beforeAll(async () => {
@@ -44,6 +45,9 @@ beforeAll(async () => {
   mkdirSync(`${shared}/outside`, { recursive: true });
   for (const name of ["acks", "violations"]) writeFileSync(`${shared}/${name}`, "");
   writeFileSync(`${shared}/outside/file`, "outside the volume");
+});
+afterEach(async ({ task }) => {
+  if (task.result?.state === "fail") console.log((await skeinTry("m1", "node", "ps", "--no-trunc", "w1", "w2")).stdout);
 });
 afterAll(async () => {
   await writer?.stop();

@@ -84,7 +84,7 @@ export class MoveSource {
     const passBytes = volumes.reduce((sum, { changes }) => sum + changes.bytes, 0);
     const bytes = volumes.reduce((sum, { listing }) => sum + listing.bytes, 0);
     this.progress = { ...this.progress, bytes, pass: this.progress.pass + 1, passBytes, passDoneBytes: 0 };
-    const isDelta = volumes.every(({ name }) => this.#sent.has(name));
+    const isDelta = !isFinal && volumes.every(({ name }) => this.#sent.has(name));
     for (const { name, volume, changes, listing } of volumes) {
       const { hasHoles, hasHugeFile } = changes;
       const open = (step: DataRequest["step"]) => {
