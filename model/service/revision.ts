@@ -17,6 +17,8 @@ export interface Revision {
   readonly by?: string;
   readonly spec: ServiceSpec;
   readonly specVersion: number;
+  /** Set if the revision was replaced while its update was held. No replica has run it, so it is no rollback target. */
+  readonly wasHeld?: true;
 }
 
 /** The time and author of a change. */
@@ -47,7 +49,7 @@ export function getRollbackTarget(service: Service): Target | undefined {
   const { previousSpec: spec, previousSpecVersion: specVersion = service.specVersion } = service;
   if (spec === undefined) return undefined;
   const { number } = getCurrentRevision(service);
-  const before = service.revisions?.findLast((revision) => revision.number < number);
+  const before = service.revisions?.findLast((revision) => revision.number < number && revision.wasHeld !== true);
   return before !== undefined && isSame(withoutForceUpdate(service.spec), withoutForceUpdate(spec))
     ? before
     : { spec, specVersion };
@@ -80,7 +82,9 @@ export function reviseForRollback(
 function restoreRevision(service: Service, to: Target, origin: Origin): RevisionFields {
   if (isSameRevision(service.spec, to.spec)) return keepRevision(service, to);
   const { revisions = [] } = service;
-  const matchingRevision = revisions.findLast((revision) => isSameRevision(revision.spec, to.spec));
+  const matchingRevision = revisions.findLast(
+    (revision) => revision.wasHeld !== true && isSameRevision(revision.spec, to.spec),
+  );
   if (matchingRevision === undefined) return reviseForUpdate(service, to, origin);
   const history = revisions.filter((revision) => revision !== matchingRevision);
   return {
@@ -103,7 +107,9 @@ function keepRevision({ revision, revisions }: Service, to: Target): RevisionFie
  * Adds the current revision to the history. The oldest revisions are dropped to stay within the count and size limits.
  */
 function archiveRevision(history: readonly Revision[], service: Service): readonly Revision[] {
-  const all = [...history, getCurrentRevision(service)].sort((left, right) => left.number - right.number);
+  const current = getCurrentRevision(service);
+  const archived: Revision = service.updateStatus?.hold === undefined ? current : { ...current, wasHeld: true };
+  const all = [...history, archived].sort((left, right) => left.number - right.number);
   const sizes = all.map((revision) => JSON.stringify(revision).length);
   let first = Math.max(0, all.length - limits.revisionsMax);
   let size = sizes.slice(first).reduce((sum, bytes) => sum + bytes, 0);

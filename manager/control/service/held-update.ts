@@ -134,11 +134,11 @@ function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
 }
 
 /**
- * Finishes the row of a rollback. If the rollback aborts an update whose release command has not succeeded, that spec
- * is not kept as the previous spec, because a second rollback would deploy it without the command.
+ * Finishes the row of a rollback. The spec of an aborted held update is not kept as the previous spec, because a second
+ * rollback would deploy it without its release command and its canary tasks.
  */
 export function afterRollback(before: Service, rolledBack: Service): Service {
-  if (!isHeld(before) || isCanaryPhase(before.updateStatus.hold)) return rolledBack;
+  if (!isHeld(before)) return rolledBack;
   return omit(rolledBack, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
 }
 

@@ -25,6 +25,11 @@ export function rollBackTo(
   const target = service.revisions?.find((candidate) => candidate.number === revision);
   if (target === undefined)
     throw precondition(`service ${spec.Name} has no revision ${revision}; ${formatAvailableRevisions(service)}`);
+  if (target.wasHeld === true) {
+    throw precondition(
+      `revision ${revision} of service ${spec.Name} never passed its release command or canary: choose another revision, or deploy that version again`,
+    );
+  }
   // The networks, secrets and configs of that revision may have been removed.
   const requested = withStopped(keepCurrentReplicas(target.spec, service), isStopped(spec));
   const to = { spec: validateAndResolveSpec(draft, requested, service), specVersion: target.specVersion };
