@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { readdir, readFile, rename, rm } from "node:fs/promises";
+import { readdir, readFile, rename, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { getErrorMessage } from "../../base/error.ts";
 import type { ClusterId, NodeId } from "../../base/id.ts";
@@ -168,7 +168,8 @@ export async function hasRaftLog(stateDir: string): Promise<boolean> {
 export async function removeState(stateDir: string): Promise<void> {
   const { identity, raft, worker, formerWorker, images } = statePaths(stateDir);
   const workerPaths = [
-    images,
+    join(images, "blobs"),
+    join(images, "tmp"),
     worker,
     formerWorker,
     memoryDirectory(stateDir, "worker"),
@@ -184,6 +185,7 @@ export async function removeState(stateDir: string): Promise<void> {
   // Also remove the temporary identity file that a crash may have left behind, because it contains a private key.
   for (const path of [removedRaft, raft, ...workerPaths, getTemporaryPath(identity), identity])
     await rm(path, { recursive: true, force: true });
+  await rmdir(images).catch(() => undefined); // The directory may be missing, or may be the mount point of a separate disk.
   // Sync the directory, because otherwise a power loss could bring the identity file back.
   if (existsSync(stateDir)) await syncDirectory(stateDir);
 }

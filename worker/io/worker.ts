@@ -279,7 +279,7 @@ class WorkerImpl implements Worker {
       ...sharedOptions,
       stateDir: options.stateDir,
       kernel: { proc: options.processes ?? "/proc", sys: "/sys" },
-      imageStoreBytes: () => this.#imageStore.bytes,
+      imageStore: { directory: options.imageStoreDirectory, bytes: () => this.#imageStore.bytes },
       running: () => listRunningTasks(this.#executor.records.values()),
       engineDirectory: async () => (await engine.info()).directory,
     });

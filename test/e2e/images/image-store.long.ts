@@ -153,6 +153,30 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
     await docker("m1", "service", "rm", "healed");
   });
 
+  test("rejects a task when both copies of a layer are corrupt, and runs it after another push", async () => {
+    const [before, layer] = [listBlobs("m1"), randomLayer(3)];
+    const { Nodes } = await push("app:lost", base, layer);
+    const added = listBlobs("m1").find((path) => !before.includes(path) && statSync(path).size > 3e6);
+    const path = assertPresent(added, "the new layer");
+    const garbage = Buffer.alloc(statSync(path).size);
+    for (const holder of Nodes) writeFileSync(path.replace(storeOf("m1"), storeOf(holder)), garbage);
+    await create("lost", "app:lost", other);
+    expect(await awaitTasks("lost")).toEqual([expect.stringMatching(/^Rejected.*push the image again/)]);
+    await push("app:lost", base, layer);
+    await docker("m1", "service", "update", "--detach", "--force", "lost");
+    await eventually("a running task", async () => (await awaitTasks("lost")).some((line) => /^Running/.test(line)));
+    await docker("m1", "service", "rm", "lost");
+  });
+
+  test("reports the size of each node's store as a metric", async () => {
+    await restartAgent("m1"); // The size is measured when skeind starts, and then every minute.
+    const bytes = listBlobs("m1").reduce((sum, path) => sum + statSync(path).size, 0);
+    await eventually("the metric", async () => {
+      const { stdout } = await lab.exec("m1", ["busybox", "wget", "-qO-", "http://127.0.0.1:9324/metrics?usage=1"]);
+      return new RegExp(`^skein_machine_image_store_bytes{node="m1".* ${bytes}$`, "m").test(stdout);
+    });
+  });
+
   test("rejects a task with a clear error when the disk is too full for its layer", async () => {
     await push("app:v4", base, randomLayer(10));
     expect((await lab.exec(other, ["mount", "-t", "tmpfs", "-o", "size=8m", "tmpfs", storeOf(other)])).code).toBe(0);

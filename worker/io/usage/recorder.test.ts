@@ -6,7 +6,7 @@ import { parsePastUsage } from "../../../model/parse/usage-message.ts";
 import { getStepNumber, minuteMs, UsageHistory } from "../../../model/usage/history.ts";
 import { buildUsage } from "../../../model/usage/track.ts";
 import type { Usage } from "../../../model/usage/usage.ts";
-import { UsageRecorder } from "./recorder.ts";
+import { type RecorderOptions, UsageRecorder } from "./recorder.ts";
 
 let root: string;
 let now: number;
@@ -65,7 +65,7 @@ const groups = {
   }),
 };
 
-function newRecorder(signal = new AbortController().signal): UsageRecorder {
+function newRecorder(signal = new AbortController().signal, more: Partial<RecorderOptions> = {}): UsageRecorder {
   return new UsageRecorder({
     stateDir: root,
     kernel: { proc: `${root}/proc`, sys: `${root}/sys` },
@@ -75,6 +75,7 @@ function newRecorder(signal = new AbortController().signal): UsageRecorder {
     clock: { now: () => now, monotonic: () => now },
     log: () => undefined,
     signal,
+    ...more,
   });
 }
 
@@ -168,6 +169,17 @@ test("reports a disk as full at 90% usage", async () => {
     observed.push((await recordSamples([{}], recorder)).descriptionFields.fullDisks?.join());
   }
   expect(observed).toEqual([undefined, "/engine", "/engine", undefined, "/engine"]);
+});
+
+test("reports the image store's disk as full only while the store has blobs", async () => {
+  let bytes = 0;
+  const recorder = newRecorder(undefined, {
+    imageStore: { directory: "/images", bytes: () => bytes },
+    spaceOf: async (directory) => ({ used: directory === "/images" ? 95 : 1, size: 100, inodes: 0 }),
+  });
+  expect((await recordSamples([{}], recorder)).descriptionFields).toEqual({});
+  bytes = 1;
+  expect((await recordSamples([{}], recorder)).descriptionFields).toEqual({ fullDisks: ["/images"] });
 });
 
 test("falls back to resident memory when the memory controller is disabled", async () => {

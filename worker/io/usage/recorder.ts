@@ -19,7 +19,7 @@ export interface RecorderOptions {
   readonly running: () => readonly RunningTask[];
   /** Returns the directory where the engine stores images and containers. */
   readonly engineDirectory: () => Promise<string>;
-  readonly imageStoreBytes?: () => number;
+  readonly imageStore?: { readonly directory: string; readonly bytes: () => number };
   readonly spaceOf?: typeof getDiskSpace;
   readonly clock: Clock;
   readonly log: Log;
@@ -137,7 +137,7 @@ export class UsageRecorder {
 
   #hostUsage(usage: Usage, { machine }: Snapshot): HostUsage {
     const { used = 0, size = 0 } = this.#engineDisk ?? {};
-    const imageStoreBytes = this.#options.imageStoreBytes?.() ?? 0;
+    const imageStoreBytes = this.#options.imageStore?.bytes() ?? 0;
     return {
       usage: { ...usage, disk: used },
       counters: machine.counters,
@@ -147,9 +147,11 @@ export class UsageRecorder {
   }
 
   #checkDisks(): Promise<void> {
-    const { engineDirectory, stateDir, spaceOf = getDiskSpace, log } = this.#options;
+    const { engineDirectory, stateDir, imageStore, spaceOf = getDiskSpace, log } = this.#options;
     const check = async (): Promise<void> => {
       const directories = [await engineDirectory(), stateDir];
+      // The store may have its own disk, and with autolock `stateDir` is in memory.
+      if (imageStore !== undefined && imageStore.bytes() > 0) directories.push(imageStore.directory);
       const disks = await Promise.all(
         directories.map(async (directory) => ({ directory, ...(await spaceOf(directory)) })),
       );
