@@ -6,7 +6,7 @@ import { getRepository } from "../service/registry-auth.ts";
  * service on the node could otherwise use the image, and because a user's own tag must not move.
  */
 
-const domain = "skein.internal";
+const prefix = "skein.internal/";
 /** 128 bits of the digest. */
 const tagLength = 32;
 
@@ -18,10 +18,10 @@ export function getEngineImageName(image: string, digest: string): string {
 /** Keeps only the last path component, because a registry host is not always a valid component. */
 export function getEngineRepository(image: string): string {
   const name = getRepository(image).split("/").at(-1) ?? "";
-  return `${domain}/${name.length <= 128 && /^[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*$/.test(name) ? name : "image"}`;
+  return `${prefix}${name.length <= 128 && /^[a-z0-9]+(([._]|__|-+)[a-z0-9]+)*$/.test(name) ? name : "image"}`;
 }
 
 /** Also matches the name with the loopback registry's address, which an image has during its pull. */
 export function isEngineImageName(name: string): boolean {
-  return name.replace(/^127\.0\.0\.1:\d+\//, "").startsWith(`${domain}/`);
+  return name.replace(/^127\.0\.0\.1:\d+\//, "").startsWith(prefix);
 }
