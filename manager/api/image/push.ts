@@ -3,7 +3,7 @@ import type { NodeId } from "../../../base/id.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { PushImageResponse } from "../../../model/image/api.ts";
-import { copyCount, getRequiredCopies, isStoreAvailable, listAvailableHolders } from "../../../model/image/copies.ts";
+import { getRequiredCopies, isStoreAvailable, listAvailableHolders } from "../../../model/image/copies.ts";
 import { type ImageContent, listConfigDigests, type StoredImage } from "../../../model/image/image.ts";
 import { getImageOwner } from "../../../model/image/lookup.ts";
 import type { ManagerBackend } from "../backend.ts";
@@ -39,17 +39,31 @@ export async function pushImage(manager: ManagerBackend, call: Call): Promise<Ap
   }
   await manager.submit({ kind: "tagImage", stack, digest, name }, signal);
   const view = manager.view();
-  const Nodes = holders.map((id) => getNodeName(view, id));
-  const isShort = holders.length < copyCount && [...view.nodes()].length >= copyCount;
-  const warning = `only node ${Nodes[0]} has image ${name}, because the other nodes are down or run an older version of Skein; a second copy is made when a node becomes available`;
   const response: PushImageResponse = {
     Reference: `${name}@${digest}`,
     Digest: digest,
     Platforms: staged.content.platforms.map(convertPlatform),
-    Nodes,
-    Warnings: isShort ? [warning] : [],
+    Nodes: holders.map((id) => getNodeName(view, id)),
+    Warnings: listPushWarnings(view, name, holders),
   };
   return json(200, response);
+}
+
+export function listPushWarnings(view: View, name: string, [first, ...others]: readonly NodeId[]): readonly string[] {
+  const nodes = [...view.nodes()];
+  const warnings: string[] = [];
+  if (first !== undefined && others.length === 0 && nodes.length > 1) {
+    const cause = "the other nodes are down or run an older version of Skein";
+    warnings.push(
+      `only node ${getNodeName(view, first)} has image ${name}, because ${cause}; a second copy is made when a node becomes available`,
+    );
+  }
+  const older = nodes.find(({ manager, description }) => manager !== undefined && description?.hasImageStore !== true);
+  if (older !== undefined) {
+    const effect = "nodes cannot pull pushed images while that manager is the leader";
+    warnings.push(`manager ${getNodeName(view, older.id)} runs an older version of Skein, and ${effect}: upgrade it`);
+  }
+  return warnings;
 }
 
 function getPrivilege({ role, privileged }: Caller): { readonly isUnprivileged?: true } {

@@ -84,7 +84,7 @@ export function parsePush(call: Call): Push {
   return { name: normalizeTag(Name), configs: sorted };
 }
 
-export function formatPlatform({ os, architecture, variant }: ImagePlatform): string {
+function formatPlatform({ os, architecture, variant }: ImagePlatform): string {
   return `${os}/${architecture}${variant === undefined ? "" : `/${variant}`}`;
 }
 

@@ -64,6 +64,7 @@ const examples: Readonly<Record<string, (objects: TestObjects) => readonly strin
   "/skein/v1/nodes/:id/usage": () => [],
   "/skein/v1/services/:id/usage": () => [],
   "/skein/v1/tasks/:id/usage": () => [],
+  "/skein/v1/images": () => ["/skein/v1/images", "/skein/v1/images?stack=shop"],
   "/skein/v1/volumes": () => ["/skein/v1/volumes"],
   "/skein/v1/backup": () => [],
   "/skein/v1/backups": () => ["/skein/v1/backups"],
@@ -213,7 +214,7 @@ async function getResponse({ node }: TestNode, url: string): Promise<object> {
   const { route, params } = assertPresent(matchRoute("GET", path), "a route");
   const call: Call = {
     ...{ method: "GET", url, path, params, query: new URLSearchParams(query), headers: {} },
-    ...{ body: new Uint8Array(), minor: 50, signal },
+    ...{ body: new Uint8Array(), minor: 50, caller: { name: "root", role: "admin" }, signal },
   };
   const access = await node.access(signal);
   const forwarded = () => access.forward({ method: "GET", path: url, headers: {}, body: call.body }, signal);
