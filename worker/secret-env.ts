@@ -1,5 +1,4 @@
 import { invalid, SkeinError } from "../base/error.ts";
-import { byteLength } from "../model/parse/path.ts";
 import { listSecretEnvNames } from "../model/service/secret-env.ts";
 import type { TaskSpec } from "../model/service/spec.ts";
 import type { Assignments, TaskItem } from "../model/task/assignment.ts";
@@ -36,7 +35,7 @@ export function expandTaskSpec(task: TaskItem, node: TemplateNode, assignments: 
 
 function findProblem(entry: string): string | undefined {
   if (entry.includes("\0")) return "contains a NUL byte";
-  return byteLength(entry) > envBytesMax ? "is larger than 128 KiB" : undefined;
+  return new TextEncoder().encode(entry).length > envBytesMax ? "is larger than 128 KiB" : undefined;
 }
 
 function decodeText(bytes: Uint8Array): string | undefined {
