@@ -25,9 +25,13 @@ const forAll = [
   requirements.curl,
   requirements.pebble,
   requirements.knot,
+  requirements.ssh,
+  requirements.sshd,
 ];
-const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild } = requirements;
-const forBackups = [requirements.postgresql, requirements.sqlite, requirements.ssh];
-const forLong = process.argv.includes("long") ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, ...forBackups] : [];
+const { qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo } = requirements;
+const forBackups = [requirements.postgresql, requirements.sqlite];
+const forLong = process.argv.includes("long")
+  ? [qemu, qemuArm, cpio, kmod, mmdebstrap, rpmbuild, sudo, ...forBackups]
+  : [];
 await setUp(createStepPrinter(process.stdout), [...forAll, ...forLong]);
 console.log("all requirements are installed");

@@ -91,7 +91,9 @@ export const requirements = {
   rsync: defineRequirement("rsync", "volume moves", ["rsync", "rsync", "rsync", "rsync"]),
   attr: defineRequirement("setfattr", "volume move tests", ["attr", "attr", "attr", "attr"]),
   restic: defineRequirement("restic", "volume backups", ["restic", "restic", "restic", "restic"]),
-  ssh: defineRequirement("ssh", "SFTP backup targets", [
+  sshd: defineRequirement("sshd", "SSH tests", ["openssh-server", "openssh-server", "openssh", "openssh-server"]),
+  sudo: defineRequirement("sudo", "SSH tests", ["sudo", "sudo", "sudo", "sudo"]),
+  ssh: defineRequirement("ssh", "SSH tests and SFTP backup targets", [
     "openssh-client",
     "openssh-clients",
     "openssh",

@@ -1,0 +1,139 @@
+import type { Readable } from "node:stream";
+import { CliError } from "../error.ts";
+import { formatSshTarget, type SshAddress } from "./address.ts";
+import { type Login, logIn, type SshOptions } from "./login.ts";
+import type { SshProcess } from "./processes.ts";
+import { disconnectedExitCode, type SshSession, startSession, toDisconnectError } from "./session.ts";
+
+export interface RemoteOptions {
+  /** The command's standard input. Pass tokens and passwords here, because other users can read arguments. */
+  readonly stdin?: string | Uint8Array | Readable;
+  /** Stops waiting for the command. The remote process keeps running until it next reads or writes. */
+  readonly signal?: AbortSignal;
+}
+
+export interface RemoteResult {
+  readonly exitCode: number;
+  readonly stdout: string;
+  /** The last 64 KiB. */
+  readonly stderr: string;
+}
+
+interface SharedLogin {
+  readonly login: Promise<Login>;
+  sessionCount: number;
+}
+
+/** sshd allows 10 sessions per connection by default, and may still count a session that has just exited. */
+const maxSessionsPerLogin = 8;
+
+/**
+ * Runs commands on one host through the system's ssh. Commands share a login, which is opened on first use and again
+ * after a lost connection. An idle connection does not prevent the CLI from exiting.
+ */
+export class SshConnection {
+  readonly address: SshAddress;
+  readonly #options: SshOptions;
+  readonly #logins = new Set<SharedLogin>();
+  readonly #processes = new Set<SshProcess>();
+  #closeController = new AbortController();
+
+  constructor(address: SshAddress, options: SshOptions) {
+    this.address = address;
+    this.#options = options;
+  }
+
+  /**
+   * Runs a command and returns its result, whatever its exit code. No shell interprets `argv`: to run a script, use
+   * `["sh", "-c", script, "sh", ...values]`. Throws SshError if SSH fails, or if the command exits with ssh's own code
+   * 255.
+   */
+  async run(argv: readonly string[], { stdin = "", signal }: RemoteOptions = {}): Promise<RemoteResult> {
+    const inputController = new AbortController();
+    const isStream = typeof stdin !== "string" && "pipe" in stdin;
+    if (isStream) {
+      stdin.on("error", (error) => {
+        const failure = new CliError(`failed to read the input for ${formatSshTarget(this.address)}: ${error.message}`);
+        inputController.abort(failure);
+      });
+    }
+    const stopSignal = AbortSignal.any([inputController.signal, ...(signal === undefined ? [] : [signal])]);
+    try {
+      const chunks: Buffer[] = [];
+      const session = await this.start(argv, stopSignal);
+      session.process.stdout.on("data", (chunk: Buffer) => chunks.push(chunk)).resume();
+      if (isStream) stdin.pipe(session.process.stdin);
+      else session.process.stdin.end(stdin);
+      const exitCode = await session.exitCode;
+      stopSignal.throwIfAborted();
+      if (exitCode === disconnectedExitCode) throw toDisconnectError(this.address, session.readStderr());
+      return { exitCode, stdout: Buffer.concat(chunks).toString("utf8"), stderr: session.readStderr() };
+    } finally {
+      if (isStream) stdin.destroy();
+    }
+  }
+
+  /** Starts a command whose input and output the caller streams. The signal terminates the session. */
+  async start(argv: readonly string[], signal?: AbortSignal): Promise<SshSession> {
+    signal?.throwIfAborted();
+    const closeSignal = this.#closeController.signal;
+    const shared = this.#selectLogin();
+    shared.sessionCount += 1;
+    let child: SshProcess | undefined;
+    const aborted = Promise.withResolvers<never>();
+    const abort = (): void => {
+      aborted.reject(signal?.reason);
+      if (child !== undefined) terminate(child);
+    };
+    const release = (): void => {
+      shared.sessionCount -= 1;
+      signal?.removeEventListener("abort", abort);
+      if (child !== undefined) this.#processes.delete(child);
+    };
+    signal?.addEventListener("abort", abort);
+    try {
+      const { controlPath } = await Promise.race([shared.login, aborted.promise]);
+      closeSignal.throwIfAborted();
+      const session = startSession(this.address, controlPath, argv, this.#options.environment);
+      child = session.process.once("close", release);
+      this.#processes.add(child);
+      return await Promise.race([session.started, aborted.promise]);
+    } finally {
+      if (child === undefined) release();
+    }
+  }
+
+  /** Terminates all sessions and logins. The next command logs in again, for example to apply a new group membership. */
+  close(): void {
+    this.#closeController.abort(toDisconnectError(this.address, ""));
+    this.#closeController = new AbortController();
+    for (const child of this.#processes) terminate(child);
+    this.#logins.clear();
+  }
+
+  #selectLogin(): SharedLogin {
+    const existing = [...this.#logins].find(({ sessionCount }) => sessionCount < maxSessionsPerLogin);
+    if (existing !== undefined) return existing;
+    const { signal } = this.#closeController;
+    const shared: SharedLogin = { login: logIn(this.address, this.#options, signal), sessionCount: 0 };
+    this.#logins.add(shared);
+    shared.login.then(
+      ({ process: master }) => {
+        if (signal.aborted) terminate(master);
+        this.#processes.add(master);
+        master.once("exit", () => {
+          this.#logins.delete(shared);
+          this.#processes.delete(master);
+        });
+      },
+      () => this.#logins.delete(shared),
+    );
+    return shared;
+  }
+}
+
+/** Also closes the pipes, because the control master holds copies of them until the remote command exits. */
+export function terminate(child: SshProcess): void {
+  child.kill();
+  for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.destroy();
+}
