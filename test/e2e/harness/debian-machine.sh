@@ -1,7 +1,8 @@
 #!/bin/sh
 # Boots a Debian system from this host's files, with systemd as PID 1. The script runs twice: first outside to create
 # the cgroup, then as the system itself. All writes stay in memory. Environment variables: CONTROL_GROUP, MACHINE_ROOT
-# (the mount point), MACHINE_MARK, REPOSITORY (mounted at /mnt), and IMAGE_COMMAND (run before boot).
+# (the mount point), MACHINE_MARK, MACHINE_NAME (the hostname), REPOSITORY (mounted at /mnt), and IMAGE_COMMAND (run
+# before the first boot). If the caller has mounted a file system at MACHINE_ROOT, the system's files survive a reboot.
 set -eu
 groups=/sys/fs/cgroup
 
@@ -35,28 +36,32 @@ fi
 
 root=$MACHINE_ROOT
 mount --make-rprivate /
-mount -t tmpfs -o mode=755 tmpfs "$root"
+mountpoint -q "$root" || mount -t tmpfs -o mode=755 tmpfs "$root"
 cd "$root"
-mkdir changes work machine
+[ -d changes ] && first_boot=false || first_boot=true
+mkdir -p changes work machine docker containerd
 # Save the list of cgroup hierarchies now. It is needed later, when the host's hierarchies are no longer visible.
 hierarchies=$(cd $groups && ls -d */ | tr -d /)
 unified=$(cat $groups/cgroup.controllers 2>/dev/null) || unified=
 mount -t overlay -o "lowerdir=/,upperdir=$root/changes,workdir=$root/work" overlay machine
 cd machine
 
-hostname debian
-echo debian >etc/hostname
-echo 127.0.0.1 localhost debian >etc/hosts
-# Remove resolv.conf, so that DNS queries fail immediately.
-rm -f etc/resolv.conf
-echo nameserver 127.0.0.1 >etc/resolv.conf
-# Disable all of the host's services except Docker Engine. Also skip device and kernel setup, because the kernel is
-# shared.
-rm -rf etc/systemd/system/*.wants etc/systemd/system/*.requires etc/rc?.d/S* etc/docker/daemon.json
-rm -rf etc/default/skeind var/lib/skein etc/systemd/system/docker.service.d usr/sbin/policy-rc.d
-for unit in systemd-sysctl systemd-modules-load systemd-remount-fs systemd-udevd systemd-udev-trigger systemd-timesyncd; do
-  ln -sf /dev/null etc/systemd/system/$unit.service
-done
+name=${MACHINE_NAME:-debian}
+hostname "$name"
+if $first_boot; then
+  echo "$name" >etc/hostname
+  echo 127.0.0.1 localhost "$name" >etc/hosts
+  # Remove resolv.conf, so that DNS queries fail immediately.
+  rm -f etc/resolv.conf
+  echo nameserver 127.0.0.1 >etc/resolv.conf
+  # Disable all of the host's services except Docker Engine. Also skip device and kernel setup, because the kernel is
+  # shared.
+  rm -rf etc/systemd/system/*.wants etc/systemd/system/*.requires etc/rc?.d/S* etc/docker/daemon.json
+  rm -rf etc/default/skeind var/lib/skein etc/systemd/system/docker.service.d usr/sbin/policy-rc.d
+  for unit in systemd-sysctl systemd-modules-load systemd-remount-fs systemd-udevd systemd-udev-trigger systemd-timesyncd; do
+    ln -sf /dev/null etc/systemd/system/$unit.service
+  done
+fi
 
 mount -t proc proc proc
 mount -t sysfs -o ro sysfs sys
@@ -74,10 +79,16 @@ else
   done
 fi
 mount --bind "$REPOSITORY" mnt
-for folder in run dev var/lib/docker var/lib/containerd; do
-  mkdir -p $folder
+for folder in run dev; do
   mount -t tmpfs -o mode=755 tmpfs $folder
 done
+for folder in docker containerd; do
+  mkdir -p var/lib/$folder
+  mount --bind "$root/$folder" var/lib/$folder
+done
+# The kernel is shared, so its boot ID would not change with a reboot of this system.
+cat /proc/sys/kernel/random/uuid >"$root/boot_id"
+mount --bind "$root/boot_id" proc/sys/kernel/random/boot_id
 mkdir dev/pts dev/shm
 mount -t devpts -o newinstance,ptmxmode=0666,mode=620 devpts dev/pts
 mount -t tmpfs -o mode=1777 tmpfs dev/shm
@@ -88,8 +99,10 @@ for device in null zero full random urandom tty; do
   mount --bind /dev/$device dev/$device
 done
 
-SYSTEMCTL_SKIP_SYSV=1 chroot . systemctl --quiet enable docker.service docker.socket containerd.service
-chroot . sh -c "$IMAGE_COMMAND"
+if $first_boot; then
+  SYSTEMCTL_SKIP_SYSV=1 chroot . systemctl --quiet enable docker.service docker.socket containerd.service
+  chroot . sh -c "$IMAGE_COMMAND"
+fi
 mkdir run/before
 pivot_root . run/before
 umount -l /run/before
