@@ -66,12 +66,14 @@ export async function backUpVolumes(job: VolumesJob, repository: Repository, con
     const listWriters = async (): Promise<readonly string[]> =>
       job.isExclusive ? await checkWriters(engine, sources, containers) : [];
     const writers = await listWriters();
-    const pausedAt = clock.monotonic();
+    let pausedMs = 0;
     const results = await leases.whilePaused(containers, { maxMs: job.pause?.maxMs ?? 0, signal }, async (paused) => {
+      const pausedAt = clock.monotonic();
       await markChanged(recentFiles.flat(), paused);
-      return await run(final, { tolerates: "none", signal: paused });
+      const pass = await run(final, { tolerates: "none", signal: paused });
+      pausedMs = Math.round(clock.monotonic() - pausedAt);
+      return pass;
     });
-    const pausedMs = Math.round(clock.monotonic() - pausedAt);
     if ((await listWriters()).some((id) => !writers.includes(id)))
       throw new Error("another container used the volume during the backup");
     return { ...summarize(results, firstPass), ...(containers.length > 0 && { pausedMs }) };
