@@ -189,11 +189,18 @@ describe.each(["classic", "containerd"])("with the %s image store", (store) => {
   });
 
   test("lets the image cleaner remove the images that no task needs", async () => {
+    const countImages = async (): Promise<number> => splitLines(await engine(other, "images", "-q")).length;
+    const before = await countImages();
     await docker("m1", "node", "update", "--label-add", "skein.image-limit=1%", other);
     await docker("m1", "service", "rm", "app");
     await eventually("one container", async () => splitLines(await engine(other, "ps", "-aq")).length === 1);
     await restartAgent(other); // The cleaner runs when skeind starts.
-    await eventually("one image", async () => splitLines(await engine(other, "images", "-q")).length === 1);
+    // The log is polled, because the containerd image store fails to list images while it removes an image.
+    await eventually("the removals", async () => {
+      const removals = readFileSync(lab.host(other).skeinLog, "utf8").match(/removed an unused image/g);
+      return removals?.length === before - 1;
+    });
+    expect(await countImages()).toBe(1);
   });
 
   test("removes the store when the node leaves the swarm", async () => {
