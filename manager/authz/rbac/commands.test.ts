@@ -211,6 +211,33 @@ describe("a privileged service created by an admin", () => {
     expect(update(following, fixed)).not.toThrow();
   });
 
+  test.each(["command", "restore-command", "verify-command"])("cannot get a backup %s from the deploy role", (key) => {
+    const withCommand = (command: string): ServiceSpec => ({
+      ...fixed,
+      Labels: { ...shopLabels, [`skein.backup.${key}`]: command },
+    });
+    expect(update(fixed, withCommand("mine"))).toThrow("/srv from the host");
+    expect(update(withCommand("dump"), withCommand("mine"))).toThrow("/srv from the host");
+    expect(
+      update(withCommand("dump"), { ...withCommand("dump"), Mode: { Replicated: { Replicas: 5 } } }),
+    ).not.toThrow();
+    expect(update(withCommand("dump"), fixed)).not.toThrow();
+  });
+
+  test.each(["command", "entrypoint"])("cannot get a release %s from the deploy role", (key) => {
+    const Labels = { ...shopLabels, [`skein.release.${key}`]: "mine" };
+    expect(update(fixed, { ...fixed, Labels })).toThrow("/srv from the host");
+  });
+
+  test("cannot get a backup command from the deploy role while a task still has the privileges", () => {
+    const plain = withContainer({});
+    const withCommand = { ...plain, Labels: { ...shopLabels, "skein.backup.command": "mine" } };
+    expect(update(plain, withCommand)).not.toThrow();
+    expect(update(fixed, withCommand)).toThrow("/srv from the host");
+    cluster.put("task", sample.task("old", sample.service("web", fixed)));
+    expect(update(plain, withCommand)).toThrow("/srv from the host");
+  });
+
   test("keeps its name and affinity rules when the deploy role updates it", () => {
     const Labels = { ...shopLabels, "skein.affinity": "service==shop_admin_db" };
     const withAffinity = { ...fixed, Name: "frontend", Labels };

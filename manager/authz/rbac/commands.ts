@@ -1,6 +1,7 @@
+import { omit } from "../../../base/collections.ts";
 import { SkeinError } from "../../../base/error.ts";
 import { asId, type ServiceId } from "../../../base/id.ts";
-import { backupLabels } from "../../../model/backup/policy.ts";
+import { backupLabel, backupLabels } from "../../../model/backup/policy.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
 import type { Labels } from "../../../model/cluster/meta.ts";
@@ -13,10 +14,13 @@ import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getNodeVolumeSources } from "../../../model/labels/volume-affinity.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { NetworkSpec } from "../../../model/network/network.ts";
+import { getServingService } from "../../../model/release/hold.ts";
+import { releaseLabels } from "../../../model/release/release-command.ts";
 import { getRollbackTarget } from "../../../model/service/revision.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { ContainerSpec, ServiceSpec } from "../../../model/service/spec.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { isTerminal } from "../../../model/task/task.ts";
 import { movesOnDrain } from "../../../model/volume/move-labels.ts";
 import { coversStack } from "./images.ts";
 import { listNetworkPrivileges, listServicePrivileges } from "./privileges.ts";
@@ -121,6 +125,28 @@ function authorizeSpec(caller: Caller, command: SpecCommand, rows: Views): void 
   authorizeSpecContents(caller, spec, { ...rows, ...(before !== undefined && { before: before.spec }) });
   if (backupLabels.some((label) => spec.Labels[label] !== before?.spec.Labels[label]))
     requireOwnData(caller, spec, rows.all);
+  if (before !== undefined && setsLabel(before.spec, spec, backupCommandLabels))
+    requireAccessToTasks(caller, before, spec, rows);
+}
+
+const backupCommandLabels = [backupLabel.command, backupLabel.restoreCommand, backupLabel.verifyCommand];
+/** The labels whose values run as commands, with the privileges, mounts and secrets of the service's containers. */
+const commandLabels = [...backupCommandLabels, releaseLabels.command, releaseLabels.entrypoint];
+
+/** Whether the update adds or changes one of the labels. */
+function setsLabel(before: ServiceSpec, { Labels }: ServiceSpec, labels: readonly string[]): boolean {
+  return labels.some((label) => Labels[label] !== undefined && Labels[label] !== before.Labels[label]);
+}
+
+/** A backup command also runs in the containers of an earlier spec, for as long as an update has not replaced them. */
+function requireAccessToTasks(caller: Caller, service: Service, spec: ServiceSpec, rows: Views): void {
+  const tasks = [...rows.all.tasksOfService(service.id)].filter((task) => !isTerminal(task));
+  const templates = new Set([getServingService(service).spec.TaskTemplate, ...tasks.map((task) => task.spec)]);
+  for (const TaskTemplate of templates) {
+    const running = { ...spec, TaskTemplate };
+    const before = { ...running, Labels: omit(spec.Labels, backupCommandLabels) };
+    authorizeSpecContents(caller, running, { ...rows, before });
+  }
 }
 
 /** An admin may have given a service another stack's volume, which the caller must not back up or replace. */
@@ -220,6 +246,7 @@ function authorizeSpecContents(caller: Caller, spec: ServiceSpec, rows: SpecCont
   // Starting to follow the tag counts as a change, because it replaces the image later.
   const isUnchanged =
     before !== undefined &&
+    !setsLabel(before, spec, commandLabels) &&
     isSame(getContainerInputs(before, all), getContainerInputs(spec, all)) &&
     (parseFollowInterval(spec.Labels) === undefined || parseFollowInterval(before.Labels) !== undefined);
   if (!isUnchanged) requireVisible(spec, visible);
