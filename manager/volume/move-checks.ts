@@ -7,6 +7,7 @@ import { getServiceSettings } from "../../model/labels/settings.ts";
 import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import { isImmediateDrain, type Node } from "../../model/node/node.ts";
+import { getServingService } from "../../model/release/hold.ts";
 import { findHold } from "../../model/service/hold.ts";
 import { getMode, type Service } from "../../model/service/service.ts";
 import { isAssigned, isAvailable, isLive, isTerminal, type Task } from "../../model/task/task.ts";
@@ -77,6 +78,9 @@ export function findSourceProblem(view: View, service: Service, plan: Omit<MoveP
   if (locateSlotData(view, service, plan.slot) !== node.id) return `the task's data is no longer on ${hostname}`;
   if (getSlotVolumes(view, service, plan.slot, node.id).join() !== plan.volumes.join())
     return "the service's volumes have changed";
+  // While an update is held, the next task still has the previous spec, and needs all volumes of that spec.
+  if (getSlotVolumes(view, getServingService(service), plan.slot, node.id).join() !== plan.volumes.join())
+    return "an unfinished update changes the service's volumes: complete the update or roll it back first";
   for (const name of plan.volumes) {
     const copy = view.volume(volumeId(node.id, name));
     if (copy === undefined || copy.isStale === true || getAvailability(view, copy) === "missing")

@@ -178,8 +178,9 @@ describe.runIf(process.getuid?.() === 0)("volume moves", () => {
     await world.startMove("undo", "w2");
     await stopped.promise;
     expect(await world.runningOn("undo")).toEqual([]);
-    expect((await cli("service", "move", "--detach", "undo")).stdout).toMatch(
-      /^Stopping the task.*expected downtime: \d/,
+    // The status omits the progress if the source is slow to respond.
+    await until("the expected downtime", async () =>
+      /^Stopping the task.*expected downtime: \d/.test((await cli("service", "move", "--detach", "undo")).stdout),
     );
     expect(await cli("service", "move", "--cancel", "undo")).toMatchObject({ exitCode: 0 });
     await world.untilRunningOn("undo", "w1");
