@@ -110,20 +110,6 @@ export function requireBackupPolicy(spec: ServiceSpec): BackupPolicy {
   throw new SkeinError("PRECONDITION", { reason: `service ${spec.Name} has no backups: ${fix}` });
 }
 
-/** Returns the requested slot, or all slots. Throws PRECONDITION if the service has no such replica. */
-export function selectSlots(spec: ServiceSpec, requested: number | undefined): readonly number[] {
-  const slots = listSlots(spec).filter((slot) => requested === undefined || slot === requested);
-  if (slots.length > 0) return slots;
-  const reason = `service ${spec.Name} has no ${requested === undefined ? "replicas" : `replica ${requested}`}`;
-  throw new SkeinError("PRECONDITION", { reason });
-}
-
-/** Returns the slot numbers of a service with a backup policy. */
-export function listSlots({ Mode }: ServiceSpec): readonly number[] {
-  const mode = getMode(Mode);
-  return Array.from({ length: mode.kind === "replicated" ? mode.replicas : 0 }, (_, index) => index + 1);
-}
-
 /**
  * Returns the time at which a backup from `lastGoodAt` becomes too old. By default, that is an hour after the second
  * scheduled run, so that a single slow or failed run does not count.

@@ -12,6 +12,7 @@ import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { findLastNode, getNodeName } from "../../backup/replica.ts";
+import { listSlots } from "../../backup/slots.ts";
 import type { ManagerBackend } from "../backend.ts";
 
 /* Reads the backups in a target's repositories on behalf of a request. */
@@ -55,10 +56,12 @@ interface BackupSource {
 /** Returns the complete backups, newest first. */
 export async function listBackups(
   manager: ManagerBackend,
-  { target, service, nodeId: requested, slot = 1 }: BackupSource,
+  { target, service, nodeId: requested, slot }: BackupSource,
   signal: AbortSignal,
 ): Promise<readonly StoredBackup[]> {
-  const preferred = requested ?? (service && findLastNode(manager.view(), { service, slot }));
+  const view = manager.view();
+  const replica = service && { service, slot: slot ?? listSlots(view, service)[0] ?? 1 };
+  const preferred = requested ?? (replica && findLastNode(view, replica));
   const nodeId = preferred !== undefined && supportsBackups(manager, preferred) ? preferred : findManagerNode(manager);
   const name = service?.spec.Name;
   const query = {

@@ -1,9 +1,10 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId } from "../../../base/id.ts";
 import type { RunRequest, RunResponse } from "../../../model/backup/api.ts";
-import { listSlots, requireBackupPolicy, selectSlots } from "../../../model/backup/policy.ts";
+import { requireBackupPolicy } from "../../../model/backup/policy.ts";
 import { findNewest, isInFuture, type StoredBackup, toTagValue } from "../../../model/backup/stored-backup.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
+import type { View } from "../../../model/cluster/view.ts";
 import { keepsVolumes } from "../../../model/labels/volume-affinity.ts";
 import type { Node } from "../../../model/node/node.ts";
 import { parseRunRequest } from "../../../model/parse/backup/messages.ts";
@@ -18,6 +19,7 @@ import {
   findRestoreNode,
   planRestoreJob,
 } from "../../backup/restore-plan.ts";
+import { selectRestoreSlot, selectSlots } from "../../backup/slots.ts";
 import type { ManagerBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, json } from "../call.ts";
 import { findByIdOrName } from "../find.ts";
@@ -57,7 +59,7 @@ async function verify(manager: ManagerBackend, call: Call): Promise<ApiResponse>
   const service = getServingService(findService(manager.view(), call.params["id"] ?? ""));
   const { verifyCommand } = requireBackupPolicy(service.spec);
   const target = selectTarget(manager.view(), service, request.Target);
-  const slots = selectSlots(service.spec, request.Slot);
+  const slots = selectSlots(manager.view(), service, request.Slot);
   const stored = await listBackups(manager, { target, service, slot: slots[0] ?? 1 }, call.signal);
   const now = manager.now();
   const selected = slots.map((slot) => selectBackup(stored, { service, slot }, { request, now }));
@@ -72,7 +74,7 @@ async function restore(kind: "restore" | "recover", manager: ManagerBackend, cal
   const fields = ["Slot", "Backup", "Target", "DryRun", ...(kind === "recover" ? (["Node"] as const) : [])] as const;
   const request = parseRunRequest(readRequest(call), fields);
   const service = getServingService(findService(manager.view(), call.params["id"] ?? ""));
-  const replica = { service, slot: selectSlot(service, request.Slot) };
+  const replica = { service, slot: selectSlot(manager.view(), service, request.Slot) };
   const target = selectTarget(manager.view(), service, request.Target);
   const nodeId = selectDestination(manager, replica, { kind, requested: request.Node });
   const stored = await listBackups(manager, { target, service, nodeId }, call.signal);
@@ -102,13 +104,11 @@ function readRequest(call: Call): unknown {
   return call.body.length === 0 ? {} : readJson(call);
 }
 
-function selectSlot({ spec }: Service, requested: number | undefined): number {
+function selectSlot(view: View, service: Service, requested: number | undefined): number {
+  const { spec } = service;
   if (spec.Mode.Replicated === undefined || !keepsVolumes(spec))
     throw fail(`service ${spec.Name} is not a replicated service whose tasks stay with their named local volumes`);
-  const { length } = listSlots(spec);
-  if (length > 1 && requested === undefined)
-    throw fail(`service ${spec.Name} has ${length} replicas: specify the replica with --slot`);
-  return requested === undefined || requested === 1 ? 1 : (selectSlots(spec, requested)[0] ?? 1);
+  return selectRestoreSlot(view, service, requested);
 }
 
 function selectBackup(

@@ -74,8 +74,8 @@ function superviseRun(draft: Draft, run: StartedRun, context: AdvanceContext): I
   if (now >= startedAt + timeoutMs)
     return end(draft, run, now, `the run did not end within ${formatWaitTime(timeoutMs)} (${backupLabel.timeout})`);
   if (run.heldAt === undefined || replica === undefined) return startedAt + timeoutMs;
-  const resumeAt = run.heldAt + getDowntimeLimit(replica);
-  if (now >= resumeAt || !isHeld(replica, run)) return end(draft, run, now, getDowntimeError(replica));
+  const resumeAt = run.heldAt + getDowntimeLimit(replica, run);
+  if (now >= resumeAt || !isHeld(replica, run)) return end(draft, run, now, getDowntimeError(replica, run));
   if (step === "stopping" && hasStopped(draft, replica, nodeId)) continueAfterStop(draft, run, replica);
   return Math.min(resumeAt, startedAt + timeoutMs);
 }

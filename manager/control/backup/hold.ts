@@ -3,7 +3,7 @@ import { omit } from "../../../base/collections.ts";
 import { formatWaitTime } from "../../../base/duration.ts";
 import type { NodeId } from "../../../base/id.ts";
 import { backupLabel, defaultMaxDowntimeMs, getBackupPolicy } from "../../../model/backup/policy.ts";
-import type { BackupRun } from "../../../model/backup/run.ts";
+import { type BackupRun, replacesData } from "../../../model/backup/run.ts";
 import { findHold } from "../../../model/service/hold.ts";
 import { isTerminal, type Task } from "../../../model/task/task.ts";
 import type { Obstacle } from "../../backup/backup-job.ts";
@@ -67,11 +67,13 @@ export function abandonReleaseTasks(draft: Draft, { service }: Replica, now: Ins
   abandonTasks(draft, draft.tasksOfService(service.id).filter(isStranded), now);
 }
 
-export function getDowntimeLimit({ service }: Replica): number {
-  return getBackupPolicy(service.spec)?.maxDowntimeMs ?? defaultMaxDowntimeMs;
+/** A limit that suits the pause of a backup may be too short for the task to stop, and must not prevent a restore. */
+export function getDowntimeLimit({ service }: Replica, run: BackupRun): number {
+  const limitMs = getBackupPolicy(service.spec)?.maxDowntimeMs ?? defaultMaxDowntimeMs;
+  return replacesData(run) ? Math.max(limitMs, defaultMaxDowntimeMs) : limitMs;
 }
 
-export function getDowntimeError(replica: Replica): string {
-  const limit = formatWaitTime(getDowntimeLimit(replica));
+export function getDowntimeError(replica: Replica, run: BackupRun): string {
+  const limit = formatWaitTime(getDowntimeLimit(replica, run));
   return `the task was started again, because it may be stopped for at most ${limit} (${backupLabel.maxDowntime})`;
 }

@@ -1,12 +1,13 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { BackupCommand } from "../../../model/backup/command.ts";
-import { listSlots, requireBackupPolicy, selectSlots } from "../../../model/backup/policy.ts";
+import { requireBackupPolicy } from "../../../model/backup/policy.ts";
 import { type BackupRun, getSubject, isUnfinished, replacesData } from "../../../model/backup/run.ts";
 import type { CommandResult } from "../../../model/cluster/command.ts";
 import { getServingService } from "../../../model/release/hold.ts";
 import { findDataNode, planBackupJob } from "../../backup/backup-job.ts";
 import { isLost } from "../../backup/replica.ts";
 import { checkDestination, planRestoreJob } from "../../backup/restore-plan.ts";
+import { selectRestoreSlot, selectSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -29,7 +30,7 @@ export function backUpService(
   const service = getServingService(requireRow(draft, "service", command.id));
   const policy = requireBackupPolicy(service.spec);
   requireTarget(draft, policy.target);
-  const runs = selectSlots(service.spec, command.slot).map((slot): NewRun => {
+  const runs = selectSlots(draft, service, command.slot).map((slot): NewRun => {
     const node = findDataNode(draft, { service, slot });
     const input = { service, slot, policy, runId: "", now: context.now };
     const job = typeof node === "string" ? planBackupJob(draft, { ...input, nodeId: node }) : node;
@@ -50,7 +51,7 @@ export function verifyBackups(
   requireBackupPolicy(service.spec);
   requireTarget(draft, target);
   const runs = backups.map((backup): NewRun => {
-    selectSlots(service.spec, backup.slot);
+    selectSlots(draft, service, backup.slot);
     return { ...getSubject(target, service), kind: "verify", slot: backup.slot, backup };
   });
   return queueRuns(draft, runs, context);
@@ -65,8 +66,7 @@ export function restoreService(
   const service = getServingService(requireRow(draft, "service", id));
   const kind = command.kind === "restoreService" ? "restore" : "recover";
   requireTarget(draft, target);
-  // A service that is scaled to zero can be restored before its first task starts.
-  if (slot !== 1 || listSlots(service.spec).length > 0) selectSlots(service.spec, slot);
+  selectRestoreSlot(draft, service, slot);
   for (const other of listUnfinished(draft)) {
     if (other.service?.id !== id || other.slot !== slot || !replacesData(other)) continue;
     if (kind !== "recover" || other.nodeId === undefined || !isLost(draft, other.nodeId)) throw conflictError(other);

@@ -165,7 +165,49 @@ describe("backups", () => {
   });
 });
 
+describe("a service whose first replica was removed by scaling down", () => {
+  /** Scaling down removes the replica whose node is down, so only slot 2 remains. */
+  function withSecondSlot(): Simulation {
+    const simulation = new Simulation().deploy(
+      daily,
+      "skein.backup.keep=1l",
+      "replicas=2",
+      "volume=d{{.Task.Slot}}:/d",
+    );
+    const nodeId = [...simulation.state.tasks()].find(({ slot }) => slot === 1)?.nodeId ?? "";
+    simulation.setStatus(nodeId, "down");
+    simulation.wait(minuteMs).update("replicas=1");
+    simulation.setStatus(nodeId, "ready");
+    expect([...simulation.wait(minuteMs).state.tasks()].filter(isRunning).map(({ slot }) => slot)).toEqual([2]);
+    return simulation;
+  }
+
+  test("backs up and restores the volume of the remaining replica", () => {
+    const simulation = withSecondSlot().wait(dayMs);
+    expect(simulation.backups).toMatchObject([{ slot: 2, parts: [{ volume: "d2" }] }]);
+    simulation.backUp();
+    expect(simulation.settle().backups).toMatchObject([{ slot: 2 }]);
+    const id = simulation.restore("restoreService", listHosts(simulation)[0] ?? "");
+    expect(simulation.settle().getRun(id).state).toBe("complete");
+  });
+
+  test("reports a failed pruning", () => {
+    const simulation = withSecondSlot();
+    for (const node of simulation.nodes.values()) node.failing = "forget";
+    expect(listProblems(simulation.wait(2 * dayMs))).toEqual(["Old backups of db could not be removed"]);
+  });
+});
+
 describe("restores", () => {
+  test("waits for a task that needs longer to stop than a backup may pause it", () => {
+    const simulation = withBackup("skein.backup.max-downtime=5s");
+    const id = simulation.restore("restoreService", "w1");
+    simulation.stepUntil(id, "stopping");
+    simulation.leader.now += 10_000;
+    simulation.leader.turn([]);
+    expect(simulation.settle().getRun(id).state).toBe("complete");
+  });
+
   test.each(["restore", "install"])("keeps the current data when the %s job fails", (job) => {
     const simulation = withBackup();
     const before = simulation.node("w1").volumes.get("data") ?? 0;
@@ -320,4 +362,12 @@ test("after a cluster restore, recovers a backup that is newer than the state, a
   expect(listDays(drill.wait(2 * dayMs))).toEqual(["2026-03-07", "2026-03-05"]);
   drill.run({ kind: "resumeSchedules" });
   expect(listDays(drill.settle())).toEqual(["2026-03-09"]);
+});
+
+test("rejects a move while a held update would leave one of the running task's volumes behind", () => {
+  const simulation = new Simulation().deploy();
+  simulation.update("volume=data:/data", "skein.release.command=migrate");
+  simulation.settle();
+  const move = { kind: "moveService", id: simulation.service.id, nodeId: asId<"node">("w2") } as const;
+  expect(() => simulation.run(move)).toThrow("an unfinished update changes the service's volumes");
 });

@@ -90,7 +90,7 @@ function recordResult(draft: Draft, run: BackupRun, now: Instant): void {
   const { kind, error, slot, service, target, startedAt = now } = run;
   const schedule = draft.backupSchedule(getScheduleId(service?.id, target));
   // Pruning covers all replicas, so its result is stored with the first replica.
-  const key = kind === "prune" && service !== undefined ? 1 : slot;
+  const key = kind === "prune" ? (Object.keys(schedule?.slots ?? {})[0] ?? slot) : slot;
   const before = schedule?.slots[key];
   // The user who started a restore sees its result, and a failed restore has changed nothing.
   const isTracked = kind === "backup" || kind === "verify" || kind === "prune";

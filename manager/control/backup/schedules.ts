@@ -1,11 +1,12 @@
 import { type Instant, never } from "../../../base/clock.ts";
-import { getBackupPolicy, listSlots } from "../../../model/backup/policy.ts";
+import { getBackupPolicy } from "../../../model/backup/policy.ts";
 import { type BackupSchedule, getScheduleId, getSubject } from "../../../model/backup/run.ts";
 import { newMeta } from "../../../model/cluster/meta.ts";
 import { type Cron, getNextRun } from "../../../model/labels/schedule.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import type { Service } from "../../../model/service/service.ts";
 import { isSame } from "../../../model/service/spec-equality.ts";
+import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findDuplicate, queueRun, type RunContext } from "./runs.ts";
 
@@ -37,7 +38,7 @@ function listSubjects(draft: Draft): readonly Subject[] {
     const policy = getBackupPolicy(service.spec);
     if (policy === undefined) return [];
     const { target, schedule: backup, verify } = policy;
-    return [{ target, service, slots: listSlots(service.spec), backup, verify }];
+    return [{ target, service, slots: listSlots(draft, service), backup, verify }];
   });
   const ofCluster = [...draft.backupTargets()].flatMap(({ id, clusterState }): readonly Subject[] => {
     if (clusterState === undefined) return [];

@@ -1,6 +1,6 @@
 import { omit } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
-import { getBackupPolicy, listSlots } from "../../../model/backup/policy.ts";
+import { getBackupPolicy } from "../../../model/backup/policy.ts";
 import { type BackupRun, replacesData } from "../../../model/backup/run.ts";
 import { formatTags } from "../../../model/backup/stored-backup.ts";
 import type { View } from "../../../model/cluster/view.ts";
@@ -8,6 +8,7 @@ import { getServingService } from "../../../model/release/hold.ts";
 import { findDataNode, type Obstacle, planBackupJob } from "../../backup/backup-job.ts";
 import { getNodeName, type Replica } from "../../backup/replica.ts";
 import { planRestoreJob } from "../../backup/restore-plan.ts";
+import { listSlots } from "../../backup/slots.ts";
 import type { Draft } from "../../store/draft.ts";
 import { findOtherHold } from "./hold.ts";
 import { assignJob, listUnfinished, type RunContext } from "./runs.ts";
@@ -32,10 +33,10 @@ export function findReplica(view: View, { service: subject, slot }: BackupRun): 
 /** Whether the run has lost its purpose, because the service no longer has that replica or that backup target. */
 export function isObsolete(view: View, run: BackupRun): boolean {
   if (run.service === undefined || replacesData(run)) return false;
-  const spec = findReplica(view, run)?.service.spec;
-  const policy = spec && getBackupPolicy(spec);
-  if (spec === undefined || policy === undefined) return true;
-  if (run.kind !== "prune" && !listSlots(spec).includes(run.slot)) return true;
+  const service = findReplica(view, run)?.service;
+  const policy = service && getBackupPolicy(service.spec);
+  if (service === undefined || policy === undefined) return true;
+  if (run.kind !== "prune" && !listSlots(view, service).includes(run.slot)) return true;
   return run.kind !== "verify" && policy.target !== run.target;
 }
 

@@ -98,7 +98,7 @@ function stopTask(draft: Draft, run: StartedRun, now: Instant): void {
       throw fail("the volumes moved to another node during the backup");
   }
   if (run.kind === "recover") abandonReleaseTasks(draft, replica, now);
-  holdReplica(draft, replica, { run, until: now + getDowntimeLimit(replica) });
+  holdReplica(draft, replica, { run, until: now + getDowntimeLimit(replica, run) });
   draft.put("backupRun", { ...run, step: "stopping", heldAt: now });
 }
 
@@ -137,7 +137,7 @@ function commitSnapshots(draft: Draft, run: StartedRun, { spec, report }: JobRes
   const expected = spec.kind === "volumes" ? spec.volumes.length : 1;
   if (snapshotIds.length !== expected) throw fail(`the node reported ${snapshotIds.length} of ${expected} snapshots`);
   const replica = run.heldAt === undefined ? undefined : requireReplica(draft, run);
-  if (replica !== undefined && !isHeld(replica, run)) throw fail(getDowntimeError(replica));
+  if (replica !== undefined && !isHeld(replica, run)) throw fail(getDowntimeError(replica, run));
   assignJob(draft, { ...releaseRun(draft, run, now), nodeId: run.nodeId }, "commit", { kind: "commit", snapshotIds });
 }
 

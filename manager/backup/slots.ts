@@ -1,0 +1,36 @@
+import { SkeinError } from "../../base/error.ts";
+import type { View } from "../../model/cluster/view.ts";
+import { isReplica } from "../../model/release/hold.ts";
+import { getMode, type Service } from "../../model/service/service.ts";
+
+/**
+ * Returns the slot numbers of a replicated service in ascending order. The numbers can have gaps, because scaling down
+ * may remove any replica. As in the planner, a replica that has no task yet gets the lowest unused number.
+ */
+export function listSlots(view: View, { id, spec }: Service): readonly number[] {
+  const mode = getMode(spec.Mode);
+  const replicas = mode.kind === "replicated" ? mode.replicas : 0;
+  const tasks = [...view.tasksOfService(id)].filter((task) => isReplica(task) && task.desiredState !== "remove");
+  const slots = new Set(tasks.map(({ slot }) => slot));
+  for (let slot = 1; slots.size < replicas; slot += 1) slots.add(slot);
+  return [...slots].sort((left, right) => left - right).slice(0, replicas);
+}
+
+/** Returns the requested slot, or all slots. Throws PRECONDITION if the service has no such replica. */
+export function selectSlots(view: View, service: Service, requested: number | undefined): readonly number[] {
+  const slots = listSlots(view, service).filter((slot) => requested === undefined || slot === requested);
+  if (slots.length > 0) return slots;
+  const reason = `service ${service.spec.Name} has no ${requested === undefined ? "replicas" : `replica ${requested}`}`;
+  throw new SkeinError("PRECONDITION", { reason });
+}
+
+/** Returns the replica to restore. A service that is scaled to zero can be restored before its first task starts. */
+export function selectRestoreSlot(view: View, service: Service, requested: number | undefined): number {
+  const { length } = listSlots(view, service);
+  if (length === 0 && (requested ?? 1) === 1) return 1;
+  if (length > 1 && requested === undefined) {
+    const reason = `service ${service.spec.Name} has ${length} replicas: specify the replica with --slot`;
+    throw new SkeinError("PRECONDITION", { reason });
+  }
+  return selectSlots(view, service, requested)[0] ?? 1;
+}
