@@ -37,6 +37,12 @@ export const requirements = {
   knot: defineRequirement("knotd", "DNS-01 tests", ["knot", "knot", "knot", "knot"]),
   curl: defineRequirement("curl", "ingress tests", ["curl", "curl", "curl", "curl"]),
   wrk: defineRequirement("wrk", "the ingress benchmark", ["wrk", "wrk", "wrk", "wrk"]),
+  registry: defineRequirement("docker-registry", "the delivery benchmark", [
+    "docker-registry",
+    "docker-distribution",
+    "distribution",
+    "docker-registry",
+  ]),
   wg: defineRequirement("wg", "encrypted networks", [
     "wireguard-tools",
     "wireguard-tools",

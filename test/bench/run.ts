@@ -7,6 +7,7 @@ import { createStepPrinter } from "../../deploy/tools/steps.ts";
 import { lab, root } from "../e2e/harness/cluster.ts";
 import { startSwarm, swarmCluster } from "./cluster.ts";
 import { createsPerSecond } from "./creates.ts";
+import { delivery } from "./delivery.ts";
 import { idleCost } from "./idle.ts";
 import { manyRoutes } from "./ingress/many-routes.ts";
 import { requestsPerCpuSecond } from "./ingress/requests.ts";
@@ -51,14 +52,24 @@ const skeinBenchmarks: Benchmarks = [
   ["ingress: requests", requestsPerCpuSecond(rounds)],
   ["ingress: routes", manyRoutes],
 ];
-const comparisonBenchmarks: Benchmarks = [...swarmComparisons(rounds), ["swarm: throughput", throughput(rounds)]];
+const comparisonBenchmarks: Benchmarks = [
+  ...swarmComparisons(rounds),
+  ["swarm: throughput", throughput(rounds)],
+  ["delivery", delivery(rounds, () => images)],
+];
 if (!Number.isInteger(rounds) || rounds < 1) exitWithError("rounds must be a positive integer, for example rounds=3");
 for (const arg of selected) {
   const names = [...skeinBenchmarks, ...comparisonBenchmarks].map(([name]) => name);
   if (!names.some((name) => name.includes(arg)))
     exitWithError(`no benchmark name contains "${arg}"; available: ${names.join("; ")}`);
 }
-await setUp(steps, [requirements.wg, requirements.wireguard, requirements.curl, requirements.wrk]);
+await setUp(steps, [
+  requirements.wg,
+  requirements.wireguard,
+  requirements.curl,
+  requirements.wrk,
+  requirements.registry,
+]);
 const images = await steps.step("demo images", buildDemoImages);
 // Benchmark the built binary that users install, not the sources.
 await steps.step("build", () => run(["sh", `${root}/deploy/run`, "build"]));

@@ -26,6 +26,7 @@ export const featureFiles = toPaths([
   "networking/broken-mesh",
   "monitoring/follow-logs",
   "services/redeploy",
+  "images/build",
   "security/audit",
   "security/autolock",
   "monitoring/dashboard",

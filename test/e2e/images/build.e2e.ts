@@ -1,0 +1,47 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import {
+  docker,
+  engine,
+  lab,
+  nodeNames,
+  removeAllServices,
+  runningContainers,
+  skein,
+  splitLines,
+  waitUntilHealthy,
+} from "../harness/cluster.ts";
+import { fetchVersions, writeProject, writeVersion } from "./project.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "skein-build-"));
+
+beforeAll(() => waitUntilHealthy());
+afterAll(async () => {
+  await docker("m1", "stack", "rm", "--detach=false", "built");
+  await removeAllServices();
+  const digests = splitLines(await skein("m1", "image", "ls", "--stack=built", "--quiet"));
+  if (digests.length > 0) await skein("m1", "image", "rm", "--stack=built", ...digests);
+  await engine("m2", "image", "rm", "--force", "built_web");
+  rmSync(directory, { recursive: true });
+});
+
+/** Deploys from m2. The socket of skeind is also the user's Docker, as it is for a user who works on a manager. */
+const deploy = (): Promise<string> =>
+  skein("m2", "stack", "deploy", "--timeout=90s", "-c", join(directory, "compose.yml"), "built");
+
+test("builds a project and runs it on every node without a registry, and restarts nothing when it is unchanged", async () => {
+  writeProject(directory, { base: "busybox" });
+  writeVersion(directory, "1", 1_000);
+  expect(await deploy()).toMatch(/^Pushed built_web:latest to \w+, \w+/m);
+  expect(await fetchVersions(lab, nodeNames)).toEqual(nodeNames.map(() => "1"));
+
+  const containers = await runningContainers("built_web");
+  expect(await deploy()).not.toMatch(/^\w{12}: Pushed/m);
+  expect(await runningContainers("built_web")).toEqual(containers);
+
+  writeVersion(directory, "2", 1_000);
+  expect(await deploy()).toContain("sent 1 of 2 layers");
+  expect(await fetchVersions(lab, nodeNames)).toEqual(nodeNames.map(() => "2"));
+});
