@@ -1,5 +1,6 @@
 import { type StdioOptions, spawn } from "node:child_process";
 import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import { readContextEndpoint } from "../../api/docker-context.ts";
 import { getDockerConfigDirectory, readFileIfExists } from "../../api/tls.ts";
 import type { Context } from "../../command.ts";
@@ -52,7 +53,9 @@ export class LocalDocker {
   async runAttached(args: readonly string[], options: RunOptions): Promise<number> {
     const { terminal } = this.#context;
     const stdio: StdioOptions = terminal.isStderrInteractive ? ["pipe", 2, 2] : "pipe";
-    return (await this.#spawn(args, stdio, { ...options, onOutput: terminal.warn })).exitCode;
+    // The legacy builder writes colours and carriage returns even to a pipe.
+    const onOutput = (text: string): void => terminal.warn(stripVTControlCharacters(text).replaceAll(/\r+\n?/g, "\n"));
+    return (await this.#spawn(args, stdio, { ...options, onOutput })).exitCode;
   }
 
   async #run(args: readonly string[], operation: string, output: number | "pipe" = "pipe"): Promise<string> {

@@ -11,13 +11,18 @@ export async function exportImage(
   { Id: imageId }: LocalImage,
   { docker, spool }: { readonly docker: LocalDocker; readonly spool: Spool },
 ): Promise<ExportedImage> {
+  const save = async (): Promise<ExportedImage> => {
+    const file = await spool.createFile();
+    await docker.save(imageId, file.fd);
+    return readArchive(file, imageId);
+  };
+  const saveInstead = (error: unknown) => (error instanceof LoopbackError ? save() : Promise.reject(error));
   const engine = await findLoopbackEngine(context, docker.host);
-  try {
-    if (engine !== undefined) return await exportThroughLoopback({ engine, imageId, spool, signal: context.signal });
-  } catch (error) {
-    if (!(error instanceof LoopbackError)) throw error;
-  }
-  const file = await spool.createFile();
-  await docker.save(imageId, file.fd);
-  return readArchive(file, imageId);
+  if (engine === undefined) return save();
+  const exported = await exportThroughLoopback({ engine, imageId, spool, signal: context.signal }).catch(saveInstead);
+  return {
+    configs: exported.configs,
+    readLayers: (diffIds) =>
+      exported.readLayers(diffIds).catch(async (error) => (await saveInstead(error)).readLayers(diffIds)),
+  };
 }

@@ -36,7 +36,7 @@ export async function findLoopbackEngine({ signal }: Context, host: string): Pro
   if (process.platform !== "linux" || !host.startsWith("unix://")) return undefined;
   const endpoint = { kind: "unix", path: host.slice("unix://".length), text: host } as const;
   const engine = createApi(endpoint, undefined, { warn: () => undefined, signal, timeoutMs: 0 });
-  const { Name, DriverStatus, SecurityOptions } = await engine.get<EngineInfo>("/info");
+  const { Name, DriverStatus, SecurityOptions } = await engine.get<EngineInfo>("/info").catch((): EngineInfo => ({}));
   const isContainerd = (DriverStatus ?? []).flat().some((text) => text.startsWith("io.containerd.snapshotter"));
   const isRootless = (SecurityOptions ?? []).includes("name=rootless");
   // The host name differs if the engine runs in a VM, as with Docker Desktop, or if this process runs in a container.

@@ -9,7 +9,7 @@ cd "$(dirname "$0")"
 echo "\${DOCKER_HOST:-context:$DOCKER_CONTEXT} $*" >>calls
 case "$1 $2" in
   build*)
-    [ ! -e fails ] || { echo "step 2 failed" >&2; exit 17; }
+    [ ! -e fails ] || { printf "\\033[91mstep 2 failed\\r\\n" >&2; exit 17; }
     for arg; do case $arg in --platform=linux/*) echo "\${arg#*/}" >selected;; esac; done;;
   "image inspect") cat "$(cat selected).json" 2>/dev/null || { echo "Error: No such image: $5" >&2; exit 1; };;
   "image save") cat "\${3#sha256:}.tar";;

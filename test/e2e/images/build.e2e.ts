@@ -23,7 +23,11 @@ afterAll(async () => {
   await removeAllServices();
   const digests = splitLines(await skein("m1", "image", "ls", "--stack=built", "--quiet"));
   if (digests.length > 0) await skein("m1", "image", "rm", "--stack=built", ...digests);
-  await engine("m2", "image", "rm", "--force", "built_web");
+  for (const node of nodeNames) {
+    const filters = ["--filter=reference=built_web", "--filter=reference=*/built_web"];
+    const ids = new Set(splitLines(await engine(node, "image", "ls", "--quiet", ...filters)));
+    if (ids.size > 0) await engine(node, "image", "rm", "--force", ...ids);
+  }
   rmSync(directory, { recursive: true });
 });
 
