@@ -206,7 +206,13 @@ describe("the docker build command", () => {
 
   test("is not created for a file that is pasted into the dashboard", () => {
     const files = [{ name: "compose.yml", text: "services: { web: { build: ., image: app } }" }];
-    const { compose, warnings } = loadCompose({ files, directory: "/", variables: {}, readText: () => undefined, isPasted: true });
+    const { compose, warnings } = loadCompose({
+      files,
+      directory: "/",
+      variables: {},
+      readText: () => undefined,
+      isPasted: true,
+    });
     expect(compose.services).toEqual({ web: { image: "app" } });
     expect(warnings).toEqual([expect.stringContaining("build: ignored: the dashboard cannot build images")]);
   });
