@@ -2,6 +2,7 @@ import { backoffDelay } from "../../base/backoff.ts";
 import type { Instant } from "../../base/clock.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
 import { getHostname } from "../../model/node/description.ts";
 import type { Node } from "../../model/node/node.ts";
 import type { Service } from "../../model/service/service.ts";
@@ -26,6 +27,7 @@ export interface DrainedSlot {
 
 /** Returns the service's first slot whose data is on a drained node that is up. */
 export function findDrainedSlot(view: View, service: Service): DrainedSlot | undefined {
+  if (!hasNodeVolumes(service.spec.TaskTemplate)) return undefined;
   for (const slot of listSlots(view, service)) {
     const from = locateSlotData(view, service, slot);
     const node = from === undefined ? undefined : view.node(from);

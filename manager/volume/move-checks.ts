@@ -36,7 +36,7 @@ export function listSlots(view: View, service: Service): readonly number[] {
   return slots.length > 0 ? slots : Array.from({ length: count }, (_, index) => index + 1);
 }
 
-export function getSlotTasks(view: View, service: Service, slot: number): readonly Task[] {
+function getSlotTasks(view: View, service: Service, slot: number): readonly Task[] {
   return [...view.tasksOfService(service.id)].filter((task) => task.slot === slot);
 }
 

@@ -45,6 +45,8 @@ const changes: readonly (readonly [string, unknown?])[] = [
   ["POST /skein/v1/services/web/restart"],
   ["POST /skein/v1/services/web/promote"],
   ["POST /skein/v1/services/web/rebalance"],
+  ["POST /skein/v1/services/web/move?node=one"],
+  ["DELETE /skein/v1/services/web/move"],
   ["POST /skein/v1/services/web/rollback?to=1"],
   ["POST /skein/v1/services/web/backup"],
   ["POST /skein/v1/backups/targets/offsite/backup"],

@@ -15,6 +15,8 @@ import { MoveRunner } from "./runner.ts";
 
 /** How often a drain or a cleanup is reconsidered while it waits for a node. */
 const recheckMs = 2_000;
+/** A drain without a target also waits for capacity, and finding a target reads all tasks. */
+const blockedRecheckMs = 10_000;
 const retryMs = 30_000;
 /** Limits the effect of a clock jump on the timer. */
 const maxSleepMs = 3_600_000;
@@ -104,7 +106,7 @@ export class MoveLoop {
     const target = acceptsMoves(this.#port, drained.from)
       ? chooseMoveTarget(view, service, { ...drained, attempt }, (node) => acceptsMoves(this.#port, node))
       : { error: "the drained node runs an older version: upgrade skeind on that node" };
-    if ("error" in target && target.error === service.move?.error) return now + recheckMs;
+    if ("error" in target && target.error === service.move?.error) return now + blockedRecheckMs;
     const common = { id: service.id, slot: drained.slot };
     const command =
       "error" in target

@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -78,4 +79,25 @@ test.each(cases)("has one writer and all data when $victim restarts $when $name"
   expect(violations).toEqual([]);
   await until("the cleanup", async () => (await world.copies("db_data"))["w2"]?.Reserved !== true);
   expect(readdirSync(dirname(dirname(world.path("w2", "db_data"))))).toEqual(State === "completed" ? ["db_data"] : []);
+});
+
+test("restarts the task on the source when the target's disk fills up during the final pass", async () => {
+  const disk = dirname(dirname(world.path("w2", "db_data")));
+  execFileSync("mount", ["-t", "tmpfs", "-o", "size=70m", "tmpfs", disk]);
+  try {
+    const { copy } = MoveSource.prototype;
+    vi.spyOn(MoveSource.prototype, "copy").mockImplementation(function (this: MoveSource, operation, signal) {
+      if (operation.isFinal) writeFileSync(world.path("w1", "db_data", "large"), Buffer.alloc(80 * 1024 * 1024, 1));
+      return copy.call(this, operation, signal);
+    });
+    expect(await world.move("db", "w2")).toMatchObject({
+      State: "failed",
+      Error: expect.stringContaining("No space left"),
+    });
+    await world.untilRunningOn("db", "w1");
+    await until("the cleanup", async () => (await world.copies("db_data"))["w2"] === undefined);
+    expect(readdirSync(disk)).toEqual([]);
+  } finally {
+    execFileSync("umount", ["--lazy", disk]);
+  }
 });

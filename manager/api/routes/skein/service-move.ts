@@ -8,7 +8,7 @@ import { moveOperationChannel, moveProgressTopic } from "../../../../model/volum
 import { listSlots, locateSlotData } from "../../../volume/move-checks.ts";
 import { parseMoveProgress } from "../../../volume/move-replies.ts";
 import type { ManagerBackend } from "../../backend.ts";
-import { type ApiResponse, type Call, type ClusterRoute, json } from "../../call.ts";
+import { type ApiResponse, type Call, type ClusterRoute, empty, json } from "../../call.ts";
 import { buildResponse, convertWarnings, formatOptionalRfc3339, formatRfc3339 } from "../../convert/meta.ts";
 import { findNode, findService } from "../../rows.ts";
 
@@ -46,8 +46,8 @@ async function startMove(manager: ManagerBackend, { params, query, signal }: Cal
 
 async function cancelMove(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {
   const { id } = findService(manager.view(), params["id"] ?? "");
-  const { warnings } = await manager.submit({ kind: "cancelMove", id }, signal);
-  return json(200, convertWarnings(warnings));
+  await manager.submit({ kind: "cancelMove", id }, signal);
+  return empty(200);
 }
 
 async function getMove(manager: ManagerBackend, { params, signal }: Call): Promise<ApiResponse> {

@@ -6,7 +6,7 @@ import { exitError, spawnInVolume } from "./process.ts";
 /** File names are bytes, so they are kept as Latin-1 strings, which preserve every byte. */
 export const pathEncoding = "latin1";
 
-export interface ListedFile {
+interface ListedFile {
   /** Relative to the volume's root. */
   readonly path: string;
   /** Includes the path, the inode and the change time. It differs after every change to the file. */

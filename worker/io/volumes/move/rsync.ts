@@ -1,6 +1,7 @@
 import type { Duplex } from "node:stream";
 import { finished } from "node:stream/promises";
 import { assertPresent } from "../../../../base/assert.ts";
+import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
 import type { DataRequest } from "../../../../model/volume/move-protocol.ts";
 import type { VolumeDirectory } from "../local-directory.ts";
 import { type Exit, exitError, rejection, runInVolume, spawnInVolume } from "./process.ts";
@@ -68,14 +69,18 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
   child.once("exit", () => socket.unpipe(stream).resume());
   const result = await exit;
   signal.throwIfAborted();
-  // The receiving rsync's messages arrive through the sending rsync, and are more specific than its exit code.
-  const [receiverError] =
-    /rsync: \[(receiver|generator)\][^;]*(No space|quota|not supported|not permitted)[^;]*/.exec(result.errors) ?? [];
-  if (receiverError !== undefined) throw rejection(`failed to write to the target: ${receiverError}`);
-  if (result.code !== 0 && (isFinal || !hasSkippedFiles(result))) throw stream.errored ?? exitError("rsync", result);
+  if (!stream.writableEnded) stream.end();
   stream.resume();
-  const failure = await received;
-  if (failure !== undefined) throw failure;
+  const targetFailure = await received;
+  const hasFailed = result.code !== 0 && (isFinal || !hasSkippedFiles(result));
+  if (targetFailure instanceof SkeinError && targetFailure.code === "UNAVAILABLE") throw targetFailure;
+  // A failure of either rsync also ends the other rsync, so both messages are needed to show the cause.
+  const causes = [
+    ...(targetFailure === undefined ? [] : [`on the target, ${getErrorMessage(targetFailure)}`]),
+    ...(hasFailed ? [`on the source, ${exitError("rsync", result).message}`] : []),
+  ];
+  signal.throwIfAborted();
+  if (causes.length > 0) throw rejection(causes.join("; "));
   return result.code !== 23;
 }
 
@@ -92,12 +97,15 @@ export async function receiveVolume(
     // Matches the page size of databases. The checksums of a huge file would need too much memory at this size.
     ...(hasHugeFile === true ? [] : ["--block-size=8192"]),
   ];
-  const command = ["rsync", "--server", protocolFeatures, ...commonOptions, ...options, ".", "."];
+  const command = ["rsync", "--server", "--msgs2stderr", protocolFeatures, ...commonOptions, ...options, ".", "."];
   const { child, exit } = spawnInVolume(directory, command, { access: "rw", signal });
   stream.pipe(assertPresent(child.stdin, "rsync's input"));
   child.stdout?.pipe(stream, { end: false });
   stream.once("close", () => child.stdout?.unpipe(stream).resume());
   const result = await exit;
   signal.throwIfAborted();
-  if (result.code !== 0 && (isFinal === true || !hasSkippedFiles(result))) throw exitError("rsync", result);
+  // These errors would also fail the final pass, so they end the move before the task stops.
+  const isPermanent = /No space|quota|not supported|not permitted/.test(result.errors);
+  if (result.code !== 0 && (isFinal === true || isPermanent || !hasSkippedFiles(result)))
+    throw exitError("rsync", result);
 }

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import type { Duplex } from "node:stream";
 import { omit } from "../../../../base/collections.ts";
 import { syncDirectory } from "../../../../base/io/durable-directory.ts";
+import { wait } from "../../../../base/io/wait.ts";
 import type { TaskItem } from "../../../../model/task/assignment.ts";
 import type { RemovalOutcome } from "../../../../model/volume/move.ts";
 import {
@@ -26,6 +27,8 @@ type Operation<Kind> = MoveOperation & { readonly kind: Kind };
 
 /** The volume may grow during the move, and a node with a full disk accepts no tasks. */
 const spaceMargin = { factor: 1.1, bytes: 64 * 1024 * 1024 } as const;
+
+const flushIntervalMs = 1_000;
 
 /**
  * The receiving side of moves. Data arrives in a staging volume, which the node does not report. A volume with the real
@@ -69,8 +72,12 @@ export class MoveTarget {
   async receive(request: DataRequest, stream: Duplex, signal: AbortSignal): Promise<void> {
     const { directory } = await this.#openStaging(request.moveId, request.name);
     if (request.step === "invalidate") return await invalidateFiles(directory, splitRecords(stream));
-    await receiveVolume(directory, stream, request, signal);
-    await flushVolume(directory, signal);
+    const received = new AbortController();
+    const results = await Promise.allSettled([
+      receiveVolume(directory, stream, request, signal).finally(() => received.abort()),
+      flushUntil(received.signal, directory, signal),
+    ]);
+    for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
   async install({ moveId, names, source, replaceable }: Operation<"install">, signal: AbortSignal): Promise<null> {
@@ -144,6 +151,18 @@ export class MoveTarget {
     // These containers will not run again, and were kept only for their logs.
     for (const { id } of users) await this.#engine.remove(id);
     await this.#engine.removeVolume(name);
+  }
+}
+
+/**
+ * Writes received data to disk while more data arrives, and once more after `done` has aborted. The kernel would
+ * otherwise start only after gigabytes, and the last flush would take long.
+ */
+async function flushUntil(done: AbortSignal, directory: LocalVolume["directory"], signal: AbortSignal): Promise<void> {
+  for (let isLast = false; !isLast; ) {
+    await wait(flushIntervalMs, done).catch(() => undefined); // Rejects only when `done` aborts.
+    isLast = done.aborted;
+    await flushVolume(directory, signal);
   }
 }
 
