@@ -20,7 +20,8 @@ export function formatControlFile({ version, architecture, installedKb, maintain
     // can still run everything except routes.
     "Depends: libc6 (>= 2.28), libgcc-s1, libstdc++6, iproute2, nftables, iptables, libnftables1, docker.io (>= 20.10) | docker-ce (>= 5:20.10), haproxy, passwd, rsync",
     // Used by encrypted networks. wireguard-go is needed only if the kernel lacks WireGuard.
-    "Suggests: wireguard-tools, wireguard-go",
+    // The SSH client is used by SFTP backup targets.
+    "Suggests: wireguard-tools, wireguard-go, openssh-client",
     // Used by volume backups. It is not a dependency, because Debian 11 has no suitable version.
     "Recommends: restic (>= 0.14)",
     "Section: admin",

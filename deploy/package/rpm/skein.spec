@@ -19,7 +19,7 @@ Requires(post): shadow-utils
 # Not "docker", which podman-docker provides too.
 Requires: (docker-ce >= 3:20.10 or moby-engine >= 20.10)
 Recommends: restic >= 0.14
-Suggests: wireguard-tools
+Suggests: wireguard-tools, openssh-clients
 
 %description
 A multi-node container orchestrator for hosts with Docker Engine: services,
