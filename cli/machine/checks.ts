@@ -1,0 +1,104 @@
+import { CliError } from "../error.ts";
+import type { Machine } from "./facts.ts";
+import type { Catalog } from "./package.ts";
+
+/* The checks that run before a command changes anything. Each problem names the host, the cause and the fix. */
+
+/** Space for the package, the previous package and the installed files. */
+const requiredMb = 500;
+const requiredMbWithEngine = 1_000;
+const maxClockSkewMs = 120_000;
+
+/** Returns the reasons why the package cannot be installed. A host that already has Skein needs no package. */
+export function checkInstallation({ host, facts }: Machine, catalog: Catalog): readonly string[] {
+  const { architecture, engineVersion, freeMb } = facts;
+  if (facts.system !== "Linux") return [`${host.name}: the host runs ${facts.system}, but nodes need Linux`];
+  const isSupported = architecture === "amd64" || architecture === "arm64";
+  const neededMb = engineVersion === "" ? requiredMbWithEngine : requiredMb;
+  return withHostName(host.name, [
+    architecture === "" &&
+      "apt is missing, and `skein machine` supports only Debian and its derivatives. Install the RPM or the npm package manually",
+    architecture !== "" && !isSupported && `the CPU architecture is ${architecture}, but nodes need amd64 or arm64`,
+    isSupported && facts.build === "" && !catalog.has(architecture) && describeMissingPackage(architecture),
+    !facts.hasSystemd && "systemd is not running. Install Skein manually, and start skeind with the host's init system",
+    isOlder(facts.kernel, 5, 10) && `the kernel is ${facts.kernel}. Upgrade to Linux 5.10 or later`,
+    engineVersion !== "" &&
+      isOlder(engineVersion, 20, 10) &&
+      `Docker Engine is version ${engineVersion}. Upgrade it to 20.10 or later`,
+    facts.hasForeignEngine &&
+      "Docker Engine was not installed from the package docker.io or docker-ce. Replace it with one of these packages",
+    facts.hasForeignSkein &&
+      "Skein was not installed from the Debian package. Uninstall it, or manage this host manually",
+    freeMb < neededMb && `only ${freeMb} MB are free in /usr or /var/lib. Free at least ${neededMb} MB`,
+  ]);
+}
+
+export function describeMissingPackage(architecture: string): string {
+  return `found no Skein package for ${architecture}. Build it with \`npm run package -- --arch ${architecture}\`, and pass it with --package`;
+}
+
+/** Returns the reasons why a host that is not a node cannot become one. `ports` are like "2377/tcp". */
+export function checkNewNode({ host, facts }: Machine, ports: readonly string[]): readonly string[] {
+  const skewSeconds = Math.round(Math.abs(facts.clockAheadMs) / 1_000);
+  // Docker Swarm uses the same ports, so reporting them too would add nothing.
+  const usedPorts = facts.isInDockerSwarm ? [] : ports.filter((port) => facts.usedPorts.includes(port));
+  return withHostName(host.name, [
+    facts.isInDockerSwarm &&
+      "Docker Engine is a member of a Docker Swarm. To move that Swarm to Skein, run `skein takeover plan`. To discard it, run `docker swarm leave` on the host",
+    ...usedPorts.map(
+      (port) => `port ${port} is in use. Run \`ss -tulpn\` on the host to find the process, and stop it`,
+    ),
+    Math.abs(facts.clockAheadMs) > maxClockSkewMs &&
+      `the clock is ${skewSeconds} seconds ${facts.clockAheadMs > 0 ? "ahead of" : "behind"} this computer's clock. Synchronize the wrong clock, for example with \`timedatectl set-ntp true\``,
+  ]);
+}
+
+/** `taken` has the hostnames of the cluster's other nodes. */
+export function checkHostnames(machines: readonly Machine[], taken: readonly string[]): readonly string[] {
+  return machines.flatMap(({ host, facts }, index) => {
+    const earlier = machines.slice(0, index);
+    const same = earlier.find(
+      (other) => other.facts.bootId === facts.bootId && other.facts.hostname === facts.hostname,
+    );
+    if (same !== undefined) return `${host.name}: this is the same host as ${same.host.name}. Specify each host once`;
+    const fix = "Change it with `hostnamectl set-hostname NAME`";
+    const namesake = earlier.find((other) => other.facts.hostname === facts.hostname);
+    if (namesake !== undefined)
+      return `${host.name}: ${namesake.host.name} also has the hostname ${facts.hostname}. ${fix}`;
+    if (!taken.includes(facts.hostname)) return [];
+    return `${host.name}: a node of the cluster already has the hostname ${facts.hostname}. ${fix}, or remove that node with \`skein machine rm\``;
+  });
+}
+
+/** Whether nodes with these two versions can be in one cluster: the versions are at most one minor version apart. */
+export function areCompatible(left: string, right: string): boolean {
+  const [older, newer] = [parseVersion(left), parseVersion(right)].sort(
+    (a, b) => a.major - b.major || a.minor - b.minor,
+  );
+  if (older === undefined || newer === undefined) return true;
+  return older.major === newer.major
+    ? newer.minor - older.minor <= 1
+    : newer.major - older.major === 1 && newer.minor === 0;
+}
+
+export function throwIfProblems(problems: readonly string[]): void {
+  const unique = [...new Set(problems)];
+  if (unique.length === 0) return;
+  const list = unique.map((problem) => `  - ${problem}\n`).join("");
+  throw new CliError(`Found ${unique.length} problem${unique.length === 1 ? "" : "s"}:\n${list}Nothing was changed.`);
+}
+
+/** Prefixes each problem with the name, and drops the checks that passed. */
+export function withHostName(name: string, problems: readonly (string | false | undefined)[]): readonly string[] {
+  return problems.filter((problem) => typeof problem === "string").map((problem) => `${name}: ${problem}`);
+}
+
+function isOlder(version: string, major: number, minor: number): boolean {
+  const actual = parseVersion(version);
+  return actual.major < major || (actual.major === major && actual.minor < minor);
+}
+
+function parseVersion(text: string): { readonly major: number; readonly minor: number } {
+  const [major = 0, minor = 0] = text.split(".").map((part) => Number.parseInt(part, 10));
+  return { major, minor };
+}

@@ -1,0 +1,98 @@
+import type { Host } from "./host.ts";
+import { createNodeApi } from "./node-api.ts";
+import { scripts } from "./scripts.ts";
+import { getCliMessage } from "./session.ts";
+
+/** The response of `GET /skein/v1/status`. */
+export interface NodeStatus {
+  readonly Node: {
+    readonly State: string;
+    readonly Role: string | null;
+    readonly NodeID: string;
+    readonly NodeAddr: string;
+    readonly Error: string;
+  };
+  /** Present on a manager that can reach the leader. */
+  readonly Cluster?: object;
+  readonly ClusterError?: string;
+}
+
+/** The state of a host. A string is empty if it does not apply. */
+export type HostFacts = ReturnType<typeof parseFacts>;
+
+export interface Machine {
+  readonly host: Host;
+  readonly facts: HostFacts;
+  /** Undefined if skeind is not installed or does not respond. */
+  readonly status: NodeStatus | undefined;
+}
+
+export function parseFacts(output: string, nowMs: number) {
+  const lines = output.split("\n");
+  const all = (key: string): string[] =>
+    lines.filter((line) => line.startsWith(`${key}=`)).map((line) => line.slice(key.length + 1));
+  const text = (key: string): string => all(key)[0] ?? "";
+  const flag = (key: string): boolean => text(key) === "yes";
+  const swarm = text("swarm");
+  return {
+    hostname: text("hostname"),
+    system: text("system"),
+    kernel: text("kernel"),
+    bootId: text("bootId"),
+    /** The login user. */
+    user: text("user"),
+    /** Debian's name of the CPU architecture. Empty without apt. */
+    architecture: text("architecture"),
+    hasSystemd: flag("systemd"),
+    freeMb: Math.floor(Number(text("freeKb")) / 1024),
+    addresses: all("address").map((line) => {
+      const [device = "", address = ""] = line.split(/[ /]/);
+      return { device, address };
+    }),
+    /** For example, "2377/tcp". */
+    usedPorts: all("port"),
+    hasWireguardModule: flag("wireguard"),
+    firewall: text("firewall"),
+    engineVersion: text("engine"),
+    /** Docker Engine is installed, but not from a Debian package. */
+    hasForeignEngine: flag("foreignEngine"),
+    /** The engine is a member of a Docker Swarm. The files decide if the engine is stopped. */
+    isInDockerSwarm: swarm === "" ? flag("swarmFiles") : swarm !== "inactive",
+    /** The ID of the installed build. Empty if the package is missing or only partly installed. */
+    build: text("build"),
+    version: text("version"),
+    /** The installed build is 6b3cf54 or older. */
+    isLegacy: flag("legacy"),
+    hasForeignSkein: flag("foreignSkein"),
+    /** The job of an earlier command is still running. */
+    isBusy: flag("busy"),
+    nodeId: text("nodeId"),
+    /** The build that a rollback installs. */
+    previousBuild: text("previous"),
+    isPreviousLegacy: flag("previousLegacy"),
+    hasLargeSnapshot: flag("largeSnapshot"),
+    clockAheadMs: Number(text("time")) * 1_000 - nowMs,
+  };
+}
+
+export async function inspectHost(host: Host): Promise<Machine> {
+  const facts = parseFacts(await host.run(scripts.inspect, [], { isRepeatable: true }), Date.now());
+  if (facts.build === "" && facts.nodeId === "") return { host, facts, status: undefined };
+  const status = await readStatus(host).catch(getCliMessage);
+  return { host, facts, status: typeof status === "string" ? undefined : status };
+}
+
+export function readStatus(host: Host): Promise<NodeStatus> {
+  return createNodeApi(host).get<NodeStatus>("/skein/v1/status");
+}
+
+/** Inspects all hosts in parallel. A host that cannot be inspected becomes a problem. */
+export async function inspectHosts(
+  hosts: readonly Host[],
+): Promise<{ readonly machines: readonly Machine[]; readonly problems: readonly string[] }> {
+  const results = await Promise.all(hosts.map((host) => inspectHost(host).catch(getCliMessage)));
+  return {
+    machines: results.filter((result) => typeof result !== "string"),
+    problems: results.filter((result) => typeof result === "string"),
+  };
+}

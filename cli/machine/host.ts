@@ -1,0 +1,153 @@
+import { createReadStream } from "node:fs";
+import { Readable } from "node:stream";
+import type { Context } from "../command.ts";
+import { CliError } from "../error.ts";
+import { boolFlag } from "../flag.ts";
+import { readPassword } from "../read-password.ts";
+import { formatSshTarget, type SshAddress } from "../ssh/address.ts";
+import { type RemoteResult, SshConnection } from "../ssh/connection.ts";
+import { SshError, summarizeOutput } from "../ssh/error.ts";
+import { createSession, type Session } from "./session.ts";
+
+interface RunOptions {
+  /** Pass tokens and keys here, because other users of the host can read arguments. */
+  readonly stdin?: string | { readonly file: string };
+  /** Set if running the script twice is harmless. The script is then repeated after a lost connection. */
+  readonly isRepeatable?: boolean;
+}
+
+/** A server on which shell scripts run as root. */
+export interface Host {
+  readonly address: SshAddress;
+  /** [USER@]HOST[:PORT] */
+  readonly name: string;
+  /** Runs a script with `sh -eu`, and returns its standard output. Values belong in `args`. Throws CliError. */
+  run(script: string, args?: readonly string[], options?: RunOptions): Promise<string>;
+  /** Closes the SSH connection. The next script logs in again. */
+  disconnect(): void;
+}
+
+export const passwordStdinFlag = boolFlag("Read the sudo password from stdin");
+
+interface HostOptions {
+  readonly passwordStdin?: boolean | undefined;
+}
+
+/** Returns a function that creates hosts. The hosts share one sudo password, which is requested on first use. */
+export function createHostFactory(context: Context, { passwordStdin }: HostOptions): (address: SshAddress) => Host {
+  const { terminal, environment, signal } = context;
+  let password: Promise<string> | undefined;
+  const getPassword = (name: string): Promise<string> | undefined => {
+    if (passwordStdin !== true && !process.stdin.isTTY) return undefined;
+    password ??= readPassword(`sudo password for ${name}: `, terminal, signal);
+    return password;
+  };
+  return (address) => {
+    const connection = new SshConnection(address, { environment, canPrompt: terminal.isStderrInteractive });
+    return new SshHost(connection, createSession(context), getPassword);
+  };
+}
+
+export function createHosts(context: Context, addresses: readonly SshAddress[], options: HostOptions): readonly Host[] {
+  return addresses.map(createHostFactory(context, options));
+}
+
+/** The words before a command, and the text before its input, that make the command run as root. */
+interface RootAccess {
+  readonly prefix: readonly string[];
+  readonly preamble: string;
+}
+
+const inputMarker = "skein-input-follows";
+/** sudo does not read the password if it needs none. The command must not receive that password as its input. */
+const skipPassword = `while IFS= read -r line && [ "$line" != ${inputMarker} ]; do :; done; exec "$@"`;
+const detectAccess = `if [ "$(id -u)" = 0 ]; then echo root
+elif ! command -v sudo >/dev/null; then echo missing
+elif sudo -k -n sh -c : 2>/dev/null; then echo passwordless
+else echo password; fi`;
+const reconnectTimeoutMs = 60_000;
+
+type PasswordSource = (hostName: string) => Promise<string> | undefined;
+
+export class SshHost implements Host {
+  readonly address: SshAddress;
+  readonly name: string;
+  readonly #connection: Pick<SshConnection, "address" | "run" | "close">;
+  readonly #session: Session;
+  readonly #getPassword: PasswordSource;
+  #access: Promise<RootAccess> | undefined;
+
+  constructor(connection: Pick<SshConnection, "address" | "run" | "close">, session: Session, source: PasswordSource) {
+    this.address = connection.address;
+    this.name = formatSshTarget(connection.address);
+    this.#connection = connection;
+    this.#session = session;
+    this.#getPassword = source;
+  }
+
+  async run(script: string, args: readonly string[] = [], options: RunOptions = {}): Promise<string> {
+    let disconnectedAt: number | undefined;
+    for (;;) {
+      try {
+        const { exitCode, stdout, stderr } = await this.#execute(await this.#getAccess(), script, args, options);
+        if (exitCode === 0) return stdout;
+        throw new CliError(`${this.name}: ${summarizeOutput(stderr) || `a command failed with exit code ${exitCode}`}`);
+      } catch (error) {
+        if (!(error instanceof SshError) || options.isRepeatable !== true) throw error;
+        if (error.failure === "disconnected" && disconnectedAt === undefined) {
+          this.#session.log(`${this.name}: lost the SSH connection, reconnecting`);
+          disconnectedAt = this.#session.now();
+        }
+        const isTransient = error.failure === "disconnected" || error.failure === "unreachable";
+        if (!isTransient || disconnectedAt === undefined || this.#session.now() - disconnectedAt > reconnectTimeoutMs)
+          throw error;
+        await this.#session.sleep(1_000);
+      }
+    }
+  }
+
+  disconnect(): void {
+    this.#connection.close();
+  }
+
+  #execute(access: RootAccess, script: string, args: readonly string[], options: RunOptions): Promise<RemoteResult> {
+    const { stdin = "" } = options;
+    const argv = [...access.prefix, "sh", "-euc", `export LC_ALL=C\n${script}`, "sh", ...args];
+    const input =
+      typeof stdin === "string" ? access.preamble + stdin : Readable.from(prepend(access.preamble, stdin.file));
+    return this.#connection.run(argv, { stdin: input, signal: this.#session.signal });
+  }
+
+  #getAccess(): Promise<RootAccess> {
+    this.#access ??= this.#findAccess().catch((error: unknown) => {
+      // A rejected password is not tried again, because repeated failures can lock the account.
+      if (error instanceof SshError) this.#access = undefined;
+      throw error;
+    });
+    return this.#access;
+  }
+
+  async #findAccess(): Promise<RootAccess> {
+    const { stdout } = await this.#connection.run(["sh", "-c", detectAccess], { signal: this.#session.signal });
+    const kind = stdout.trim();
+    if (kind === "root") return { prefix: [], preamble: "" };
+    if (kind === "passwordless") return { prefix: ["sudo", "-n", "--"], preamble: "" };
+    if (kind !== "password") throw new CliError(`${this.name}: sudo is not installed. Log in as root, or install sudo`);
+    const password = await this.#getPassword(this.name);
+    if (password === undefined)
+      throw new CliError(`${this.name}: sudo needs a password. Use a terminal, or pass it with --password-stdin`);
+    const sudo = ["sudo", "-k", "-S", "-p", "", "--"];
+    // The trial sends only the password, because sudo would take any further line as another attempt.
+    const trial = await this.#execute({ prefix: sudo, preamble: `${password}\n` }, ":", [], {});
+    if (trial.exitCode !== 0) {
+      const cause = summarizeOutput(trial.stderr);
+      throw new CliError(`${this.name}: sudo failed (${cause}). Check the password and the user's sudo permissions`);
+    }
+    return { prefix: [...sudo, "sh", "-c", skipPassword, "sh"], preamble: `${password}\n${inputMarker}\n` };
+  }
+}
+
+async function* prepend(text: string, file: string): AsyncGenerator<Buffer> {
+  if (text !== "") yield Buffer.from(text);
+  yield* createReadStream(file, { highWaterMark: 1 << 20 });
+}

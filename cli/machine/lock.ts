@@ -1,0 +1,109 @@
+import { randomUUID } from "node:crypto";
+import { hostname } from "node:os";
+import type { SecretOrConfig } from "../../model/api/responses.ts";
+import { ApiError } from "../api/client.ts";
+import { CliError } from "../error.ts";
+import { isVersionConflict } from "./cluster.ts";
+import { ifFound, type NodeApi } from "./node-api.ts";
+import { getCliMessage, type Session } from "./session.ts";
+
+/*
+ * A lease that lets only one command restart or remove nodes at a time. The lease is a config, because every version of
+ * Skein creates a config atomically and checks its version on update. No clocks are compared: the lease has expired if
+ * its version stays the same while another command waits.
+ */
+
+export const lockName = "skein-machine-lock";
+const renewEveryMs = 15_000;
+const expiryMs = 60_000;
+
+export interface Lock {
+  /** Renews the lease, and throws if another command has taken it. Call this before each disruptive step. */
+  confirm(): Promise<void>;
+}
+
+export async function withLock<Result>(
+  session: Session,
+  api: NodeApi,
+  operation: string,
+  work: (lock: Lock) => Promise<Result>,
+): Promise<Result> {
+  const holder = { operation, host: hostname(), pid: `${process.pid}`, token: randomUUID() };
+  await acquire(session, api, holder);
+  let renewals = 0;
+  const renew = async (): Promise<void> => {
+    const lease = await readLease(api);
+    if (lease?.Spec.Labels["token"] !== holder.token)
+      throw new CliError("another `skein machine` command has taken over the cluster's lock, so this command stops");
+    renewals += 1;
+    await writeLease(api, lease, { ...holder, renewals: `${renewals}` });
+  };
+  // Renewals run one at a time, so that they do not conflict with each other.
+  let pending: Promise<unknown> = Promise.resolve();
+  const confirm = (): Promise<void> => {
+    const renewal = pending.then(renew);
+    // A renewal fails while the managers restart. The next `confirm` of the caller detects a lost lease.
+    pending = renewal.catch(() => undefined);
+    return renewal;
+  };
+  const timer = setInterval(() => void confirm().catch(() => undefined), renewEveryMs);
+  try {
+    return await work({ confirm });
+  } finally {
+    clearInterval(timer);
+    await pending;
+    // A lease that cannot be removed expires.
+    if (!session.signal.aborted) await release(api, holder.token).catch(getCliMessage);
+  }
+}
+
+type Holder = Readonly<Record<string, string>>;
+
+async function acquire(session: Session, api: NodeApi, holder: Holder): Promise<void> {
+  let first: { readonly version: number; readonly seenAt: number } | undefined;
+  for (;;) {
+    const lease = await readLease(api);
+    try {
+      if (lease === undefined) {
+        await api.post("/configs/create", { Name: lockName, Labels: holder, Data: btoa("See the labels.") });
+        return;
+      }
+      const { operation = "", host, pid, token } = lease.Spec.Labels;
+      if (token === holder["token"]) return;
+      const owner = `\`skein machine ${operation}\` (process ${pid} on ${host})`;
+      if (first !== undefined && first.version !== lease.Version.Index)
+        throw new CliError(`${owner} is working on this cluster. Wait until it has finished`);
+      const hasExited = host === holder["host"] && !isRunning(Number(pid));
+      if (hasExited || (first !== undefined && session.now() - first.seenAt >= expiryMs))
+        return await writeLease(api, lease, holder);
+      if (first === undefined)
+        session.log(`The cluster is locked by ${owner}. Checking for up to a minute whether it still runs`);
+      first ??= { version: lease.Version.Index, seenAt: session.now() };
+    } catch (error) {
+      const isRace = isVersionConflict(error) || (error instanceof ApiError && error.status === 409);
+      if (!isRace) throw error;
+    }
+    await session.sleep(2_000);
+  }
+}
+
+function readLease(api: NodeApi): Promise<SecretOrConfig | undefined> {
+  return ifFound(api.get<SecretOrConfig>(`/configs/${lockName}`));
+}
+
+async function writeLease(api: NodeApi, { ID, Version, Spec }: SecretOrConfig, Labels: Holder): Promise<void> {
+  await api.post(`/configs/${ID}/update?version=${Version.Index}`, { ...Spec, Labels });
+}
+
+async function release(api: NodeApi, token: string): Promise<void> {
+  const lease = await readLease(api);
+  if (lease?.Spec.Labels["token"] === token) await api.delete(`/configs/${lease.ID}`);
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== "ESRCH";
+  }
+}

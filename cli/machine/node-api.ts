@@ -1,0 +1,90 @@
+import { type Api, ApiError } from "../api/client.ts";
+import { CliError } from "../error.ts";
+import { skeinSocket } from "../ssh/address.ts";
+import type { Host } from "./host.ts";
+import { scripts } from "./scripts.ts";
+
+/** A daemon's API. Paths include the query string. Error responses throw ApiError. */
+export interface NodeApi {
+  get<Body>(path: string): Promise<Body>;
+  post<Body>(path: string, body?: unknown): Promise<Body>;
+  delete(path: string): Promise<void>;
+}
+
+const readTimeoutMs = 20_000;
+/** A manager's join includes the transfer of the cluster state. */
+const writeTimeoutMs = 180_000;
+
+/**
+ * Returns the API of a host that has any version of the Skein package. Each request is one remote command with its own
+ * timeout and no retry, because the callers restart daemons and need to observe when they are down.
+ */
+export function createNodeApi(host: Host, socketPath = skeinSocket): NodeApi {
+  const send = async <Body>(method: string, path: string, body?: unknown): Promise<Body> => {
+    const timeoutMs = method === "GET" ? readTimeoutMs : writeTimeoutMs;
+    const stdin = JSON.stringify({ socketPath, method, path, body: JSON.stringify(body), timeoutMs });
+    const output = await host.run(scripts.request, [], { stdin });
+    const status = Number.parseInt(output, 10);
+    const text = output.slice(output.indexOf("\n") + 1).trim();
+    const value = parseJson(text);
+    if (status >= 400) throw new ApiError(status, (value as { message?: string } | undefined)?.message ?? text);
+    if (value === undefined && text !== "") throw new CliError(`${host.name}: invalid response to ${method} ${path}`);
+    return value as Body; // As in the other client, responses are assumed to match the documented types.
+  };
+  return {
+    get: (path) => send("GET", path),
+    post: (path, body) => send("POST", path, body),
+    delete: (path) => send("DELETE", path),
+  };
+}
+
+export function toNodeApi(api: Api): NodeApi {
+  return {
+    get: (path) => api.get(path),
+    post: (path, body) => api.post(path, { body }),
+    delete: (path) => api.delete(path),
+  };
+}
+
+/** Sends each request to the manager that responded last, and tries the other managers if that manager is unavailable. */
+export function withFailover(managers: readonly NodeApi[]): NodeApi {
+  let preferred = 0;
+  const send = async <Body>(call: (api: NodeApi) => Promise<Body>): Promise<Body> => {
+    let firstError: unknown;
+    const entries = [...managers.entries()];
+    for (const [index, api] of [...entries.slice(preferred), ...entries.slice(0, preferred)]) {
+      try {
+        const body = await call(api);
+        preferred = index;
+        return body;
+      } catch (error) {
+        if (!(error instanceof CliError) || (error instanceof ApiError && error.status !== 503)) throw error;
+        firstError ??= error;
+      }
+    }
+    throw firstError ?? new CliError("no manager is reachable");
+  };
+  return {
+    get: (path) => send((api) => api.get(path)),
+    post: (path, body) => send((api) => api.post(path, body)),
+    delete: (path) => send((api) => api.delete(path)),
+  };
+}
+
+/** Converts a 404 response to undefined. */
+export async function ifFound<Body>(request: Promise<Body>): Promise<Body | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 404) return undefined;
+    throw error;
+  }
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

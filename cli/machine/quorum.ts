@@ -1,0 +1,47 @@
+import type { Node } from "../../model/api/responses.ts";
+import { boolFlag } from "../flag.ts";
+import { getNodeName, isManager, isReachable } from "./cluster.ts";
+
+export const allowQuorumLossFlag = boolFlag(
+  "With only one or two managers, accept that the cluster cannot be changed while a manager restarts",
+);
+
+/** Returns why restarting the node would cost quorum, or undefined if the restart is safe or accepted. */
+export function checkRestart(nodes: readonly Node[], id: string, allowQuorumLoss: boolean): string | undefined {
+  const { managers, target, others, unreachable } = countManagers(nodes, id);
+  // An unreachable manager does not count towards quorum, so restarting it cannot cost quorum.
+  if (target === undefined || !isReachable(target) || others * 2 > managers) return undefined;
+  if (unreachable !== "")
+    return `restarting ${getNodeName(target)} would cause loss of quorum, because these managers are unreachable: ${unreachable}. Recover them first, or remove them with \`skein machine rm --force\``;
+  if (allowQuorumLoss) return undefined;
+  return `the cluster has only ${managers === 1 ? "one manager" : "two managers"}, so it has no quorum while a manager restarts. During that time, the cluster cannot be changed and failed tasks are not replaced. Use three managers, or accept this with --allow-quorum-loss`;
+}
+
+/** Returns why the remaining managers would have no quorum without the node. */
+export function checkRemoval(nodes: readonly Node[], id: string): string | undefined {
+  const { managers, target, others, unreachable } = countManagers(nodes, id);
+  if (target === undefined || others * 2 > managers - 1) return undefined;
+  if (managers === 1)
+    return `${getNodeName(target)} is the last manager. Promote another node first. To delete the cluster, run \`skein swarm leave --force\` on the host`;
+  return `removing ${getNodeName(target)} would cause loss of quorum, because these managers are unreachable: ${unreachable}. Recover or remove them first`;
+}
+
+export function describeEvenCount(managers: number): string | undefined {
+  if (managers % 2 === 1) return undefined;
+  return `Warning: ${managers} managers tolerate no more failures than ${managers - 1}. Use an odd number of managers.`;
+}
+
+function countManagers(nodes: readonly Node[], id: string) {
+  const managers = nodes.filter(isManager);
+  const others = managers.filter((node) => node.ID !== id);
+  return {
+    managers: managers.length,
+    target: managers.find((node) => node.ID === id),
+    /** The number of other managers that are reachable. */
+    others: others.filter(isReachable).length,
+    unreachable: others
+      .filter((node) => !isReachable(node))
+      .map(getNodeName)
+      .join(", "),
+  };
+}

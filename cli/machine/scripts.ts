@@ -1,0 +1,251 @@
+/*
+ * The shell scripts that run as root on hosts. They are constants: all values arrive as arguments or on standard input.
+ * They use nothing that an older Skein package lacks.
+ */
+
+/** Holds BUILD.deb for the installed and the previous build, and the file `previous` with the previous build's ID. */
+const store = "/var/lib/skein-machine";
+const unit = "skein-machine.service";
+
+/** The control files whose combined hash identifies a build. Builds of the same version have different IDs. */
+export const buildFiles = ["md5sums", "preinst", "postinst", "prerm", "postrm"] as const;
+
+const functions = `
+is_installed() { [ "$(dpkg-query --show --showformat='\${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+installed_build() {
+  is_installed skein || return 0
+  for name in ${buildFiles.join(" ")}; do dpkg-query --control-show skein $name 2>/dev/null || :; done | sha256sum | cut -c-64
+}
+is_legacy() { is_installed skein && ! grep -qs ^X-Ingress= /usr/lib/systemd/system/skeind.service; }
+is_busy() { systemctl is-active ${unit} 2>/dev/null | grep -qx -e active -e activating -e deactivating; }
+`;
+
+/** Prints KEY=VALUE lines, and changes nothing. */
+const inspect = `${functions}
+set +e
+has() { command -v "$1" >/dev/null; }
+echo "hostname=$(uname -n)"
+echo "system=$(uname -s)"
+echo "kernel=$(uname -r)"
+echo "bootId=$(cat /proc/sys/kernel/random/boot_id)"
+echo "user=\${SUDO_USER:-root}"
+has apt-get && echo "architecture=$(dpkg --print-architecture)"
+[ -d /run/systemd/system ] && echo systemd=yes
+echo "freeKb=$(df -Pk /var/lib /usr | awk 'NR > 1 { print $4 }' | sort -n | head -n 1)"
+ip -o address show scope global up | awk '!/ (temporary|deprecated|tentative) / { print "address=" $2, $4 }'
+ss -Hltun | awk '{ sub(/.*:/, "", $5); print "port=" $5 "/" $1 }'
+{ [ -d /sys/module/wireguard ] || modinfo wireguard >/dev/null 2>&1; } && echo wireguard=yes
+ufw status 2>/dev/null | grep -q '^Status: active' && echo firewall=ufw
+systemctl is-active --quiet firewalld && echo firewall=firewalld
+if is_installed docker.io || is_installed docker-ce; then
+  echo "engine=$(dockerd --version | awk '{ print $3 }' | tr -d ,)"
+  systemctl is-active --quiet docker && echo "swarm=$(timeout 20 docker --host unix:///var/run/docker.sock info \\
+    --format '{{.Swarm.LocalNodeState}}' 2>/dev/null)"
+  [ -e /var/lib/docker/swarm/docker-state.json ] && echo swarmFiles=yes
+elif has dockerd || [ -e /snap/bin/docker ]; then
+  echo foreignEngine=yes
+fi
+echo "build=$(installed_build)"
+is_installed skein && echo "version=$(dpkg-query --show --showformat='\${Version}' skein)"
+is_legacy && echo legacy=yes
+has skeind && ! dpkg-query --search /usr/bin/skeind >/dev/null 2>&1 && echo foreignSkein=yes
+is_busy && echo busy=yes
+echo "nodeId=$(grep -so '"nodeId": *"[a-z0-9]*"' /var/lib/skein/identity.json | head -n 1 | cut -d '"' -f 4)"
+previous=$(cat ${store}/previous 2>/dev/null)
+[ -e "${store}/$previous.deb" ] && echo "previous=$previous"
+[ -e "${store}/$previous.legacy" ] && echo previousLegacy=yes
+[ -n "$(find /var/lib/skein/raft/snapshots -type f -size +256k 2>/dev/null)" ] && echo largeSnapshot=yes
+echo "time=$(date +%s)"`;
+
+/** Arguments: ADDRESS PORT… Prints "ADDRESS PORT open|refused|blocked SOURCE" for each TCP connection attempt. */
+const probe = `
+while [ $# -gt 0 ]; do
+  (
+    from=$(ip -o route get "$1" 2>/dev/null | sed -n 's/.* src \\([^ ]*\\).*/\\1/p')
+    if output=$(timeout 4 bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$1" "$2" 2>&1); then result=open
+    else case $output in *refused*) result=refused ;; *) result=blocked ;; esac; fi
+    echo "$1 $2 $result $from"
+  ) &
+  shift 2
+done
+wait`;
+
+const httpClient = `
+const { socketPath, method, path, body, timeoutMs } = JSON.parse(require("fs").readFileSync(0, "utf8"));
+const headers = body === undefined ? {} : { "content-type": "application/json" };
+const fail = (error) => { console.error("no response from " + socketPath + ": " + error.message); process.exit(1); };
+setTimeout(() => fail(new Error("timeout")), timeoutMs).unref();
+require("http").request({ socketPath, method, path, headers, agent: false }, (response) => {
+  process.stdout.write(response.statusCode + "\\n");
+  response.on("error", fail).pipe(process.stdout);
+}).on("error", fail).end(body);`;
+
+/** Sends the HTTP request that standard input describes, with the package's Node.js. Prints the status and the body. */
+const request = `exec /usr/lib/skein/node_modules/node-linux-*/bin/node -e '${httpClient}'`;
+
+/** Argument: BUILD. */
+const hasPackage = `[ ! -e "${store}/$1.deb" ] || echo yes`;
+
+/** Arguments: BUILD SHA256. The package gets its name only when it is complete. */
+const upload = `
+mkdir -p ${store}
+part=$(mktemp ${store}/upload.XXXXXX)
+trap 'rm -f "$part"' EXIT
+cat >"$part"
+echo "$2  $part" | sha256sum --check --status || { echo "the uploaded package has the wrong checksum" >&2; exit 1; }
+chmod go+r ${store} "$part"
+sync "$part"
+mv "$part" "${store}/$1.deb"`;
+
+const waitForJob = `${functions}
+while is_busy; do sleep 0.2; done`;
+
+/**
+ * Arguments: ID ARGUMENT… Runs the script on standard input as a transient systemd unit, which continues if the SSH
+ * connection is lost. A second call with the same ID only returns the result.
+ */
+const runJob = `
+umask 077
+mkdir -p /run/skein-machine
+job=/run/skein-machine/$1
+shift
+script=$(cat)
+exec 9>/run/skein-machine/lock
+flock 9
+${waitForJob}
+if [ ! -e "$job.log" ]; then
+  printf 'exec >%s.log 2>&1\\n(\\nset -eu\\n%s\\n)\\necho $? >%s.status\\n' "$job" "$script" "$job" >"$job.sh"
+  systemd-run --quiet --collect --unit=${unit} --description="skein machine" --setenv=LC_ALL=C /bin/sh "$job.sh" "$@"
+  while is_busy; do sleep 0.2; done
+fi
+if [ "$(cat "$job.status" 2>/dev/null)" = 0 ]; then exec cat "$job.log"; fi
+{ grep '^E: ' "$job.log" || cat "$job.log"; } | tail -n 2 >&2
+echo "see $job.log on the host" >&2
+exit 1`;
+
+const aptFunctions = `${functions}
+# needrestart would restart Docker Engine, and with it the containers.
+export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1
+# On a new server, cloud-init and unattended upgrades hold the locks. apt itself waits for only one of the locks.
+retry_locked() {
+  for attempt in $(seq 120); do
+    if output=$("$@" 2>&1); then echo "$output"; return 0; fi
+    echo "$output" | grep -q -e 'Could not get lock' -e 'locked by another process' || break
+    sleep 5
+  done
+  echo "$output"
+  return 1
+}
+apt_install() {
+  retry_locked dpkg --configure --pending || :
+  set -- apt-get install --yes --no-remove --allow-downgrades --reinstall -o Dpkg::Options::=--force-confold "$@"
+  # A new server has no package lists, or outdated ones.
+  retry_locked "$@" --download-only || { retry_locked apt-get update && retry_locked "$@" --download-only; }
+  [ "\${download_only:-}" = yes ] || retry_locked "$@"
+}
+`;
+
+/** A job. Arguments: BUILD|- PACKAGE… Installs whichever is missing. Docker Engine is a dependency of the package. */
+const install = `${aptFunctions}
+build=$1
+shift
+missing=
+for name; do is_installed "$name" || missing="$missing $name"; done
+[ "$build" = - ] || [ "$(installed_build)" = "$build" ] || missing="$missing ${store}/$build.deb"
+[ -z "$missing" ] || apt_install $missing
+[ "$build" = - ] || [ "$(installed_build)" = "$build" ] || { echo "E: apt did not install the uploaded package"; exit 1; }`;
+
+/** Starts the daemons of a host that is about to join a cluster. */
+const startDaemons = `
+for name in skeind.socket skeind.service docker.service; do
+  systemctl is-enabled --quiet $name || systemctl enable --quiet $name
+done
+systemctl start skeind.socket skeind.service docker.service`;
+
+/**
+ * A job. Argument: BUILD. Downloads the build's dependencies, and keeps a package of the installed build. If that build
+ * was installed manually, the package is rebuilt from the installed files.
+ */
+const prepareUpgrade = `${aptFunctions}
+download_only=yes
+apt_install "${store}/$1.deb"
+build=$(installed_build)
+[ -n "$build" ] || exit 0
+! is_legacy || touch "${store}/$build.legacy"
+[ ! -e "${store}/$build.deb" ] || exit 0
+tree=${store}/repack
+rm -rf $tree $tree.part
+mkdir -p $tree/DEBIAN
+dpkg-query --listfiles skein | sed -n 's,^/usr,usr,p' |
+  tar --create --directory=/ --no-recursion --ignore-failed-read --files-from=- | tar --extract --directory=$tree
+dpkg-query --status skein | grep -v -e ^Status: -e ^Config-Version: >$tree/DEBIAN/control
+for name in $(dpkg-query --control-list skein); do cp -p "$(dpkg-query --control-path skein "$name")" $tree/DEBIAN/; done
+dpkg-deb -Znone --build $tree $tree.part
+sync $tree.part
+mv $tree.part "${store}/$build.deb"
+rm -rf $tree`;
+
+/** Argument: the new BUILD. Makes the installed build the target of a rollback, and deletes older packages. */
+const recordPrevious = `${functions}
+build=$(installed_build)
+[ -n "$build" ] && [ "$build" != "$1" ] || exit 0
+cd ${store}
+echo "$build" >previous.part
+sync previous.part
+mv previous.part previous
+for file in *.deb *.legacy upload.*; do
+  case $file in "$build".* | "$1".*) ;; *) rm -f "$file" ;; esac
+done`;
+
+/**
+ * A job. Argument: NAME. Archives the state directory of a manager that has no backup API. The archive is written
+ * between the stop and the start of a restart, so that systemd keeps the API socket open.
+ */
+const copyState = `
+umask 077
+file=/var/backups/skein/$1
+settings=/run/systemd/system/skeind.service.d/skein-machine-backup.conf
+mkdir -p /var/backups/skein "\${settings%/*}"
+trap 'rm -f "$settings" "$file.part"; systemctl daemon-reload' EXIT
+archive="tar --create --gzip --one-file-system --exclude=./network/netns --directory=/var/lib/skein --file=$file.part ."
+printf '[Service]\\nExecStartPre=-/bin/sh -c "umask 077; %s && mv %s.part %s"\\n' "$archive" "$file" "$file" >"$settings"
+systemctl daemon-reload
+systemctl restart skeind.service
+[ -e "$file" ] || { echo "E: failed to write $file. For details, run: journalctl -u skeind"; exit 1; }
+sync "$file"`;
+
+/** Argument: RECIPIENT. Prints a backup of the cluster state in base64. */
+const backUp = `
+file=$(mktemp)
+trap 'rm -f "$file"' EXIT
+skein --host unix:///run/skein/skein.sock swarm backup --recipient "$1" - >"$file"
+base64 "$file"`;
+
+/** Argument: BOOT_ID. The delay lets this script exit before the reboot closes its connection. */
+const reboot = `
+[ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || exit 0
+systemd-run --quiet --collect /bin/sh -c 'sleep 1; systemctl reboot'`;
+
+const readBootId = "cat /proc/sys/kernel/random/boot_id";
+
+/** Argument: USER. The group owns the API socket. */
+const joinDockerGroup = `id -nG -- "$1" | tr ' ' '\\n' | grep -qx docker || usermod --append --groups docker -- "$1"`;
+
+export const scripts = {
+  inspect,
+  probe,
+  request,
+  hasPackage,
+  upload,
+  waitForJob,
+  runJob,
+  install,
+  startDaemons,
+  prepareUpgrade,
+  recordPrevious,
+  copyState,
+  backUp,
+  reboot,
+  readBootId,
+  joinDockerGroup,
+} as const;

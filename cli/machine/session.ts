@@ -1,0 +1,64 @@
+import { setTimeout as delay } from "node:timers/promises";
+import type { Context } from "../command.ts";
+import { CliError } from "../error.ts";
+
+/** The output and the clock of a `skein machine` command. */
+export interface Session extends Pick<Context, "now" | "signal"> {
+  /** Prints one line. */
+  readonly log: (line: string) => void;
+  readonly sleep: (ms: number) => Promise<void>;
+}
+
+export function createSession({ terminal, now, signal }: Context): Session {
+  return { now, signal, log: (line) => terminal.printLine(line), sleep: (ms) => delay(ms, undefined, { signal }) };
+}
+
+const pollMs = 1_000;
+const reportAfterMs = 10_000;
+
+/**
+ * Polls until `findObstacle` returns undefined. A CliError counts as an obstacle, because hosts and managers restart
+ * during the wait. `goal` completes "waiting for".
+ */
+export async function waitFor(
+  session: Session,
+  goal: string,
+  timeoutMs: number,
+  findObstacle: () => Promise<string | undefined>,
+): Promise<void> {
+  const startedAt = session.now();
+  let reported: string | undefined;
+  for (;;) {
+    const obstacle = await findObstacle().catch(getCliMessage);
+    if (obstacle === undefined) return;
+    const elapsedMs = session.now() - startedAt;
+    if (elapsedMs >= timeoutMs) throw new CliError(`timed out waiting for ${goal}: ${obstacle}`);
+    if (elapsedMs >= reportAfterMs && obstacle !== reported) {
+      session.log(`Waiting for ${goal}: ${obstacle}`);
+      reported = obstacle;
+    }
+    await session.sleep(pollMs);
+  }
+}
+
+/** Returns the message of a CliError, and rethrows any other error. */
+export function getCliMessage(error: unknown): string {
+  if (error instanceof CliError) return error.message;
+  throw error;
+}
+
+/** Runs `action` for all items in parallel. Waits for all of them, and then throws one error with every failure. */
+export async function runOnAll<Item>(items: readonly Item[], action: (item: Item) => Promise<unknown>): Promise<void> {
+  const results = await Promise.all(items.map((item) => action(item).then(() => [], getCliMessage)));
+  const failures = results.flat();
+  if (failures.length > 0) throw new CliError(failures.join("\n"));
+}
+
+/** Appends a hint to the CliError of `work`. */
+export async function withHint<Result>(getHint: () => string, work: () => Promise<Result>): Promise<Result> {
+  try {
+    return await work();
+  } catch (error) {
+    throw new CliError(`${getCliMessage(error)}\n\n${getHint()}`);
+  }
+}
