@@ -276,6 +276,31 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
       ]),
     },
   },
+  context: {
+    summary: "Manage contexts",
+    commands: {
+      create: entry(
+        "Create a context that connects to managers over SSH",
+        async () => (await import("./context/commands.ts")).create,
+      ),
+      ls: entry("List contexts", async () => (await import("./context/commands.ts")).list, ["list"]),
+      update: entry(
+        "Replace the managers of an SSH context",
+        async () => (await import("./context/commands.ts")).update,
+      ),
+      use: entry("Set the current context", async () => (await import("./context/commands.ts")).use),
+      rm: entry("Remove one or more contexts", async () => (await import("./context/commands.ts")).remove, ["remove"]),
+    },
+  },
+  system: {
+    summary: "Connect other tools to the daemon",
+    commands: {
+      "dial-stdio": entry(
+        "Connect stdin and stdout to the daemon",
+        async () => (await import("./system/dial-stdio.ts")).dialStdio,
+      ),
+    },
+  },
   top: entry("Display the resource usage of tasks", async () => (await import("./top.ts")).top),
   dashboard: entry("Open the web dashboard in a browser", async () => (await import("./dashboard.ts")).dashboard),
   info: entry("Display information about this node", async () => (await import("./system/info.ts")).info),

@@ -1,5 +1,5 @@
 import { version } from "../base/version.ts";
-import { chooseEndpoint } from "./api/endpoint.ts";
+import { chooseEndpoint, type Endpoint } from "./api/endpoint.ts";
 import type { OutageOptions } from "./api/outage.ts";
 import { type Context, usageError } from "./command.ts";
 import { type CommandEntry, type CommandGroup, commands, isGroup } from "./commands.ts";
@@ -11,12 +11,12 @@ import { findClosestWord } from "./text/strings.ts";
 
 /** The process dependencies of `run`. `connect` creates the API client lazily. */
 export interface Runtime extends Omit<Context, "api"> {
-  readonly connect: (endpoint: ReturnType<typeof chooseEndpoint>, outageOptions: OutageOptions) => Context["api"];
+  readonly connect: (endpoint: Endpoint, outageOptions: OutageOptions) => Context["api"];
 }
 
 const globalFlags = {
   host: stringFlag(
-    "Daemon socket to connect to (default $SKEIN_HOST, $DOCKER_HOST or unix:///run/skein/skein.sock)",
+    "Daemon to connect to, such as ssh://user@host (default $SKEIN_HOST, $DOCKER_HOST or unix:///run/skein/skein.sock)",
     "H",
   ),
   context: stringFlag("Docker context to use (default $DOCKER_CONTEXT or the current context)", "c"),
@@ -63,13 +63,16 @@ async function dispatch(argv: readonly string[], runtime: Runtime): Promise<numb
 }
 
 async function execute(entry: CommandEntry, argv: readonly string[], options: GlobalOptions, runtime: Runtime) {
-  const endpoint = chooseEndpoint(options.host, runtime.environment, options);
+  const target = chooseEndpoint(options.host, runtime.environment, options);
+  const endpoint = target.kind === "ssh" ? (await import("./ssh/api.ts")).createSshEndpoint(target, runtime) : target;
   const { connect, ...rest } = runtime;
   const loadedCommand = await entry.load();
-  return loadedCommand.execute(
-    { ...rest, api: connect(endpoint, { warn: rest.terminal.warn, signal: rest.signal }) },
-    argv,
-  );
+  const api = connect(endpoint, { warn: rest.terminal.warn, signal: rest.signal });
+  try {
+    return await loadedCommand.execute({ ...rest, api }, argv);
+  } finally {
+    if (endpoint.kind === "ssh") endpoint.transport.close();
+  }
 }
 
 function parseGlobalOptions(argv: readonly string[]) {

@@ -1,6 +1,7 @@
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type { Duplex, Readable } from "node:stream";
 import { CliError } from "../error.ts";
+import { formatSshUrl, type SshAddress } from "../ssh/address.ts";
 import { indentContinuationLines } from "../text/escape.ts";
 import { readCertificateNotice } from "./certificate-notice.ts";
 import type { Endpoint } from "./endpoint.ts";
@@ -28,6 +29,8 @@ interface SendOptions {
   readonly upload?: Readable;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
+  /** The error of an earlier attempt that may have been applied. It is thrown unless the daemon can deduplicate. */
+  readonly unknownOutcome?: UnavailableError;
 }
 
 type StreamOptions = Pick<SendOptions, "headers"> & { readonly method?: "POST" };
@@ -43,6 +46,10 @@ interface DaemonCapabilities {
 /** A daemon's REST API. JSON responses are assumed to match the documented types. */
 export interface Api {
   readonly endpoint: string;
+  /** Present if the daemon is reached over SSH. */
+  readonly ssh?: { readonly managers: readonly SshAddress[]; readonly contextName?: string };
+  /** Returns an agent that reuses connections. Present if `connect` is expensive. */
+  readonly getAgent?: () => Agent;
   get<ResponseBody>(path: string, query?: Query, headers?: SendOptions["headers"]): Promise<ResponseBody>;
   /**
    * Like `get`, but throws UnavailableError immediately if the managers are unavailable. For callers with their own
@@ -66,19 +73,36 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
   const outage = new OutageTracker(outageOptions);
   let capabilities: Promise<DaemonCapabilities> | undefined;
   let hasResponded = false;
-  const send = async (method: string, path: string, options: SendOptions): Promise<IncomingMessage> => {
+  let supportsIdempotencyKeys = false;
+  const transport = endpoint.kind === "ssh" ? endpoint.transport : undefined;
+  const sendOnce = async (method: string, path: string, options: SendOptions): Promise<IncomingMessage> => {
     capabilities ??=
       pinnedVersion === undefined
         ? negotiateCapabilities(endpoint)
         : Promise.resolve({ prefix: `/v${pinnedVersion}`, supportsIdempotencyKeys: false });
-    const response = await sendRequest(
-      endpoint,
-      method,
-      (await capabilities).prefix + path + formatQuery(options.query),
-      options,
-    );
+    const daemon = await capabilities;
+    supportsIdempotencyKeys = daemon.supportsIdempotencyKeys;
+    if (options.unknownOutcome !== undefined && !supportsIdempotencyKeys)
+      throw new CliError(`${options.unknownOutcome.message}: check whether the command took effect before retrying`);
+    const response = await sendRequest(endpoint, method, daemon.prefix + path + formatQuery(options.query), options);
     if ((response.statusCode ?? 0) < 400) return response;
     throw await toResponseError(response);
+  };
+  const send = async (method: string, path: string, options: SendOptions): Promise<IncomingMessage> => {
+    if (transport === undefined) return sendOnce(method, path, options);
+    requireSingleHost(transport.managers, method, path);
+    for (let attempt = 1; ; attempt += 1) {
+      const { agent } = transport;
+      try {
+        return await sendOnce(method, path, options);
+      } catch (error) {
+        // The next connection may lead to another manager, which may run another version.
+        if (!(error instanceof ApiError)) capabilities = undefined;
+        if (transport.managers.length === 1 || !isRejectedByThisManager(error)) throw error;
+        transport.failOver(agent);
+        if (attempt === transport.managers.length || options.upload !== undefined) throw error;
+      }
+    }
   };
   const requestOnce = async <ResponseBody>(
     method: string,
@@ -99,25 +123,35 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
     const isChange = method !== "GET";
     const idempotentOptions = isChange && isManagerRequest(path) ? withIdempotencyKey(options) : options;
     let shouldWait = false;
+    let attemptOptions = idempotentOptions;
     for (;;) {
       try {
-        return await requestOnce(method, path, idempotentOptions);
+        return await requestOnce(method, path, attemptOptions);
       } catch (error) {
         if (!(error instanceof UnavailableError)) throw error;
         const isSafeToRetry =
-          !isChange ||
-          error.isUnapplied ||
-          (idempotentOptions !== options && (await capabilities)?.supportsIdempotencyKeys === true);
+          !isChange || error.isUnapplied || (idempotentOptions !== options && supportsIdempotencyKeys);
         // Wait and retry in only two cases: the managers responded earlier during this command, or they may already be
         // applying the change.
         shouldWait ||= hasResponded || (isChange && !error.isUnapplied);
         if (!isSafeToRetry || !shouldWait) throw error;
+        if (isChange && !error.isUnapplied) {
+          attemptOptions = { ...idempotentOptions, unknownOutcome: error };
+          if (transport !== undefined) capabilities = undefined;
+        }
         await outage.wait(error);
       }
     }
   };
   return {
     endpoint: endpoint.text,
+    ...(endpoint.kind === "ssh" && {
+      ssh: {
+        managers: endpoint.transport.managers,
+        ...(endpoint.contextName !== undefined && { contextName: endpoint.contextName }),
+      },
+      getAgent: () => endpoint.transport.agent,
+    }),
     get: (path, query, headers) => requestWithRetry("GET", path, { query: query ?? {}, headers: headers ?? {} }),
     poll: async (path, query, signal) => {
       try {
@@ -139,6 +173,24 @@ export function createApi(endpoint: Endpoint, pinnedVersion: string | undefined,
 /** False for requests that the local node handles itself, such as joining a swarm. */
 function isManagerRequest(path: string): boolean {
   return !/^\/(?:swarm\/(?!update)|info|version|distribution|skein\/v1\/(?:status|restore|reconnect))/.test(path);
+}
+
+/** Rejects a change to the node itself if a failover could send that change to the wrong node. */
+function requireSingleHost(hosts: readonly SshAddress[], method: string, path: string): void {
+  const isNodeChange = /^\/(?:swarm\/(?:init|join|leave|unlock)|skein\/v1\/(?:restore|reconnect))$/.test(path);
+  if (hosts.length === 1 || method === "GET" || !isNodeChange) return;
+  const choices = hosts.map((host) => `-H ${formatSshUrl(host)}`).join(" or ");
+  throw new CliError(`this command changes a single node, but the context has several managers: use ${choices}`);
+}
+
+/** Whether the node rejected the request without applying it, for a reason that may not affect other managers. */
+function isRejectedByThisManager(error: unknown): boolean {
+  return (
+    error instanceof CliError &&
+    /^Error response from daemon: (?:The swarm does not have a leader|This node is not a swarm manager)/.test(
+      error.message,
+    )
+  );
 }
 
 /** Adds a random idempotency key, which all retries of the request reuse. */
@@ -181,7 +233,7 @@ function sendRequest(endpoint: Endpoint, method: string, path: string, options: 
     // client gets EPIPE instead of the daemon's error.
     ...(options.upload === undefined ? {} : { connection: "keep-alive" }),
   };
-  const address = endpoint.kind === "unix" ? {} : { host: endpoint.host, port: endpoint.port };
+  const address = endpoint.kind === "tcp" ? { host: endpoint.host, port: endpoint.port } : {};
   return new Promise((resolve, reject) => {
     const call: ClientRequest = request(
       {
@@ -195,7 +247,7 @@ function sendRequest(endpoint: Endpoint, method: string, path: string, options: 
       resolve,
     );
     call.on("error", (error: NodeJS.ErrnoException) => {
-      if (options.signal?.aborted === true) reject(error);
+      if (options.signal?.aborted === true || error instanceof CliError) reject(error);
       else void toConnectionError(endpoint, error).then(reject);
     });
     if (options.upload === undefined) call.end(body);
@@ -219,6 +271,7 @@ function getAuthHeaders(endpoint: Endpoint): Record<string, string> {
 }
 
 function openConnection(endpoint: Endpoint): Duplex {
+  if (endpoint.kind === "ssh") return endpoint.transport.connect();
   const { connect, isIP } = process.getBuiltinModule("node:net");
   if (endpoint.kind === "unix" || endpoint.tls === undefined) return connect(endpoint);
   const { host, port, tls } = endpoint;
@@ -230,6 +283,7 @@ const agents = new WeakMap<Endpoint, Agent>();
 
 /** Returns the connection options for a request. */
 function getConnectionOptions(endpoint: Endpoint): Pick<RequestOptions, "agent" | "createConnection" | "protocol"> {
+  if (endpoint.kind === "ssh") return { agent: endpoint.transport.agent };
   const { connect, isIP } = process.getBuiltinModule("node:net");
   // Bypass the HTTP agent, because the agent's TLS server name lookup takes as long as the request itself.
   if (endpoint.kind === "unix" || endpoint.tls === undefined) return { createConnection: () => connect(endpoint) };

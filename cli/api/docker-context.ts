@@ -4,47 +4,63 @@ import { getDockerConfigDirectory, readFileIfExists, type Tls } from "./tls.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
+/** The metadata field that lists the managers of an SSH context. The docker CLI preserves and ignores it. */
+export const managersKey = "skein.managers";
+
 /** The endpoint fields in the meta.json file of a Docker context. */
 interface Metadata {
+  readonly Metadata?: { readonly [managersKey]?: unknown };
   readonly Endpoints?: { readonly docker?: { readonly Host?: string; readonly SkipTLSVerify?: boolean } };
+}
+
+export function getContextDirectory(name: string, kind: "meta" | "tls", environment: Environment): string {
+  // Loaded lazily, because few commands need this module and it slows startup.
+  const { createHash } = process.getBuiltinModule("node:crypto");
+  return join(getDockerConfigDirectory(environment), "contexts", kind, createHash("sha256").update(name).digest("hex"));
 }
 
 /** Reads the endpoint of a context stored by `docker context create` or `docker context import`. */
 export function readContextEndpoint(
   name: string,
   environment: Environment,
-): { readonly host: string; readonly tls?: Tls } {
-  const directory = join(getDockerConfigDirectory(environment), "contexts");
-  // Loaded lazily, because few commands need this module and it slows startup.
-  const { createHash } = process.getBuiltinModule("node:crypto");
-  const id = createHash("sha256").update(name).digest("hex");
-  const text = readFileIfExists(join(directory, "meta", id, "meta.json"));
+): { readonly host: string; readonly tls?: Tls; readonly otherHosts?: readonly string[] } {
+  const text = readFileIfExists(join(getContextDirectory(name, "meta", environment), "meta.json"));
   if (text === undefined)
     throw new CliError(`docker context "${name}" not found: run \`docker context ls\` to list contexts`);
-  const { Host: host = "", SkipTLSVerify: isUnverified } = parseMetadata(text, name).Endpoints?.docker ?? {};
+  const metadata = parseMetadata(text, name);
+  const { Host: host = "", SkipTLSVerify: isUnverified } = metadata.Endpoints?.docker ?? {};
+  const managers = metadata.Metadata?.[managersKey];
+  // If `docker context update` has set a host that is not in the list, the list may describe a different cluster.
+  if (host.startsWith("ssh://") && Array.isArray(managers) && managers.includes(host))
+    return { host, otherHosts: managers.map(String).filter((other) => other !== host) };
   if (isUnverified === true)
     throw new CliError(
       `context "${name}" skips TLS verification, which skein does not support: add a CA certificate to the context`,
     );
   const [ca, cert, key] = ["ca.pem", "cert.pem", "key.pem"].map((file) =>
-    readFileIfExists(join(directory, "tls", id, "docker", file)),
+    readFileIfExists(join(getContextDirectory(name, "tls", environment), "docker", file)),
   );
   if (ca === undefined) return { host };
   return { host, tls: { ca, ...(cert !== undefined && { cert }), ...(key !== undefined && { key }) } };
 }
 
-/** Returns whether the Docker context has a TCP endpoint. Throws CliError if the context is missing or invalid. */
-export function isTcpContext(name: string, environment: Environment): boolean {
-  return readContextEndpoint(name, environment).host.startsWith("tcp://");
+/**
+ * Returns whether the Docker context may lead to a remote swarm. Throws CliError if the context is missing or invalid.
+ * An SSH address without a socket path was created for a Docker Engine, so it does not override the local skeind of a node.
+ */
+export function isSwarmContext(name: string, environment: Environment, isNode: boolean): boolean {
+  const { host } = readContextEndpoint(name, environment);
+  if (!host.startsWith("ssh://")) return host.startsWith("tcp://");
+  return /^ssh:\/\/[^/]*\/./.test(host) ? !host.endsWith("/docker.sock") : !isNode;
 }
 
-/** Returns the context selected by `docker context use`, if it has a TCP endpoint. */
+/** Returns the context selected by `docker context use`, if it may lead to a remote swarm. */
 export function currentContext(environment: Environment): string | undefined {
   try {
     const text = readFileIfExists(join(getDockerConfigDirectory(environment), "config.json")) ?? "{}";
     // The cast follows the format of Docker's config.json.
     const { currentContext: name } = JSON.parse(text) as { readonly currentContext?: string };
-    return name && isTcpContext(name, environment) ? name : undefined;
+    return name && isSwarmContext(name, environment, false) ? name : undefined;
   } catch {
     return undefined; // Commands that need no daemon must work even if Docker's files are invalid.
   }

@@ -73,9 +73,13 @@ describe("context selection without --context", () => {
     expect(() => selectEndpoint("shop", { DOCKER_CONTEXT: "gone" }, true)).toThrow('docker context "gone" not found');
   });
 
+  test("uses an SSH context on a host that is not a node", () => {
+    expect(selectEndpoint("ssh", {}, false)).toBe(hosts.ssh);
+  });
+
   test("ignores a context that is invalid or meant for a Docker Engine", () => {
     for (const name of ["desktop", "ssh"]) expect(selectEndpoint("", { DOCKER_CONTEXT: name }, true)).toBe(own);
-    for (const name of ["desktop", "ssh", "gone", ""]) expect(selectEndpoint(name, {}, false)).toBe(own);
+    for (const name of ["desktop", "gone", ""]) expect(selectEndpoint(name, {}, false)).toBe(own);
     writeFileSync(join(directory, "config.json"), "{");
     expect(chooseEndpoint(undefined, { DOCKER_CONFIG: directory }, {}, () => false).text).toBe(own);
   });

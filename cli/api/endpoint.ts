@@ -1,9 +1,26 @@
 import { existsSync } from "node:fs";
 import { CliError } from "../error.ts";
-import { currentContext, isTcpContext, readContextEndpoint } from "./docker-context.ts";
+import { parseSshAddress, type SshAddress } from "../ssh/address.ts";
+import type { SshTransport } from "../ssh/transport.ts";
+import { currentContext, isSwarmContext, readContextEndpoint } from "./docker-context.ts";
 import { readTls, type Tls, type TlsFlags } from "./tls.ts";
 
-export type Endpoint =
+export type Endpoint = SocketEndpoint | SshEndpoint;
+
+/** The SSH hosts that the user selected. */
+export interface SshTarget {
+  readonly kind: "ssh";
+  readonly text: string;
+  readonly managers: readonly SshAddress[];
+  readonly contextName?: string;
+}
+
+/** The transport is added separately, so that other endpoints do not load the SSH code. */
+export interface SshEndpoint extends Omit<SshTarget, "managers"> {
+  readonly transport: SshTransport;
+}
+
+type SocketEndpoint =
   | { readonly kind: "unix"; readonly path: string; readonly text: string }
   | {
       readonly kind: "tcp";
@@ -38,7 +55,7 @@ export function chooseEndpoint(
   environment: Environment,
   flags: ConnectionFlags = {},
   isNode: () => boolean = hasSkeind,
-): Endpoint {
+): SocketEndpoint | SshTarget {
   if (host !== undefined && flags.context !== undefined)
     throw new CliError("conflicting options: cannot specify both --host and --context", 125);
   const configuredHost = host || environment["SKEIN_HOST"] || environment["DOCKER_HOST"];
@@ -48,7 +65,7 @@ export function chooseEndpoint(
       ? endpointFromHost(configuredHost || defaultEndpoint, environment, flags)
       : endpointFromContext(context, environment);
   const token = environment["SKEIN_TOKEN"] ?? "";
-  if (endpoint.kind === "unix" || token === "") return endpoint;
+  if (endpoint.kind !== "tcp" || token === "") return endpoint;
   if (endpoint.tls !== undefined || isLoopback(endpoint.host)) return { ...endpoint, token };
   const hint =
     "set DOCKER_TLS_VERIFY=1, and set DOCKER_CERT_PATH to a directory that contains the swarm's root CA certificate as ca.pem";
@@ -56,14 +73,14 @@ export function chooseEndpoint(
 }
 
 /**
- * Returns the context to use when there is no --context flag. Only TCP contexts apply: a Unix socket usually belongs to
- * a Docker Engine (as with Docker Desktop), and SSH is unsupported. On a swarm node, the context selected with `docker
+ * Returns the context to use when there is no --context flag. Only TCP and SSH contexts apply: a Unix socket usually
+ * belongs to a Docker Engine (as with Docker Desktop). On a swarm node, the context selected with `docker
  * context use` is ignored. Otherwise, scripts on the node could accidentally manage a different swarm.
  */
 function findImplicitContext(environment: Environment, isNode: () => boolean): string {
   const configuredHost = environment["DOCKER_CONTEXT"] ?? "";
   if (configuredHost !== "")
-    return configuredHost !== defaultContext && isTcpContext(configuredHost, environment)
+    return configuredHost !== defaultContext && isSwarmContext(configuredHost, environment, isNode())
       ? configuredHost
       : defaultContext;
   return (isNode() ? undefined : currentContext(environment)) ?? defaultContext;
@@ -77,7 +94,8 @@ function hasSkeind(): boolean {
   return existsSync(localSocket) || existsSync("/var/lib/skein");
 }
 
-function endpointFromHost(text: string, environment: Environment, flags: ConnectionFlags): Endpoint {
+function endpointFromHost(text: string, environment: Environment, flags: ConnectionFlags): SocketEndpoint | SshTarget {
+  if (text.startsWith("ssh://")) return { kind: "ssh", text, managers: [parseSshAddress(text)] };
   const isTls = flags.tlsverify ?? (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
   const endpoint = parseEndpoint(text, isTls);
   // The "http:" scheme disables TLS.
@@ -85,19 +103,24 @@ function endpointFromHost(text: string, environment: Environment, flags: Connect
   return { ...endpoint, tls: () => readTls(flags, environment) };
 }
 
-function endpointFromContext(context: string, environment: Environment): Endpoint {
-  const { host: text, tls } = readContextEndpoint(context, environment);
+function endpointFromContext(context: string, environment: Environment): SocketEndpoint | SshTarget {
+  const { host: text, tls, otherHosts = [] } = readContextEndpoint(context, environment);
+  if (text.startsWith("ssh://"))
+    return { kind: "ssh", text, managers: [text, ...otherHosts].map(parseSshAddress), contextName: context };
   const endpoint = parseEndpoint(text, tls !== undefined);
   return endpoint.kind === "unix" || tls === undefined ? endpoint : { ...endpoint, tls: () => tls };
 }
 
 /** Parses unix:///path/to.sock, tcp://host:2375 or http://host:2375. With TLS, the default port is 2376. */
-function parseEndpoint(text: string, isTls: boolean): Endpoint {
+function parseEndpoint(text: string, isTls: boolean): SocketEndpoint {
   const unix = /^unix:\/\/(.+)$/.exec(text);
   if (unix?.[1] !== undefined) return { kind: "unix", path: unix[1], text };
   const tcp = /^(?:tcp|http):\/\/(\[[^\]]+\]|[^:/]+)(?::(\d+))?\/?$/.exec(text);
   if (tcp?.[1] === undefined) {
-    throw new CliError(`invalid host "${text}": expected unix:///path/to.sock or tcp://host:port`, 125);
+    throw new CliError(
+      `invalid host "${text}": expected unix:///path/to.sock, tcp://host:port or ssh://user@host`,
+      125,
+    );
   }
   return { kind: "tcp", host: tcp[1].replace(/^\[|\]$/g, ""), port: Number(tcp[2] ?? (isTls ? 2376 : 2375)), text };
 }

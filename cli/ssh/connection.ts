@@ -21,6 +21,9 @@ export interface RemoteResult {
 
 interface SharedLogin {
   readonly login: Promise<Login>;
+  /** Cancels the login if it is still in progress. */
+  readonly controller: AbortController;
+  isPending: boolean;
   sessionCount: number;
 }
 
@@ -87,6 +90,10 @@ export class SshConnection {
     };
     const release = (): void => {
       shared.sessionCount -= 1;
+      if (shared.sessionCount === 0 && shared.isPending) {
+        this.#logins.delete(shared);
+        shared.controller.abort();
+      }
       signal?.removeEventListener("abort", abort);
       if (child !== undefined) this.#processes.delete(child);
     };
@@ -114,11 +121,14 @@ export class SshConnection {
   #selectLogin(): SharedLogin {
     const existing = [...this.#logins].find(({ sessionCount }) => sessionCount < maxSessionsPerLogin);
     if (existing !== undefined) return existing;
-    const { signal } = this.#closeController;
-    const shared: SharedLogin = { login: logIn(this.address, this.#options, signal), sessionCount: 0 };
+    const controller = new AbortController();
+    const signal = AbortSignal.any([this.#closeController.signal, controller.signal]);
+    const login = logIn(this.address, this.#options, signal);
+    const shared: SharedLogin = { login, controller, isPending: true, sessionCount: 0 };
     this.#logins.add(shared);
     shared.login.then(
       ({ process: master }) => {
+        shared.isPending = false;
         if (signal.aborted) terminate(master);
         this.#processes.add(master);
         master.once("exit", () => {

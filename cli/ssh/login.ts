@@ -38,6 +38,12 @@ export function formatSshArguments({ user, host, port }: SshAddress, options: re
 }
 
 let promptQueue: Promise<unknown> = Promise.resolve();
+let promptCount = 0;
+
+/** Whether a login may be waiting for the user. */
+export function isPrompting(): boolean {
+  return promptCount > 0;
+}
 
 /**
  * Logs in to the host. Throws SshError, or the signal's reason. The first attempt never prompts, so that logins to many
@@ -50,7 +56,10 @@ export async function logIn(address: SshAddress, options: SshOptions, signal: Ab
     const needsPrompt = error instanceof SshError && ["unknown-host-key", "login-denied"].includes(error.failure);
     if (!needsPrompt || options.canPrompt !== true) throw error;
     const login = promptQueue.then(() => startMaster(address, [], options.environment, signal));
-    promptQueue = login.catch(() => undefined);
+    promptCount += 1;
+    promptQueue = Promise.allSettled([login]).then(() => {
+      promptCount -= 1;
+    });
     return login;
   }
 }

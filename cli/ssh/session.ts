@@ -7,7 +7,7 @@ import { quoteCommand } from "./quote.ts";
 
 /** A remote command that has started. */
 export interface SshSession {
-  /** The local ssh process. The caller must consume its stdout. */
+  /** The local ssh process. Its stdout is paused: the caller must pipe or resume it. */
   readonly process: SshProcess;
   /** Resolves after the command has exited and its output has been read. 255 means that the connection was lost. */
   readonly exitCode: Promise<number>;
@@ -40,10 +40,10 @@ export function startSession(
   );
   const started = new Promise<SshSession>((resolve, reject) => {
     child.once("error", (error) => reject(toSpawnError(address, error)));
-    void skipToMarker(child.stdout, startMarker).then(async ({ isFound, skipped }) => {
+    void readUntil(child.stdout, `${startMarker}\n`).then(async ({ isFound, text }) => {
       if (isFound) return resolve({ process: child, exitCode, readStderr });
       const isDisconnected = (await exitCode) === disconnectedExitCode;
-      const output = summarizeOutput(`${skipped}\n${readStderr()}`);
+      const output = summarizeOutput(`${text}\n${readStderr()}`);
       const reason = `the host did not run the command (${output || "no output"}). The user needs a login shell`;
       reject(isDisconnected ? toDisconnectError(address, output) : new SshError(address, "no-session", reason));
     });
@@ -55,26 +55,20 @@ export function toDisconnectError(address: SshAddress, stderr: string): SshError
   return new SshError(address, "disconnected", summarizeOutput(stderr) || "the connection was closed");
 }
 
-/** Discards the stream's data up to the end of the line `marker`, and leaves the rest unread. */
-function skipToMarker(stream: Readable, marker: string): Promise<{ isFound: boolean; skipped: string }> {
-  const line = `${marker}\n`;
-  let skipped = Buffer.alloc(0);
+/** Reads up to the end of `delimiter`, and leaves the rest unread. `text` is the last part of the data before it. */
+export function readUntil(stream: Readable, delimiter: string): Promise<{ isFound: boolean; text: string }> {
+  let data = Buffer.alloc(0);
+  if (stream.destroyed) return Promise.resolve({ isFound: false, text: "" });
   return new Promise((resolve) => {
-    const finish = (isFound: boolean): void => {
-      stream.off("readable", read).off("close", giveUp);
-      resolve({ isFound, skipped: skipped.toString() });
+    const onClose = (): void => resolve({ isFound: false, text: data.toString() });
+    const onData = (chunk: Buffer): void => {
+      data = Buffer.concat([data.subarray(-4096), chunk]);
+      const index = data.indexOf(delimiter);
+      if (index === -1) return;
+      stream.pause().off("data", onData).off("close", onClose);
+      stream.unshift(data.subarray(index + delimiter.length));
+      resolve({ isFound: true, text: data.subarray(0, index).toString() });
     };
-    const giveUp = (): void => finish(false);
-    const read = (): void => {
-      for (let chunk: Buffer | null = stream.read(); chunk !== null; chunk = stream.read()) {
-        skipped = Buffer.concat([skipped.subarray(-4096), chunk]);
-        const index = skipped.indexOf(line);
-        if (index === -1) continue;
-        finish(true);
-        stream.unshift(skipped.subarray(index + line.length));
-        return;
-      }
-    };
-    stream.on("readable", read).once("close", giveUp);
+    stream.on("data", onData).once("close", onClose).resume();
   });
 }

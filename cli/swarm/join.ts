@@ -1,6 +1,8 @@
 import type { Info } from "../../model/api/responses.ts";
 import { command } from "../command.ts";
-import { stringFlag } from "../flag.ts";
+import { CliError } from "../error.ts";
+import { boolFlag, stringFlag } from "../flag.ts";
+import { readPassword } from "../read-password.ts";
 import { parseAvailability, parseListenAddress } from "./spec-flags.ts";
 
 export const join = command({
@@ -19,20 +21,25 @@ export const join = command({
   next: "run 'skein node ls' on a manager to check that the node has joined",
   flags: {
     token: stringFlag("Join token from 'swarm init' or 'swarm join-token'"),
+    "token-stdin": boolFlag("Read the join token from stdin, so that other users cannot see it in the process list"),
     "advertise-addr": stringFlag("Advertised address (format: <ip|interface>[:port])"),
     "listen-addr": stringFlag("Listen address (default 0.0.0.0:2377)"),
     "data-path-addr": stringFlag("Address or interface to use for data path traffic"),
     availability: stringFlag('Availability of the node ("active", "pause", "drain") (default "active")'),
   },
   arguments: { min: 1, max: 1 },
-  run: async ({ api, terminal }, values, [remote = ""]) => {
+  run: async ({ api, terminal, signal }, values, [remote = ""]) => {
+    const isFromStdin = values["token-stdin"] === true;
+    if (isFromStdin && values.token !== undefined)
+      throw new CliError("conflicting options: cannot specify both --token and --token-stdin", 125);
+    const token = isFromStdin ? await readPassword("Join token: ", terminal, signal) : values.token;
     await api.post("/swarm/join", {
       body: {
         ListenAddr: parseListenAddress(values["listen-addr"]),
         AdvertiseAddr: values["advertise-addr"] ?? "",
         DataPathAddr: values["data-path-addr"] ?? "",
         RemoteAddrs: [remote],
-        JoinToken: values.token ?? "",
+        JoinToken: token ?? "",
         Availability: parseAvailability(values.availability),
       },
     });

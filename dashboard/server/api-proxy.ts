@@ -4,6 +4,8 @@ import { type Duplex, pipeline } from "node:stream";
 /** The API connection and credentials of the dashboard user. */
 export interface ApiAccess {
   connect(): Duplex;
+  /** Returns an agent that reuses connections. Present if `connect` is expensive. */
+  readonly getAgent?: () => Agent;
   /** Sent with each request. */
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -27,7 +29,8 @@ export function proxyRequest(request: IncomingMessage, response: ServerResponse,
   const { method = "GET", url = "/" } = request;
   const path = url.slice("/api".length);
   const headers = { ...Object.fromEntries(forwardedHeaders), host: "skein", ...api.headers };
-  const upstreamRequest = httpRequest({ method, path, headers, agent: new ConnectionPerRequestAgent(api) });
+  const agent = api.getAgent?.() ?? new ConnectionPerRequestAgent(api);
+  const upstreamRequest = httpRequest({ method, path, headers, agent });
   upstreamRequest.once("response", (upstreamResponse) => {
     response.writeHead(upstreamResponse.statusCode ?? 502, { ...upstreamResponse.headers, connection: "close" });
     response.flushHeaders();

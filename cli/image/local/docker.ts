@@ -5,6 +5,7 @@ import { readContextEndpoint } from "../../api/docker-context.ts";
 import { getDockerConfigDirectory, readFileIfExists } from "../../api/tls.ts";
 import type { Context } from "../../command.ts";
 import { CliError } from "../../error.ts";
+import { skeinSocket } from "../../ssh/address.ts";
 
 type Environment = Context["environment"];
 
@@ -107,8 +108,9 @@ export async function findLocalDocker(context: Context): Promise<LocalDocker> {
     });
   for (const candidate of [environment, neutral]) {
     const docker = new LocalDocker(context, candidate);
-    const isTcp = /^(?:tcp|https?):/.test(docker.host);
-    if (!isTcp || (docker.host !== api.endpoint && !(await docker.isSkein()))) return docker;
+    if (docker.host.startsWith("ssh://") && docker.host.endsWith(skeinSocket)) continue;
+    const isRemote = /^(?:tcp|https?|ssh):/.test(docker.host);
+    if (!isRemote || (docker.host !== api.endpoint && !(await docker.isSkein()))) return docker;
   }
   // Docker Desktop creates this context, and does not always listen on the default socket.
   const hasDesktop = resolveHost({ ...neutral, DOCKER_CONTEXT: desktopContext }) !== "";

@@ -1,0 +1,138 @@
+import { readContextEndpoint } from "../api/docker-context.ts";
+import { command } from "../command.ts";
+import { CliError } from "../error.ts";
+import { boolFlag } from "../flag.ts";
+import { parseSshAddress, skeinSocket } from "../ssh/address.ts";
+import { escapeLine } from "../text/escape.ts";
+import { alignColumns } from "../text/table.ts";
+import {
+  hasContext,
+  listContextNames,
+  readCurrentContextName,
+  removeContext,
+  requireContext,
+  useContext,
+  writeSshContext,
+} from "./store.ts";
+
+export const create = command({
+  usage: "context create NAME [USER@]HOST[:PORT]...",
+  summary: "Create a context that connects to managers over SSH",
+  about:
+    "Create a Docker context that both skein and the docker CLI can use. skein fails over between the managers, in the given " +
+    "order. The docker CLI uses only the first manager.",
+  examples: [
+    ["skein context create shop root@192.0.2.11", "Create a context with one manager"],
+    ["skein context create shop m1 m2 m3", "Create a context with three hosts from ~/.ssh/config"],
+  ],
+  next: "run 'skein context use NAME' to make it the current context",
+  flags: {},
+  arguments: { min: 2 },
+  run: async ({ environment, terminal }, _values, [name = "", ...hosts]) => {
+    if (hasContext(name, environment))
+      throw new CliError(`context "${name}" already exists: run \`skein context update\` to change its managers`);
+    writeSshContext(name, hosts.map(parseSshAddress), environment);
+    terminal.printLine(name);
+    return 0;
+  },
+});
+
+export const update = command({
+  usage: "context update NAME [USER@]HOST[:PORT]...",
+  summary: "Replace the managers of an SSH context",
+  about: "Replace the list of managers in an SSH context. The docker CLI uses only the first manager.",
+  examples: [
+    ["skein context update shop m1 m2 m3", "List three managers in the context"],
+    ["skein context update shop m2 m3 m1", "Make the docker CLI use m2"],
+  ],
+  flags: {},
+  arguments: { min: 2 },
+  run: async ({ environment, terminal }, _values, [name = "", ...hosts]) => {
+    requireContext(name, environment);
+    writeSshContext(name, hosts.map(parseSshAddress), environment);
+    terminal.printLine(name);
+    return 0;
+  },
+});
+
+export const list = command({
+  usage: "context ls [OPTIONS]",
+  summary: "List contexts",
+  about: "List the Docker contexts and their endpoints. An asterisk marks the context selected with 'context use'.",
+  examples: [
+    ["skein context ls", "List contexts"],
+    ["skein context ls -q", "List only the names"],
+  ],
+  flags: { quiet: boolFlag("Only show context names", "q") },
+  arguments: { min: 0, max: 0 },
+  run: async ({ environment, terminal }, values) => {
+    const names = ["default", ...listContextNames(environment)];
+    if (values.quiet === true) {
+      for (const name of names) terminal.printLine(name);
+      return 0;
+    }
+    const describe = (name: string): string => {
+      if (name === "default") return `unix://${skeinSocket}`;
+      try {
+        const { host, otherHosts = [] } = readContextEndpoint(name, environment);
+        return [host, ...otherHosts]
+          .map((text) => text.replace(/^(ssh:.*)\/run\/skein\/skein\.sock$/, "$1"))
+          .join(", ");
+      } catch (error) {
+        if (error instanceof CliError) return error.message;
+        throw error;
+      }
+    };
+    const current = readCurrentContextName(environment);
+    const rows = names.map((name) =>
+      [name === current ? `${name} *` : name, describe(name)].map(escapeLine).join("\t"),
+    );
+    terminal.print(`${alignColumns(["NAME\tENDPOINTS", ...rows]).trimEnd()}\n`);
+    return 0;
+  },
+});
+
+export const use = command({
+  usage: "context use NAME",
+  summary: "Set the current context",
+  about:
+    "Set the current context of both skein and the docker CLI. On a node of a swarm, skein ignores the current context: use " +
+    "--context or DOCKER_CONTEXT there.",
+  examples: [
+    ["skein context use shop", "Send all commands to the cluster of this context"],
+    ["skein context use default", "Return to the local daemon"],
+  ],
+  flags: {},
+  arguments: { min: 1, max: 1 },
+  run: async ({ environment, terminal }, _values, [name = ""]) => {
+    useContext(name, environment);
+    terminal.printLine(name);
+    const override = ["SKEIN_HOST", "DOCKER_HOST", "DOCKER_CONTEXT"].find((variable) => environment[variable]);
+    if (override !== undefined) terminal.warn(`WARNING: ${override} is set, and overrides the current context\n`);
+    return 0;
+  },
+});
+
+export const remove = command({
+  usage: "context rm [OPTIONS] NAME [NAME...]",
+  summary: "Remove one or more contexts",
+  about: "Remove contexts, including any client certificates that they contain. The clusters are not changed.",
+  examples: [
+    ["skein context rm shop", "Remove a context"],
+    ["skein context rm --force shop", "Remove the current context, and return to the default context"],
+  ],
+  flags: { force: boolFlag("Remove the context even if it is the current context", "f") },
+  arguments: { min: 1 },
+  run: async ({ environment, terminal }, values, names) => {
+    for (const name of names) {
+      requireContext(name, environment);
+      if (values.force !== true && name === readCurrentContextName(environment))
+        throw new CliError(`context "${name}" is in use: add --force to remove it`);
+    }
+    for (const name of new Set(names)) {
+      removeContext(name, environment);
+      terminal.printLine(name);
+    }
+    return 0;
+  },
+});

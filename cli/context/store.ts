@@ -1,0 +1,117 @@
+import { existsSync, mkdirSync, readdirSync, realpathSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { getContextDirectory, managersKey, readContextEndpoint } from "../api/docker-context.ts";
+import { getDockerConfigDirectory, readFileIfExists } from "../api/tls.ts";
+import type { Context } from "../command.ts";
+import { CliError } from "../error.ts";
+import { formatSshUrl, parseSshAddress, type SshAddress, skeinSocket } from "../ssh/address.ts";
+
+/* Writes Docker contexts in the docker CLI's own format, so that both CLIs share them. */
+
+type Environment = Context["environment"];
+type JsonObject = Readonly<Record<string, unknown>>;
+
+export function hasContext(name: string, environment: Environment): boolean {
+  return existsSync(getMetadataPath(name, environment));
+}
+
+/** Returns the managers of the context, or undefined if there is no SSH context with this name. */
+export function readSshContext(name: string, environment: Environment): readonly SshAddress[] | undefined {
+  if (!hasContext(name, environment)) return undefined;
+  const { host, otherHosts = [] } = readContextEndpoint(name, environment);
+  return host.startsWith("ssh://") ? [host, ...otherHosts].map(parseSshAddress) : undefined;
+}
+
+/** Creates an SSH context, or replaces its managers. The docker CLI uses only the first manager. */
+export function writeSshContext(name: string, managers: readonly SshAddress[], environment: Environment): void {
+  // This is the docker CLI's rule.
+  if (!/^[a-zA-Z0-9][\w.+-]+$/.test(name) || name === "default") {
+    const rule = 'use two or more letters, digits and "_.+-", starting with a letter or digit. "default" is reserved';
+    throw new CliError(`invalid context name "${name}": ${rule}`);
+  }
+  if (hasContext(name, environment) && !readContextEndpoint(name, environment).host.startsWith("ssh://"))
+    throw new CliError(`context "${name}" already exists and does not use SSH: choose another name`);
+  // Without the socket path, the docker CLI would connect to the host's Docker Engine.
+  const hosts = [...new Set(managers.map((address) => formatSshUrl({ socket: skeinSocket, ...address })))];
+  if (hosts.length === 0) throw new CliError(`context "${name}" needs at least one manager`);
+  const path = getMetadataPath(name, environment);
+  writeJson(path, {
+    Name: name,
+    Metadata: { Description: "Skein cluster", ...Object(readJson(path)["Metadata"]), [managersKey]: hosts },
+    Endpoints: { docker: { Host: hosts[0], SkipTLSVerify: false } },
+  });
+}
+
+/** Makes the context the current context of both CLIs. */
+export function useContext(name: string, environment: Environment): void {
+  if (name !== "default") requireContext(name, environment);
+  const path = getConfigPath(environment);
+  writeJson(path, { ...readJson(path), currentContext: name === "default" ? undefined : name });
+}
+
+/** Returns the name that `context use` has stored. */
+export function readCurrentContextName(environment: Environment): string {
+  return String(readJson(getConfigPath(environment))["currentContext"] || "default");
+}
+
+export function listContextNames(environment: Environment): readonly string[] {
+  const directory = dirname(getContextDirectory("", "meta", environment));
+  const ids = existsSync(directory) ? readdirSync(directory).filter((id) => /^[\da-f]{64}$/.test(id)) : [];
+  const names = ids.map((id) => readJson(join(directory, id, "meta.json"))["Name"]);
+  return names.filter((name) => typeof name === "string").sort();
+}
+
+export function removeContext(name: string, environment: Environment): void {
+  requireContext(name, environment);
+  if (readCurrentContextName(environment) === name) useContext("default", environment);
+  for (const kind of ["tls", "meta"] as const) {
+    const directory = getContextDirectory(name, kind, environment);
+    changeFile(directory, () => rmSync(directory, { recursive: true, force: true }));
+  }
+}
+
+export function requireContext(name: string, environment: Environment): void {
+  if (!hasContext(name, environment))
+    throw new CliError(`context "${name}" not found: run \`skein context ls\` to list contexts`);
+}
+
+function getMetadataPath(name: string, environment: Environment): string {
+  return join(getContextDirectory(name, "meta", environment), "meta.json");
+}
+
+function getConfigPath(environment: Environment): string {
+  return join(getDockerConfigDirectory(environment), "config.json");
+}
+
+function readJson(path: string): JsonObject {
+  const text = readFileIfExists(path)?.trim() || "{}";
+  try {
+    if (text.startsWith("{")) return JSON.parse(text);
+  } catch {
+    // The parser's message is not shown, because it can quote registry credentials.
+  }
+  throw new CliError(`failed to read ${path}: the file is not a JSON object`);
+}
+
+/** Replaces the file atomically, because config.json also holds the user's registry credentials. */
+function writeJson(path: string, value: JsonObject): void {
+  changeFile(path, () => {
+    mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    const target = existsSync(path) ? realpathSync(path) : path;
+    const temporary = `${target}.${process.pid}`;
+    try {
+      writeFileSync(temporary, `${JSON.stringify(value, undefined, "\t")}\n`, { mode: 0o600, flush: true });
+      renameSync(temporary, target);
+    } finally {
+      rmSync(temporary, { force: true });
+    }
+  });
+}
+
+function changeFile(path: string, change: () => void): void {
+  try {
+    change();
+  } catch (error) {
+    throw new CliError(`failed to update ${path}: ${error instanceof Error ? error.message : String(error)}`);
+  }
+}
