@@ -102,6 +102,8 @@ function formatRestoreReport(result: RestoreResult): string {
       "Certificate orders and renewals are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
     result.SuspendedBackups === true &&
       'Scheduled backups and pruning are suspended. Restore lost volumes with "skein service recover". Then, unless this is a drill, run:\n\n    skein swarm resume',
+    result.SuspendedFollow === true &&
+      "Updates by the label skein.follow are suspended. Unless this is a drill, resume them:\n\n    skein swarm resume",
     result.Autolock && 'Autolock is on. Run "skein swarm unlock-key" and store the key before you restart this node.',
     "Join tokens and access grants are as they were at the time of the backup. Repeat any later rotation or revocation.",
   ];

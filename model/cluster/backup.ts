@@ -23,6 +23,8 @@ export interface RestoreResult {
   readonly SuspendedOrders?: true;
   /** Present if scheduled backups and pruning are suspended until `skein swarm resume` is run. */
   readonly SuspendedBackups?: true;
+  /** Present if the label `skein.follow` causes no updates until `skein swarm resume` is run. */
+  readonly SuspendedFollow?: true;
   /** Whether restarting the manager requires the unlock key that was current when the backup was taken. */
   readonly Autolock: boolean;
   /**

@@ -3,6 +3,7 @@ import { getErrorMessage, SkeinError } from "../../base/error.ts";
 import type { RestoreRequest } from "../../manager/api/backend.ts";
 import {
   findPredecessor,
+  followsTags,
   isManager,
   listScheduledJobs,
   usesAcme,
@@ -126,6 +127,7 @@ function buildResult(
     SuspendedJobs: listScheduledJobs(backup).map(({ spec }) => spec.Name),
     ...(usesAcme(backup) && { SuspendedOrders: true }),
     ...(usesBackups(backup) && { SuspendedBackups: true }),
+    ...(followsTags(backup) && { SuspendedFollow: true }),
     Autolock: getActiveUnlockKeys(cluster).length > 0,
     IsKnownAddress: nodes.some(({ manager }) => manager?.address === address),
     OtherNodes: nodes.map((other) => ({

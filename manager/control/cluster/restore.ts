@@ -3,11 +3,13 @@ import type { View } from "../../../model/cluster/view.ts";
 import { getServiceSettings } from "../../../model/labels/settings.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import type { Node } from "../../../model/node/node.ts";
+import { getFollowInterval } from "../../../model/service/follow.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
 import { dropUnfinishedRuns } from "../backup/runs.ts";
 import { done, getCluster } from "../check.ts";
 import type { Context } from "../context.ts";
+import { failUnfinishedReleases } from "../service/held-update.ts";
 import { joinNode, takeOver } from "./node.ts";
 
 /**
@@ -26,7 +28,8 @@ export function adoptBackup(
   const lost = backupNodes.filter(isManager).map(({ id }) => id);
   takeOver(draft, { kind: "takeOver", nodeId: node.nodeId, manager, lost });
   dropUnfinishedRuns(draft, context.now);
-  if (listScheduledJobs(draft).length > 0 || usesAcme(draft) || usesBackups(draft))
+  failUnfinishedReleases(draft);
+  if (listScheduledJobs(draft).length > 0 || usesAcme(draft) || usesBackups(draft) || followsTags(draft))
     draft.put("cluster", { ...getCluster(draft), schedulesSuspendedAt: context.now });
   return { ...done, id: node.nodeId };
 }
@@ -41,6 +44,11 @@ export function usesAcme(view: View): boolean {
 /** A restored copy of a cluster must not write or remove backups while the original may still run. */
 export function usesBackups(view: View): boolean {
   return [...view.backupTargets()].length > 0;
+}
+
+/** The original cluster may have deployed a newer image since the backup, and run its release command. */
+export function followsTags(view: View): boolean {
+  return [...view.services()].some((service) => getFollowInterval(service) !== undefined);
 }
 
 export function resumeSchedules(draft: Draft): CommandResult {

@@ -17,6 +17,7 @@ import {
   endHold,
   failCanaries,
   finishRelease,
+  formatRetryHint,
   hasSameContainer,
   startCanaries,
   startRelease,
@@ -140,6 +141,22 @@ function requireCurrentManagers(draft: Draft, spec: ServiceSpec): void {
 export function afterRollback(before: Service, rolledBack: Service): Service {
   if (!isHeld(before)) return rolledBack;
   return omit(rolledBack, ["previousSpec", "previousSpecVersion", "previousRegistryAuth"]);
+}
+
+/** Call after a restore from a backup. A release command without a result may have run after the backup was taken. */
+export function failUnfinishedReleases(draft: Draft): void {
+  for (const service of [...draft.services()].filter(isHeld)) {
+    const { spec, updateStatus } = service;
+    const { hold } = updateStatus;
+    const hasSucceeded =
+      hold.releaseTaskId !== undefined && draft.task(hold.releaseTaskId)?.status.state === "complete";
+    if (isCanaryPhase(hold) || hold.phase === "release_failed" || hasSucceeded) continue;
+    const message = `the release command may have run already: the cluster was restored from a backup${formatRetryHint(spec)}`;
+    draft.put(
+      "service",
+      withUpdateStatus(service, { ...updateStatus, message, hold: { ...hold, phase: "release_failed" } }),
+    );
+  }
 }
 
 /** Continues a held update. */

@@ -8,7 +8,7 @@ import { soakSize } from "../../../raft/test/soak.ts";
 import { holdSlot, releaseSlots } from "../../control/service/hold.ts";
 import { createDraft } from "../../store/draft.ts";
 import { computeItems } from "../scenario/items.ts";
-import type { TestLeaderOptions } from "../scenario/leader.ts";
+import { joinCommand, type TestLeaderOptions } from "../scenario/leader.ts";
 import { ScenarioRunner } from "../scenario/runner.ts";
 
 function start(lines: readonly string[], options: TestLeaderOptions = {}): ScenarioRunner {
@@ -74,6 +74,27 @@ test("does not stop a slot for a volume operation while its release command runs
   expect(() => holdSlot(createDraft(script.world.state), id, hold)).toThrow(
     "the release command of service web is running",
   );
+});
+
+function restoreBackup({ world }: ScenarioRunner): void {
+  const manager = { raftId: 9, address: "192.168.0.9:2377" };
+  world.mustRun({ kind: "restoreBackup", node: joinCommand("m9", "manager"), manager, backupCreatedAt: "" });
+}
+
+test("starts a pending release command only on request after a restore from a backup", () => {
+  const script = start(["nodes w1", "create web constraint=node.role==worker skein.release.command=migrate"]);
+  restoreBackup(script);
+  script.run("work");
+  expect(getWeb(script).updateStatus?.message).toContain("may have run already");
+  expect([...script.world.state.tasks()].map(({ desiredState }) => desiredState)).not.toContain("complete");
+  for (const line of ["retry web", "work"]) script.run(line);
+  expect(getWeb(script).updateStatus?.hold?.phase).toBe("release_running");
+});
+
+test("suspends skein.follow after a restore from a backup, because an update would repeat a release command", () => {
+  const script = start(["create web skein.follow=5m"]);
+  restoreBackup(script);
+  expect(script.world.state.cluster()?.schedulesSuspendedAt).toBeDefined();
 });
 
 const userActions = ["deploy", "deploy", "retry web", "promote web", "promote web", "rollback web", "restart web"];

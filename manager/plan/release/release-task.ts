@@ -61,16 +61,13 @@ function getDeadline({ status, release }: Task): Instant {
 
 /** Performs one step of the release stage of a held update. `tasks` are all release tasks of the service. */
 export function advanceRelease(tasks: readonly Task[], context: HeldContext): ReconcileResult {
-  const { service, view } = context;
-  const { hold, startedAt } = service.updateStatus;
+  const { service } = context;
+  const { hold } = service.updateStatus;
   const { release } = getServiceSettings(service.spec);
   if (release === undefined) return setStatus(service, finishRelease(service));
   if (hold.phase === "release_failed") return noActions;
   const task = tasks.find(({ id }) => id === hold.releaseTaskId);
   if (task?.status.state === "complete") return setStatus(service, finishRelease(service));
-  // The command may have run after the backup was taken.
-  if (startedAt < (view.cluster()?.schedulesSuspendedAt ?? 0))
-    return fail(service, "may have run already: the cluster was restored from a backup");
   if (task === undefined && hold.releaseTaskId !== undefined)
     return fail(service, "may have run: its task was deleted");
   if (task === undefined || (task.neverStarted === true && !exitedOnItsOwn(task)))
