@@ -6,6 +6,9 @@ import { getRepository } from "../service/registry-auth.ts";
  * service on the node could otherwise use the image, and because a user's own tag must not move.
  */
 
+/** The worker sets this label to the image in the service spec, if the container uses the engine's name instead. */
+export const specImageLabel = "skein.image";
+
 const prefix = "skein.internal/";
 /** 128 bits of the digest. */
 const tagLength = 32;

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { skein } from "../../../cli/test/session.ts";
+import { FakeEngine } from "../../../manager/api/test/fake-engine.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
 import { encodeAuth, TestRegistry } from "../harness/registry.ts";
 
@@ -96,6 +97,29 @@ test("downloads each layer once for five nodes, and only the new layer for the n
   await create("second", registry.push(["base", "two"]).digest);
   expect(await getOutcomes("second", 5)).toEqual(running(5));
   expect(getLayers().toSorted()).toEqual(["base", "one", "two"]);
+});
+
+test("shows the service's image name in the container list and in container inspect", async () => {
+  const image = await create("named", registry.push(["named"]).digest, { node: "m1" });
+  await getOutcomes("named");
+  const plan = [...manager.engine.plans.values()].find(({ name }) => name.startsWith("named."));
+  const Config = { Image: plan?.spec.ContainerSpec.Image, Labels: plan?.labels };
+  expect(Config.Image).toMatch(/^skein\.internal\//);
+  const [Id, engine] = ["c".repeat(64), new FakeEngine()];
+  // An image that was committed from such a container inherits the labels.
+  const list = [Config, { ...Config, Image: "committed" }];
+  engine.replyTo = (url) =>
+    url.includes("/containers/") ? { status: 200, value: url.includes(Id) ? { Id, Config } : list } : undefined;
+  await engine.listen(manager.engineSocket);
+  try {
+    expect((await manager.request("GET", "/containers/json")).body).toMatchObject([
+      { Image: image },
+      { Image: "committed" },
+    ]);
+    expect((await manager.request("GET", `/containers/${Id}/json`)).body.Config.Image).toBe(image);
+  } finally {
+    await engine.close();
+  }
 });
 
 test("downloads only the nodes' platforms of an index", async () => {

@@ -2,6 +2,7 @@ import type { Clock } from "../../../base/clock.ts";
 import { EngineError, isEngineError } from "../../../base/docker/error.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { NodeId, TaskId } from "../../../base/id.ts";
+import { specImageLabel } from "../../../model/image/engine-name.ts";
 import { defaultRouteOption, reconnectedOption } from "../../../model/labels/attachment.ts";
 import type { ContainerNetworking, EngineAttachment } from "../../../model/network/container-networking.ts";
 import type { NodeDescription } from "../../../model/node/node.ts";
@@ -189,10 +190,11 @@ export class ContainerActions {
     const node = { id: nodeId, hostname, architecture, os };
     const now = assignments();
     const spec = withDockerSocket(expandTaskSpec(task, node, now), socket);
+    const [{ Image: specImage }, Image] = [task.spec.ContainerSpec, this.images.getEngineName(task)];
     return {
       name: containerName(task, nodeId),
-      labels: containerLabels(task, nodeId),
-      spec: { ...spec, ContainerSpec: { ...spec.ContainerSpec, Image: this.images.getEngineName(task) } },
+      labels: { ...containerLabels(task, nodeId), ...(Image !== specImage && { [specImageLabel]: specImage }) },
+      spec: { ...spec, ContainerSpec: { ...spec.ContainerSpec, Image } },
       networking: await this.#getNetworking(task, now),
       files: await this.taskFiles.write(task, node, now, remappedRoot),
     };

@@ -1,7 +1,9 @@
+import { specImageLabel } from "../../../../model/image/engine-name.ts";
 import { type ApiResponse, type BufferedResponse, bufferResponse, type Call } from "../../call.ts";
 import { parseJsonLossless } from "../../engine/exact-json.ts";
 import { withoutSecretEnv } from "../../engine/secret-env.ts";
 import { parseBooleanFilter, parseFilters } from "../../filters.ts";
+import { withInspectedImage, withListedImage } from "../../image/container-view.ts";
 import { asArray, asObject, asString, getField } from "../../json.ts";
 import type { LocalContext, LocalRoute } from "../../local-route.ts";
 import { getSwarmId, listSwarmNetworksOnEngine } from "../../network/lookup.ts";
@@ -26,11 +28,12 @@ async function listContainers({ engine, node }: LocalContext, call: Call): Promi
   const hasPort = hostPorts.size === 0 ? undefined : parsePortFilter(filters);
   const url = buildEngineUrl(call, networks, { isTask, filtersPorts: hasPort !== undefined });
   const response = await bufferResponse(engine.relay(call, url));
-  if (hostPorts.size === 0 && isTask !== false) return withSwarmIds(response, networks);
+  const hasStoredImages = response.body.includes(`"${specImageLabel}"`);
+  if (hostPorts.size === 0 && isTask !== false && !hasStoredImages) return withSwarmIds(response, networks);
   const limit = Number(call.query.get("limit") ?? 0);
   const select = (list: unknown): unknown =>
     asArray(list)
-      .map((container) => withListedPorts(asObject(container), hostPorts))
+      .map((container) => withListedPorts(withListedImage(asObject(container)), hostPorts))
       // The engine cannot apply is-task, because its own swarm mode is inactive.
       .filter((container) => isTask !== false || !(taskLabel in asObject(container["Labels"])))
       .filter((container) => hasPort?.(container) ?? true)
@@ -50,7 +53,9 @@ async function getContainer({ engines, node }: LocalContext, call: Call): Promis
   const { engine, url } = await engines.resolveTarget(call.url, call.caller, call.signal);
   const response = await bufferResponse(engine.relay(call, url));
   const toRequestedView = (container: unknown): unknown =>
-    withRequestedEndpoints(withInspectedPorts(asObject(withoutSecretEnv(container)), node.hostPorts()));
+    withRequestedEndpoints(
+      withInspectedPorts(withInspectedImage(asObject(withoutSecretEnv(container))), node.hostPorts()),
+    );
   const isManaged = response.body.includes('"skein.');
   return withSwarmIds(
     isManaged ? transformBody(response, toRequestedView) : response,
