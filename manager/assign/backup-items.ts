@@ -2,6 +2,7 @@ import { asId, type NodeId } from "../../base/id.ts";
 import type { BackupJobItem } from "../../model/backup/job.ts";
 import type { BackupRun } from "../../model/backup/run.ts";
 import { newMeta } from "../../model/cluster/meta.ts";
+import type { View } from "../../model/cluster/view.ts";
 import { getServingService } from "../../model/release/hold.ts";
 import type { Task } from "../../model/task/task.ts";
 import type { IndexedView } from "../store/reads.ts";
@@ -20,7 +21,7 @@ export function listBackupJobs(
 }
 
 /** Returns a task that is never stored, from which the node creates the container that loads or checks a backup. */
-function getScratchTask(view: IndexedView, { id, job, service: subject, slot, meta }: BackupRun): Task | undefined {
+export function getScratchTask(view: View, { id, job, service: subject, slot, meta }: BackupRun): Task | undefined {
   const row = subject && view.service(subject.id);
   const service = row && getServingService(row);
   const spec = job?.spec;

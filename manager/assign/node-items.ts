@@ -82,7 +82,14 @@ export function buildNodeItems(
     ...backupJobs.map(({ item, scratchTask: task }) =>
       task === undefined
         ? item
-        : { ...item, scratchTask: memory.task(task, getTaskRegistryAuth(view.service(task.serviceId), task)) },
+        : {
+            ...item,
+            scratchTask: withStoredImage(
+              view,
+              node,
+              memory.task(task, getTaskRegistryAuth(view.service(task.serviceId), task)),
+            ),
+          },
     ),
   ];
 }

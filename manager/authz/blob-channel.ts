@@ -1,11 +1,13 @@
+import { isUnfinished } from "../../model/backup/run.ts";
 import { listSources } from "../../model/image/copies.ts";
 import { findTaskImage } from "../../model/image/lookup.ts";
 import type { GetBlobRequest } from "../../model/image/node-protocol.ts";
 import type { ChannelAuthorizer } from "../../model/node/channel.ts";
 import { isTerminal } from "../../model/task/task.ts";
 import { listIncomingTasks } from "../../model/volume/move.ts";
+import { getScratchTask } from "../assign/backup-items.ts";
 
-/** A node may fetch only the blobs of images that it must store or that its tasks use. */
+/** A node may fetch only the blobs of images that it must store or that its tasks, moves and restores use. */
 export const authorizeBlobDownload: ChannelAuthorizer = (view, { from, to, body }) => {
   const request: Partial<Record<keyof GetBlobRequest, unknown>> = typeof body === "object" && body !== null ? body : {};
   const image = typeof request.image === "string" ? view.image(request.image) : undefined;
@@ -14,6 +16,9 @@ export const authorizeBlobDownload: ChannelAuthorizer = (view, { from, to, body 
   return (
     image.targets.includes(from) ||
     [...view.tasksOfNode(from)].some((task) => findTaskImage(view, task) === image && !isTerminal(task)) ||
-    listIncomingTasks(view.services(), from).some((task) => findTaskImage(view, task) === image)
+    listIncomingTasks(view.services(), from).some((task) => findTaskImage(view, task) === image) ||
+    [...view.backupRuns()]
+      .flatMap((run) => (run.nodeId === from && isUnfinished(run) ? (getScratchTask(view, run) ?? []) : []))
+      .some((task) => findTaskImage(view, task) === image)
   );
 };

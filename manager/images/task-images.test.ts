@@ -1,9 +1,13 @@
 import { beforeEach, expect, test } from "vitest";
 import { asId } from "../../base/id.ts";
+import type { BackupRun } from "../../model/backup/run.ts";
+import { newMeta } from "../../model/cluster/meta.ts";
 import type { AssignmentItem } from "../../model/task/assignment.ts";
 import { Assigner } from "../assign/assigner.ts";
 import { authorizeBlobDownload } from "../authz/blob-channel.ts";
 import { explainService } from "../plan/explain.ts";
+import { computeItems } from "../plan/scenario/items.ts";
+import { createDraft } from "../store/draft.ts";
 import { blobOf, digestOf, ImageScenario } from "./test/image-scenario.ts";
 
 let scenario: ImageScenario;
@@ -96,4 +100,20 @@ test("lets an older node pull a cached image from its registry", () => {
   scenario.deploy("db", "cached", { options: onW4 });
   expect(getItems("w4", "task").map(({ storedImage }) => storedImage)).toEqual([undefined]);
   expect(getItems("w4", "image")).toEqual([]);
+});
+
+test("gives the service's image to the container that checks a backup", () => {
+  scenario.deploy("shop_db", "a", { stack: "shop", options: "replicas=0" });
+  const draft = createDraft(scenario.world.state);
+  const run = {
+    ...{ id: "run", meta: newMeta(0), kind: "verify", state: "running", slot: 1, nodeId: "w4" },
+    service: { id: draft.serviceByName("shop_db")?.id },
+    job: { id: "job", spec: { kind: "restore", checkCommand: ["check"] } },
+  };
+  draft.put("backupRun", run as unknown as BackupRun);
+  const jobs = [...computeItems(draft, asId("w4")).values()].filter((item) => item.kind === "backupJob");
+  expect(jobs).toMatchObject([{ scratchTask: { storedImage: digestOf("a") } }]);
+  const body = { image: digestOf("a"), digest: digestOf("layer") };
+  const mayFetch = (from: string): boolean => authorizeBlobDownload(draft, { from: asId(from), to: asId("m1"), body });
+  expect([mayFetch("w4"), mayFetch("w3")]).toEqual([true, false]);
 });

@@ -50,6 +50,8 @@ export class ImageCache {
   readonly #options: ImageCacheOptions;
   /** The engine's name of the image, for each task whose image came from the store. */
   readonly #names = new Map<TaskId, string>();
+  /** The same for the tasks of restores and volume moves, which are not in the assignments. */
+  readonly #unassignedNames = new WeakMap<TaskItem, string>();
 
   constructor(engine: Engine, puller: StoredImagePuller, options: ImageCacheOptions) {
     this.#engine = engine;
@@ -57,8 +59,8 @@ export class ImageCache {
     this.#options = options;
   }
 
-  getEngineName({ id }: TaskItem): string | undefined {
-    return this.#names.get(id);
+  getEngineName(task: TaskItem): string | undefined {
+    return this.#names.get(task.id) ?? this.#unassignedNames.get(task);
   }
 
   /** Throws only if the signal aborts or the engine is unavailable. The engine must pull the image after other errors. */
@@ -67,12 +69,13 @@ export class ImageCache {
     const image = task.spec.ContainerSpec.Image;
     const { digest } = parseRegistryReference(image);
     this.#names.delete(task.id);
+    this.#unassignedNames.delete(task);
     if (!isDigest(digest)) return "absent";
     const pull = { task, digest, signal, onStatus };
     const name = getEngineImageName(image, digest);
     // All stacks share the engine's images, so only the assignment shows whether this task may use the image.
     const isPresent = async (): Promise<boolean> =>
-      this.#isAssigned(pull) && (await this.#engine.imageId(name)) !== undefined;
+      this.#hasAccess(pull) && (await this.#engine.imageId(name)) !== undefined;
     try {
       if (!(await isPresent())) {
         if (!(await this.#addToStore(pull))) return "absent";
@@ -89,15 +92,19 @@ export class ImageCache {
       return error instanceof SourcesUnavailableError ? "unreachable" : "absent";
     }
     for (const id of this.#names.keys()) if (!assignments().has(`task/${id}`)) this.#names.delete(id);
-    this.#names.set(task.id, name);
+    if (assignments().has(`task/${task.id}`)) this.#names.set(task.id, name);
+    else this.#unassignedNames.set(task, name);
     return "pulled";
   }
 
-  #isAssigned({ task, digest }: Pull, blobCount = 0): boolean {
-    const assignments = this.#options.assignments();
-    const [current, item] = [assignments.get(`task/${task.id}`), assignments.get(`image/${digest}`)];
-    const hasAccess = current?.kind === "task" && current.storedImage === digest;
-    return hasAccess && item?.kind === "image" && item.blobs.length >= blobCount;
+  #hasAccess({ task, digest }: Pull): boolean {
+    const current = this.#options.assignments().get(`task/${task.id}`) ?? task;
+    return current.kind === "task" && current.storedImage === digest;
+  }
+
+  #isAssigned(pull: Pull, blobCount = 0): boolean {
+    const item = this.#options.assignments().get(`image/${pull.digest}`);
+    return this.#hasAccess(pull) && item?.kind === "image" && item.blobs.length >= blobCount;
   }
 
   /** Returns whether the store has the image for this task. */
@@ -108,7 +115,8 @@ export class ImageCache {
     if (self?.kind !== "self" || self.hasImageStore !== true) return false;
     const { registry, path } = parseRegistryReference(task.spec.ContainerSpec.Image);
     const origins = listRegistryOrigins(registry, (await this.#engine.info()).registries, hasOwnProxy());
-    if (origins.length === 0) return this.#isAssigned(pull);
+    // The leader grants a download only to an assigned task.
+    if (origins.length === 0 || !assignments().has(`task/${task.id}`)) return this.#isAssigned(pull);
     for (let waits = 0; ; waits += 1) {
       let response = await call({ taskId: task.id, step: "claim" }, signal);
       if (response.action === "getManifests") {
