@@ -77,6 +77,20 @@ describe("garbage collection", () => {
     expect(collectAfter(unusedImageGraceMs - 1)).toEqual(["a"]);
   });
 
+  test("deletes the cached images of earlier revisions when a holder's disk is nearly full", () => {
+    scenario.push("pushed", "app:1");
+    for (const name of ["old", "running", "current"]) scenario.stage(name, { source: "postgres" });
+    scenario.place();
+    scenario.deploy("db", "pushed", { options: "replicas=0" });
+    scenario.deploy("db", "old", { options: "replicas=0" });
+    scenario.deploy("db", "running", { options: "replicas=1" });
+    scenario.run("work");
+    scenario.deploy("db", "current", { options: "replicas=1" });
+    expect(collectAfter(unusedImageGraceMs)).toEqual(["current", "old", "pushed", "running"]);
+    for (const { id } of [...scenario.world.state.nodes()]) scenario.describe(id, { fullDisks: ["/var/lib/skein"] });
+    expect(collectAfter(0)).toEqual(["current", "pushed", "running"]);
+  });
+
   test("forgets the layers of an abandoned push", () => {
     const layer = { ...blobOf("layer"), diffId: digestOf("tar") };
     scenario.world.mustRun({ kind: "saveLayer", stack: "", layer, nodeId: asId("m1") });
@@ -119,4 +133,10 @@ test("limits the number of images for each stack separately", () => {
   expect(scenario.stage("next", { stack: "shop" })).toMatch(/^400 the stack has 500 images/);
   expect(scenario.stage("v1", { stack: "shop" })).toBe("ok");
   expect(scenario.stage("next", { stack: "bank" })).toBe("ok");
+});
+
+test("accepts a push when the stack has the maximum number of cached images", () => {
+  for (let index = 0; index < imageLimits.imagesPerStackMax; index += 1) scenario.stage(`v${index}`, { source: "db" });
+  expect(scenario.stage("cached", { source: "db" })).toMatch(/^400/);
+  expect(scenario.stage("pushed")).toBe("ok");
 });

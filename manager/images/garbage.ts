@@ -1,8 +1,10 @@
 import type { Instant } from "../../base/clock.ts";
 import type { View } from "../../model/cluster/view.ts";
-import type { ImageOwner, StoredImage } from "../../model/image/image.ts";
+import { listSources } from "../../model/image/copies.ts";
+import { type ImageOwner, isOnlyCached, type StoredImage } from "../../model/image/image.ts";
 import { unusedImageGraceMs, uploadGraceMs } from "../../model/image/limits.ts";
 import { listImageReferences } from "../../model/image/references.ts";
+import { hasNearlyFullDisk } from "../../model/node/full-disk.ts";
 import { isImageCacheOn } from "../../model/registry/cache.ts";
 
 export interface Garbage {
@@ -24,7 +26,10 @@ export function findGarbage(view: View, now: Instant): Garbage {
   if (candidates.length === 0) return { images: [], uploadIds };
   const references = listImageReferences(view);
   const images = candidates.flatMap((image) => {
-    const stacks = new Set(references.get(image.id)?.map(({ stack }) => stack));
+    // The registry still has a cached image, so a possible rollback does not justify filling a disk.
+    const isEvictable = isOnlyCached(image) && listSources(image).some((id) => hasNearlyFullDisk(view.node(id)));
+    const users = references.get(image.id)?.filter(({ isCurrent, hasTask }) => !isEvictable || isCurrent || hasTask);
+    const stacks = new Set(users?.map(({ stack }) => stack));
     const owners = image.owners.filter((owner) => !isExpired(owner) || (stacks.has(owner.stack) && !isDisabled(owner)));
     return owners.length === image.owners.length ? [] : [{ ...image, owners }];
   });

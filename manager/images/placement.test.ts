@@ -119,3 +119,41 @@ test("selects a node that is reconnecting when no other node can store the secon
   scenario.place();
   expect(scenario.image("a")?.targets).toEqual(["m1", "w4"]);
 });
+
+test("keeps the extra copy on a ready node while the other holders have not reconnected", () => {
+  scenario.push("a", "app:1");
+  scenario.setState("down", "w1");
+  scenario.place();
+  scenario.report("a", "complete", "w2");
+  scenario.setState("unknown", "m1", "w2");
+  scenario.setState("ready", "w1");
+  scenario.place("w4");
+  expect(scenario.image("a")?.holders).toContain("w1");
+});
+
+test("keeps the seed of an added platform until the holders have reported its blobs", () => {
+  const cached = { source: "postgres", seed: "w4" };
+  const reportComplete = (): void => scenario.report("a", "complete", ...(scenario.image("a")?.targets ?? []));
+  scenario.stage("a", { ...cached, seed: "w1" });
+  scenario.place();
+  reportComplete();
+  scenario.stage("a", { ...cached, layers: [blobOf("arm")] });
+  scenario.place();
+  expect(scenario.image("a")).toMatchObject({ holders: [], seeds: ["w4"] });
+  reportComplete();
+  expect(scenario.image("a")?.seeds).toBeUndefined();
+});
+
+test("keeps a cached image on the node that downloaded it, and off a drained leader", () => {
+  scenario.run("availability m1 drain");
+  scenario.stage("a", { source: "postgres", seed: "w4" });
+  scenario.place();
+  expect(scenario.image("a")?.targets).toEqual(["w4", "w1"]);
+});
+
+test("makes no second copy of a cached image on a nearly full disk", () => {
+  for (const node of ["m1", "w1", "w2", "w3"]) scenario.describe(node, { fullDisks: ["/var/lib/skein"] });
+  scenario.stage("a", { source: "postgres", seed: "w4" });
+  scenario.place();
+  expect(scenario.image("a")?.targets).toEqual(["w4"]);
+});

@@ -2,8 +2,8 @@ import type { NodeId } from "../../base/id.ts";
 import type { View } from "../../model/cluster/view.ts";
 import type { ImageReports } from "../../model/image/command.ts";
 import { copyCount, getRequiredCopies, isStoreAvailable } from "../../model/image/copies.ts";
-import type { CopyFailure, StoredImage } from "../../model/image/image.ts";
-import { getExhaustedDirectories } from "../../model/node/full-disk.ts";
+import { type CopyFailure, isOnlyCached, type StoredImage } from "../../model/image/image.ts";
+import { getExhaustedDirectories, hasNearlyFullDisk } from "../../model/node/full-disk.ts";
 import type { Node } from "../../model/node/node.ts";
 import { isSame } from "../../model/service/spec-equality.ts";
 
@@ -48,8 +48,11 @@ class PlacementPlanner {
     const complete = this.#sortSources(oldTargets.filter((id) => this.#isComplete(image, id)));
     const available = complete.filter(this.#isAvailable);
     if (available.length >= copyCount) {
+      const kept = available.slice(0, copyCount);
+      // A node that has not reconnected after a leader change may have failed together with the previous leader.
+      const isConfirmed = kept.every((id) => this.#view.node(id)?.status.state === "ready");
       // A holder that is down keeps its copy, because that copy costs nothing and may become the last.
-      const holders = [...available.slice(0, copyCount), ...complete.filter((id) => !this.#isAvailable(id))];
+      const holders = isConfirmed ? [...kept, ...complete.filter((id) => !this.#isAvailable(id))] : complete;
       return { ...rest, targets: holders, holders };
     }
     const failures = oldTargets.filter(this.#isAvailable).flatMap((id) => this.#getFailure(image, id) ?? []);
@@ -67,9 +70,10 @@ class PlacementPlanner {
   }
 
   /** Without a report, for example after a leader change, the stored state stays valid. */
-  #isComplete({ id, holders }: StoredImage, nodeId: NodeId): boolean {
+  #isComplete({ id, holders, blobs }: StoredImage, nodeId: NodeId): boolean {
     const copy = this.#inputs.reports.get(nodeId)?.get(id);
-    return copy === undefined ? holders.includes(nodeId) : copy.state === "complete";
+    if (copy === undefined) return holders.includes(nodeId);
+    return copy.state === "complete" && (copy.blobCount ?? blobs.length) >= blobs.length;
   }
 
   /** A failure stays until the node has the image, so that the node's retries cause no Raft entries. */
@@ -90,6 +94,7 @@ class PlacementPlanner {
     if (count <= 0) return [];
     const candidates = [...this.#view.nodes()]
       .filter((node) => isStoreAvailable(node) && !excluded.includes(node.id))
+      .filter((node) => !isOnlyCached(image) || !hasNearlyFullDisk(node))
       .map((node) => ({ id: node.id, cost: this.#getCost(image, node) }))
       .sort((left, right) => compareCosts(left.cost, right.cost) || (left.id < right.id ? -1 : 1));
     const selected = candidates.slice(0, count).map(({ id }) => id);
@@ -98,15 +103,19 @@ class PlacementPlanner {
   }
 
   /** Prefers nodes that have the image's other versions, so that only the changed layers are transferred. */
-  #getCost({ blobs }: StoredImage, node: Node): readonly number[] {
+  #getCost(image: StoredImage, node: Node): readonly number[] {
     const assigned = this.#getAssignedBlobs().get(node.id) ?? new Map<string, number>();
+    const [isCached, isDrained] = [isOnlyCached(image), node.spec.Availability === "drain"];
+    // Uploads pass through the leader. Cached images do not, and must not all end up on the disk of the Raft log.
+    const isPreferred = isCached ? image.seeds?.includes(node.id) === true : node.id === this.#inputs.leaderId;
     return [
       Number(getExhaustedDirectories(node).length > 0),
-      Number((node.description?.fullDisks?.length ?? 0) > 0),
-      blobs.reduce((sum, { digest, size }) => sum + (assigned.has(digest) ? 0 : size), 0),
+      Number(hasNearlyFullDisk(node)),
+      Number(isCached && isDrained),
+      image.blobs.reduce((sum, { digest, size }) => sum + (assigned.has(digest) ? 0 : size), 0),
       Number(node.status.state !== "ready"),
-      Number(node.id !== this.#inputs.leaderId),
-      Number(node.spec.Availability === "drain"),
+      Number(!isPreferred),
+      Number(isDrained),
       [...assigned.values()].reduce((sum, size) => sum + size, 0),
     ];
   }

@@ -1,6 +1,15 @@
 import type { ImageCopy, ImageStoreReport } from "../../model/image/node-protocol.ts";
 import { sanitizeText } from "../../model/parse/node-message.ts";
-import { boundedString, choice, type Field, list, objectSchema, readDocument, text } from "../../model/parse/schema.ts";
+import {
+  boundedString,
+  choice,
+  count,
+  type Field,
+  list,
+  objectSchema,
+  readDocument,
+  text,
+} from "../../model/parse/schema.ts";
 
 /** An error is stored in the image's row, which is rewritten with every change of the image. */
 const errorLengthMax = 500;
@@ -12,7 +21,7 @@ const error: Field<string> = {
 };
 
 const copy = objectSchema<ImageCopy>(
-  { digest: boundedString(100), state: choice("complete", "fetching", "failed"), error },
+  { digest: boundedString(100), state: choice("complete", "fetching", "failed"), blobCount: count, error },
   { defaults: { digest: "", state: "fetching" } },
 );
 

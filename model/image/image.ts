@@ -99,3 +99,8 @@ export function getUploadId(stack: string, diffId: string): string {
 export function listConfigDigests({ blobs }: ImageContent): readonly string[] {
   return blobs.filter(({ mediaType }) => mediaType === mediaTypes.config).map(({ digest }) => digest);
 }
+
+/** Whether the image is only a cached copy from a registry, and no stack has pushed it. */
+export function isOnlyCached({ owners }: StoredImage): boolean {
+  return owners.every(({ source }) => source !== undefined);
+}

@@ -20,6 +20,8 @@ export interface ImageCopy {
   readonly digest: string;
   /** `complete`: every blob is verified and flushed to disk. `failed`: the last attempt failed, and the node retries. */
   readonly state: "complete" | "fetching" | "failed";
+  /** Set with `complete`. A cached index can gain a platform, and a report for fewer blobs is then outdated. */
+  readonly blobCount?: number;
   /** Set with `failed`. */
   readonly error?: string;
 }

@@ -8,6 +8,8 @@ export interface ImageReference {
   readonly service: string;
   /** True for the current spec of a service. False for its history, and for tasks that have not stopped yet. */
   readonly isCurrent: boolean;
+  /** Set if the image is not current, but a task that has not stopped uses it. */
+  readonly hasTask?: true;
 }
 
 /** Returns the references by digest. Scans all services and tasks, so the planner must not call this function. */
@@ -29,7 +31,12 @@ export function listImageReferences(view: View): ReadonlyMap<string, readonly Im
   for (const task of view.tasks()) {
     const digest = getSpecDigest(task.spec);
     if (digest === undefined || isTerminal(task)) continue;
-    add(digest, { stack: getStackName(task.serviceLabels), service: task.serviceName, isCurrent: false });
+    add(digest, {
+      stack: getStackName(task.serviceLabels),
+      service: task.serviceName,
+      isCurrent: false,
+      hasTask: true,
+    });
   }
   return new Map([...references].map(([digest, known]) => [digest, [...known.values()]]));
 }

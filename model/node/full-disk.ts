@@ -11,6 +11,10 @@ export function getExhaustedDirectories({ description, fullLogDirectory }: Node)
     : [...reported, fullLogDirectory];
 }
 
+export function hasNearlyFullDisk(node: Node | undefined): boolean {
+  return (node?.description?.fullDisks?.length ?? 0) > 0;
+}
+
 const noDirectories: readonly string[] = [];
 
 /** Describes the full directories and their impact. Returns undefined if the node has free space. */

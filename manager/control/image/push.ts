@@ -44,7 +44,7 @@ export function stageImage(
   const { stack, digest, content, source, isUnprivileged } = command;
   const stored = draft.image(digest);
   const previous = stored && getImageOwner(stored, stack);
-  if (previous === undefined) requireCapacity(draft, stack);
+  if (previous === undefined) requireCapacity(draft, stack, source !== undefined);
   // A cached copy does not replace a pushed image, which no registry has.
   const isCached = source !== undefined && (previous === undefined || previous.source !== undefined);
   const owner: ImageOwner = { stack, tags: previous?.tags ?? [], at: now, ...(isCached && { source }) };
@@ -71,8 +71,10 @@ function withContent(image: StoredImage, { content }: ImageCommand & { kind: "st
   return { ...image, blobs: [...image.blobs, ...added], platforms: [...platforms.values()], holders: [] };
 }
 
-function requireCapacity(draft: Draft, stack: string): void {
-  const count = [...draft.images()].filter((image) => getImageOwner(image, stack) !== undefined).length;
+/** Cached images are counted separately, because a user cannot remove them to make room for a push. */
+function requireCapacity(draft: Draft, stack: string, isCached: boolean): void {
+  const owners = [...draft.images()].flatMap((image) => getImageOwner(image, stack) ?? []);
+  const count = owners.filter(({ source }) => (source !== undefined) === isCached).length;
   if (count < imageLimits.imagesPerStackMax) return;
   throw precondition(`the stack has ${count} images, which is the limit: remove some images with skein image rm`);
 }

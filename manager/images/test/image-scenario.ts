@@ -64,7 +64,12 @@ export class ImageScenario extends ScenarioRunner {
   }
 
   report(name: string, state: ImageCopy["state"], ...nodes: readonly string[]): void {
-    const copy = { digest: digestOf(name), state, ...(state === "failed" && { error: "disk full" }) };
+    const copy = {
+      digest: digestOf(name),
+      state,
+      ...(state === "complete" && { blobCount: this.image(name)?.blobs.length ?? 0 }),
+      ...(state === "failed" && { error: "disk full" }),
+    };
     for (const node of nodes)
       this.reports.set(asId(node), new Map(this.reports.get(asId(node))).set(copy.digest, copy));
     this.place();

@@ -93,7 +93,8 @@ export class Replicator {
     const sizes = new Map((await this.#options.store.list()).map(({ digest, size }) => [digest, size]));
     for (const [target, copy] of copies) {
       if (target.copy !== copy || target.cancel.signal.aborted) continue;
-      if (target.item.blobs.every(({ digest, size }) => sizes.get(digest) === size)) this.#setComplete(target);
+      if (target.item.blobs.every(({ digest, size }) => sizes.get(digest) === size))
+        this.#setComplete(target, target.item);
       else if (copy === undefined || copy.state === "complete") {
         target.copy = { digest: target.item.digest, state: "fetching" };
         this.#enqueue(target);
@@ -102,8 +103,8 @@ export class Replicator {
     this.#notify();
   }
 
-  #setComplete(target: Target): void {
-    target.copy = { digest: target.item.digest, state: "complete" };
+  #setComplete(target: Target, { digest, blobs }: ImageItem): void {
+    target.copy = { digest, state: "complete", blobCount: blobs.length };
     target.failures = 0;
     clearTimeout(target.retryTimer);
     this.#queue.delete(target);
@@ -136,7 +137,7 @@ export class Replicator {
     };
     await Promise.all(Array.from({ length: concurrency.blobsPerImage }, fetchBlobs));
     this.#running.delete(target);
-    if (errors.length === 0) this.#setComplete(target);
+    if (errors.length === 0) this.#setComplete(target, item);
     else if (target.item !== item && !cancel.signal.aborted) this.#queue.add(target);
     else if (!cancel.signal.aborted) this.#setFailed(target, getErrorMessage(errors[0]));
     this.#notify();

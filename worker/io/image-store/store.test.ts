@@ -247,7 +247,9 @@ describe("copies", () => {
     const query = node.report({ knownVersion: version, waitMs: 60_000 });
     node.assign(v1.item([first], isTarget));
     expect((await query).version).not.toBe(version);
-    expect((await node.awaitState("complete")).images).toEqual([{ digest: v1.digest, state: "complete" }]);
+    expect((await node.awaitState("complete")).images).toEqual([
+      { digest: v1.digest, state: "complete", blobCount: 4 },
+    ]);
     expect(v1.contents.every((content) => isIntact(node, content))).toBe(true);
   });
 
