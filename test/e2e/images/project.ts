@@ -8,7 +8,7 @@ import { run } from "../../../deploy/tools/command.ts";
 /* A compose project with a Dockerfile, and a developer's computer that builds it. */
 
 export const megabyte = 1_000_000;
-export const appPort = 8_134;
+const appPort = 8_134;
 
 /** Writes a project whose service runs on every node and responds with its version. */
 export function writeProject(
