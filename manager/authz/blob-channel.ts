@@ -1,11 +1,11 @@
 import { isUnfinished } from "../../model/backup/run.ts";
+import { getScratchTask } from "../../model/backup/scratch-task.ts";
 import { listSources } from "../../model/image/copies.ts";
 import { findTaskImage } from "../../model/image/lookup.ts";
 import type { GetBlobRequest } from "../../model/image/node-protocol.ts";
 import type { ChannelAuthorizer } from "../../model/node/channel.ts";
 import { isTerminal } from "../../model/task/task.ts";
 import { listIncomingTasks } from "../../model/volume/move.ts";
-import { getScratchTask } from "../assign/backup-items.ts";
 
 /** A node may fetch only the blobs of images that it must store or that its tasks, moves and restores use. */
 export const authorizeBlobDownload: ChannelAuthorizer = (view, { from, to, body }) => {

@@ -1,0 +1,29 @@
+import { asId } from "../../base/id.ts";
+import { newMeta } from "../cluster/meta.ts";
+import type { View } from "../cluster/view.ts";
+import { getServingService } from "../release/hold.ts";
+import type { Task } from "../task/task.ts";
+import type { BackupRun } from "./run.ts";
+
+/** Returns a task that is never stored, from which the node creates the container that loads or checks a backup. */
+export function getScratchTask(view: View, { id, job, service: subject, slot, meta }: BackupRun): Task | undefined {
+  const row = subject && view.service(subject.id);
+  const service = row && getServingService(row);
+  const spec = job?.spec;
+  if (service === undefined || spec?.kind !== "restore" || (spec.dump?.command ?? spec.checkCommand) === undefined)
+    return undefined;
+  return {
+    id: asId(id.padEnd(service.id.length, "0")),
+    meta: newMeta(meta.createdAt),
+    serviceId: service.id,
+    serviceName: service.spec.Name,
+    serviceLabels: service.spec.Labels,
+    slot,
+    spec: service.spec.TaskTemplate,
+    specVersion: service.specVersion,
+    desiredState: "running",
+    status: { state: "assigned", timestamp: meta.createdAt, message: "" },
+    attachments: [],
+    ports: [],
+  };
+}
