@@ -5,13 +5,15 @@ import { getMode, type Service } from "../../model/service/service.ts";
 
 /**
  * Returns the slot numbers of a replicated service in ascending order. The numbers can have gaps, because scaling down
- * may remove any replica. As in the planner, a replica that has no task yet gets the lowest unused number.
+ * may remove any replica. As in the planner, a replica that has no task yet gets a slot from before the
+ * service was stopped, or else the lowest unused number.
  */
-export function listSlots(view: View, { id, spec }: Service): readonly number[] {
+export function listSlots(view: View, { id, spec, stoppedSlots = [] }: Service): readonly number[] {
   const mode = getMode(spec.Mode);
   const replicas = mode.kind === "replicated" ? mode.replicas : 0;
   const tasks = [...view.tasksOfService(id)].filter((task) => isReplica(task) && task.desiredState !== "remove");
   const slots = new Set(tasks.map(({ slot }) => slot));
+  for (const slot of stoppedSlots) if (slots.size < replicas) slots.add(slot);
   for (let slot = 1; slots.size < replicas; slot += 1) slots.add(slot);
   return [...slots].sort((left, right) => left - right).slice(0, replicas);
 }

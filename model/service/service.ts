@@ -47,6 +47,11 @@ export interface Service {
   readonly previousRegistryAuth?: string;
   /** When the service was last started after being stopped. Tasks from before this time are ignored. */
   readonly startedAt?: Instant;
+  /**
+   * The slots that had a task when the service was last stopped. Scaling down can leave gaps in the slot numbers, and a
+   * slot determines which volume data a task gets, so the service returns to these slots when it is started.
+   */
+  readonly stoppedSlots?: readonly number[];
   readonly rebalance?: RebalanceStatus;
   /** The autoscaling state, if the service is autoscaled. */
   readonly scale?: ScaleState;

@@ -1,5 +1,7 @@
 import type { Command, CommandResult } from "../../../model/cluster/command.ts";
 import { getStartedAt, isStopped, withStopped } from "../../../model/labels/stopped.ts";
+import { isReplica } from "../../../model/release/hold.ts";
+import type { Service } from "../../../model/service/service.ts";
 import type { Draft } from "../../store/draft.ts";
 import { done, precondition, requireRow } from "../check.ts";
 import type { Context } from "../context.ts";
@@ -22,8 +24,17 @@ export function stopService(
     spec,
     ...getStartedAt(service.spec, spec, now),
     ...getResumedJobFields(service, spec, now),
+    ...(stopped && getStoppedSlots(draft, service)),
   });
   return done;
+}
+
+/** Only services with mounts need their slots back. */
+function getStoppedSlots(draft: Draft, { id, spec }: Service): Pick<Service, "stoppedSlots"> {
+  if (spec.Mode.Replicated === undefined || (spec.TaskTemplate.ContainerSpec.Mounts ?? []).length === 0) return {};
+  const tasks = [...draft.tasksOfService(id)].filter((task) => isReplica(task) && task.desiredState !== "remove");
+  const slots = [...new Set(tasks.map(({ slot }) => slot))].sort((left, right) => left - right);
+  return slots.length === 0 ? {} : { stoppedSlots: slots };
 }
 
 /** Restarts all tasks like `docker service update --force`, but without a version check. */

@@ -1,5 +1,6 @@
 import { getMinimum } from "../../../base/collections.ts";
 import type { NodeId } from "../../../base/id.ts";
+import { limits } from "../../../base/limit.ts";
 import { findHold } from "../../../model/service/hold.ts";
 import type { Service } from "../../../model/service/service.ts";
 import type { Task } from "../../../model/task/task.ts";
@@ -33,8 +34,8 @@ export function reconcileReplicated(
     filledSlots.length <= remaining ? filledSlots : sortByKeepPriority(filledSlots).slice(0, remaining);
   const kept = slotsToKeep.toSorted((left, right) => left.number - right.number);
   const usedSlotNumbers = new Set(kept.map(({ number }) => number));
-  const vacant = findLowestUnusedSlots(
-    1,
+  const vacant = chooseVacantSlots(
+    service,
     remaining - kept.length,
     (number) => usedSlotNumbers.has(number) || cleanSlots.has(number),
   );
@@ -73,6 +74,17 @@ export function reconcileReplicated(
     }),
     { actions, wakeAt: getMinimum(repairs.map(({ wakeAt }) => wakeAt)) },
   ]);
+}
+
+/** Prefers the slots that the service had before it was stopped, and then the lowest unused numbers. */
+function chooseVacantSlots(service: Service, count: number, isUsed: (slot: number) => boolean): readonly number[] {
+  if (count <= 0) return [];
+  const wanted = Math.min(count, limits.placementsPerCycleMax);
+  const previous = new Set((service.stoppedSlots ?? []).filter((slot) => !isUsed(slot)).slice(0, wanted));
+  return [
+    ...previous,
+    ...findLowestUnusedSlots(1, wanted - previous.size, (slot) => isUsed(slot) || previous.has(slot)),
+  ];
 }
 
 interface EvaluatedSlot {
