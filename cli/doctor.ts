@@ -56,7 +56,7 @@ function formatResult({ Check, Passed, Warnings, Errors }: CheckSummary): string
 }
 
 /** Formats the findings, with one line for all nodes that have the same finding. */
-function formatFindings(findings: readonly Finding[]): readonly string[] {
+export function formatFindings(findings: readonly Finding[]): readonly string[] {
   const groups = Map.groupBy(
     findings,
     ({ To, Cause, Remedy }) => `${To === undefined ? "" : ` → ${To}`}: ${Cause}; ${Remedy}`,

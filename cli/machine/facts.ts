@@ -9,7 +9,7 @@ export interface NodeStatus {
     readonly State: string;
     readonly Role: string | null;
     readonly NodeID: string;
-    readonly NodeAddr: string;
+    readonly ClusterID: string;
     readonly Error: string;
   };
   /** Present on a manager that can reach the leader. */

@@ -26,6 +26,15 @@ export function checkRemoval(nodes: readonly Node[], id: string): string | undef
   return `removing ${getNodeName(target)} would cause loss of quorum, because these managers are unreachable: ${unreachable}. Recover or remove them first`;
 }
 
+/** Returns the nodes as they will be when the managers among `recovering` are reachable. */
+export function assumeReachable(nodes: readonly Node[], recovering: readonly Node[]): readonly Node[] {
+  return nodes.map((node) =>
+    node.ManagerStatus !== undefined && recovering.some(({ ID }) => ID === node.ID)
+      ? { ...node, ManagerStatus: { ...node.ManagerStatus, Reachability: "reachable" } }
+      : node,
+  );
+}
+
 export function describeEvenCount(managers: number): string | undefined {
   if (managers % 2 === 1) return undefined;
   return `Warning: ${managers} managers tolerate no more failures than ${managers - 1}. Use an odd number of managers.`;

@@ -1,6 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Context } from "../command.ts";
 import { CliError } from "../error.ts";
+import { boolFlag } from "../flag.ts";
+import { alignColumns } from "../text/table.ts";
+
+export const dryRunFlag = boolFlag("Run the checks and print the plan, but change nothing");
 
 /** The output and the clock of a `skein machine` command. */
 export interface Session extends Pick<Context, "now" | "signal"> {
@@ -11,6 +15,11 @@ export interface Session extends Pick<Context, "now" | "signal"> {
 
 export function createSession({ terminal, now, signal }: Context): Session {
   return { now, signal, log: (line) => terminal.printLine(line), sleep: (ms) => delay(ms, undefined, { signal }) };
+}
+
+/** Prints rows whose columns are separated by tabs. */
+export function printTable(session: Session, rows: readonly string[]): void {
+  for (const line of alignColumns(rows).trimEnd().split("\n")) session.log(line);
 }
 
 const pollMs = 1_000;

@@ -1,0 +1,154 @@
+import { BlockList, isIP, isIPv6 } from "node:net";
+import { CliError } from "../error.ts";
+import type { Machine } from "./facts.ts";
+import { scripts } from "./scripts.ts";
+
+export interface Destination {
+  readonly address: string;
+  readonly port: number;
+}
+
+export const controlPort = 2377;
+
+export interface Subnet {
+  readonly text: string;
+  readonly contains: (address: string) => boolean;
+}
+
+export interface AddressRequest {
+  /** The hosts that need an address. In a new cluster, the first host becomes the first manager. */
+  readonly machines: readonly Machine[];
+  readonly newManagers: ReadonlySet<Machine>;
+  /** The cluster's reachable managers. Empty for a new cluster. */
+  readonly managers: readonly Destination[];
+  readonly subnet: Subnet | undefined;
+}
+
+export interface AddressPlan {
+  readonly addresses: ReadonlyMap<Machine, string>;
+  readonly problems: readonly string[];
+}
+
+export function parseSubnet(text: string): Subnet {
+  const [, address = "", prefix = ""] = /^([^/]+)\/(\d{1,3})$/.exec(text) ?? [];
+  if (isIP(address) === 0 || Number(prefix) > (isIPv6(address) ? 128 : 32))
+    throw new CliError(`invalid --subnet "${text}": expected a subnet such as 10.0.0.0/24`, 125);
+  const list = new BlockList();
+  list.addSubnet(address, Number(prefix), getFamily(address));
+  return { text, contains: (other) => list.check(other, getFamily(other)) };
+}
+
+/** 100.64.0.0/10 is used by VPNs such as Tailscale. */
+const privateSubnets = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"].map(parseSubnet);
+
+export function isPublic(address: string): boolean {
+  return !privateSubnets.some((subnet) => subnet.contains(address));
+}
+
+export function formatDestination({ address, port }: Destination): string {
+  return isIPv6(address) ? `[${address}]:${port}` : `${address}:${port}`;
+}
+
+export function parseDestination(text: string): Destination {
+  const colon = text.lastIndexOf(":");
+  return { address: text.slice(0, colon).replace(/^\[|\]$/g, ""), port: Number(text.slice(colon + 1)) };
+}
+
+/**
+ * Chooses each host's address: the source address of its route to the first manager. In a new cluster, that manager
+ * gets its best address that all other hosts can reach.
+ */
+export async function chooseAddresses(request: AddressRequest): Promise<AddressPlan> {
+  const { machines, newManagers, managers, subnet } = request;
+  const founder = managers.length === 0 ? machines[0] : undefined;
+  const joiners = machines.filter((machine) => machine !== founder);
+  const targets = founder === undefined ? managers : listCandidates(founder, subnet).map(toControlPort);
+  if (founder !== undefined && targets.length === 0)
+    return { addresses: new Map(), problems: [describeNoAddress(founder, subnet)] };
+  const probes = new Map(await Promise.all(joiners.map(async (from) => [from, await probe(from, targets)] as const)));
+  // Nothing listens on a new manager yet, so a refused connection proves that the path is open.
+  const reaches = (from: Machine, { address }: Destination): boolean => {
+    const result = probes.get(from)?.get(address)?.result;
+    return result === "open" || (result === "refused" && founder !== undefined);
+  };
+  const countReaching = (target: Destination): number => joiners.filter((from) => reaches(from, target)).length;
+  const [best] = targets.toSorted((left, right) => countReaching(right) - countReaching(left));
+  const addresses = new Map<Machine, string>();
+  const problems: string[] = [];
+  if (best === undefined) return { addresses, problems };
+  if (founder !== undefined) addresses.set(founder, best.address);
+
+  for (const machine of joiners) {
+    const blocked = (founder === undefined ? managers : [best]).filter((target) => !reaches(machine, target));
+    problems.push(...blocked.map((target) => describeBlocked(machine, target, founder)));
+    if (blocked.length > 0) continue;
+    const source = probes.get(machine)?.get(best.address)?.source ?? "";
+    const address = subnet === undefined || subnet.contains(source) ? source : listCandidates(machine, subnet)[0];
+    if (address === undefined || address === "") problems.push(describeNoAddress(machine, subnet));
+    else if (subnet === undefined && isPublic(best.address) && !isPublic(address))
+      problems.push(
+        `${machine.host.name}: the host reaches the public address ${best.address} from the private address ${address}, so it is probably behind NAT. Join it with \`skein swarm join --advertise-addr\`, or pass --subnet if the other nodes can reach ${address}`,
+      );
+    else addresses.set(machine, address);
+  }
+
+  // Any manager can become the leader, so every host must also reach the other new managers.
+  const peers = [...addresses].filter(([machine]) => machine !== founder && newManagers.has(machine));
+  const peerProblems = [...addresses.keys()].map(async (from) => {
+    const others = peers.filter(([machine]) => machine !== from);
+    const results = await probe(from, others.map(([, address]) => toControlPort(address)));
+    return others
+      .filter(([, address]) => (results.get(address)?.result ?? "blocked") === "blocked")
+      .map(([machine, address]) => describeBlocked(from, toControlPort(address), machine));
+  });
+  return { addresses, problems: [...problems, ...(await Promise.all(peerProblems)).flat()] };
+}
+
+/** Interfaces of containers and virtual machines, whose addresses other hosts cannot reach. */
+const localDevice = /^(lo$|docker|br-[\da-f]{12}$|veth|virbr|lx[cd]br|cni|podman|mesh0$|sk[gu])/;
+
+/** Returns the host's addresses, best first. */
+function listCandidates({ facts }: Machine, subnet: Subnet | undefined): readonly string[] {
+  const usable = facts.addresses.filter(
+    ({ device, address }) => isIP(address) !== 0 && (subnet?.contains(address) ?? !localDevice.test(device)),
+  );
+  const publicDevices = usable.filter(({ address }) => isPublic(address) && !isIPv6(address)).map(({ device }) => device);
+  // Some providers add a private address to the public interface, for their own purposes.
+  const rank = ({ device, address }: (typeof usable)[number]): number =>
+    (isPublic(address) ? 4 : publicDevices.includes(device) ? 2 : 0) + (isIPv6(address) ? 1 : 0);
+  return usable.toSorted((left, right) => rank(left) - rank(right)).map(({ address }) => address);
+}
+
+async function probe(
+  { host }: Machine,
+  targets: readonly Destination[],
+): Promise<ReadonlyMap<string, { readonly result: string; readonly source: string }>> {
+  const args = targets.flatMap(({ address, port }) => [address, `${port}`]);
+  const output = args.length === 0 ? "" : await host.run(scripts.probe, args, { isRepeatable: true });
+  const rows = output.split("\n").map((line) => line.split(" "));
+  return new Map(rows.map(([address = "", , result = "", source = ""]) => [address, { result, source }]));
+}
+
+function describeBlocked(from: Machine, target: Destination, to: Machine | undefined): string {
+  const commands: Readonly<Record<string, string>> = {
+    ufw: `ufw allow from SUBNET to any port ${target.port} proto tcp`,
+    firewalld: "firewall-cmd --permanent --zone=trusted --add-source=SUBNET",
+  };
+  const command = commands[to?.facts.firewall ?? ""];
+  const hint = command === undefined ? "" : `. ${to?.host.name} runs ${to?.facts.firewall}: \`${command}\``;
+  return `${from.host.name}: failed to connect to the manager at ${formatDestination(target)}. Allow ${target.port}/tcp, 4789/udp and 4790/udp between the nodes${hint}`;
+}
+
+function describeNoAddress({ host }: Machine, subnet: Subnet | undefined): string {
+  return subnet === undefined
+    ? `${host.name}: found no address that other nodes can use. Select one with --subnet`
+    : `${host.name}: the host has no address in ${subnet.text}. Check --subnet`;
+}
+
+function toControlPort(address: string): Destination {
+  return { address, port: controlPort };
+}
+
+function getFamily(address: string): "ipv4" | "ipv6" {
+  return isIPv6(address) ? "ipv6" : "ipv4";
+}

@@ -1,0 +1,50 @@
+import type { Node, Outage, Service, Task } from "../../model/api/responses.ts";
+import { getNodeName } from "./cluster.ts";
+import type { Maintenance } from "./members.ts";
+import type { NodeApi } from "./node-api.ts";
+import { waitFor } from "./session.ts";
+
+const activeStates: readonly string[] = ["assigned", "accepted", "preparing", "ready", "starting", "running"];
+
+/** Describes the services with tasks that no other node can run. Global services are not expected to move. */
+export async function findImmovableServices(cluster: NodeApi, node: Node): Promise<readonly string[]> {
+  const { Services } = await cluster.get<Outage>(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
+  const globalIds = (await listServices(cluster)).filter(({ Spec }) => Spec.Mode?.Global !== undefined).map(({ ID }) => ID);
+  return Services.filter(
+    ({ ServiceID, Tasks, Moves }) => !globalIds.includes(ServiceID) && Tasks > Moves.reduce((sum, move) => sum + move.Tasks, 0),
+  ).map(({ ServiceName, Reasons }) => (Reasons.length === 0 ? ServiceName : `${ServiceName} (${Reasons.join("; ")})`));
+}
+
+export async function waitUntilDrained({ session, timeoutMs }: Maintenance, cluster: NodeApi, node: Node): Promise<void> {
+  const filters = encodeURIComponent(JSON.stringify({ node: { [node.ID]: true } }));
+  await waitFor(session, `${getNodeName(node)} to drain`, timeoutMs, async () => {
+    const tasks = await cluster.get<readonly Task[]>(`/tasks?filters=${filters}`);
+    const ids = tasks.filter(({ Status }) => activeStates.includes(Status.State)).map(({ ServiceID }) => ServiceID);
+    if (ids.length === 0) return undefined;
+    const names = (await listServices(cluster)).filter(({ ID }) => ids.includes(ID)).map(({ Spec }) => Spec.Name);
+    return `it still runs tasks of ${names.join(", ") || "a removed service"}. For the cause, run \`skein service explain\``;
+  });
+}
+
+/** The number of running tasks by service ID. */
+export type RunningCounts = ReadonlyMap<string, number>;
+
+export async function countRunningTasks(cluster: NodeApi): Promise<RunningCounts> {
+  const services = (await listServices(cluster)).filter(({ JobStatus }) => JobStatus === undefined);
+  return new Map(services.map(({ ID, ServiceStatus }) => [ID, ServiceStatus?.RunningTasks ?? 0]));
+}
+
+/** Waits until the services run as many tasks as before, so that the next drain cannot stop a service's last task. */
+export async function waitForServices({ session, timeoutMs }: Maintenance, cluster: NodeApi, before: RunningCounts): Promise<void> {
+  await waitFor(session, "the services to recover", timeoutMs, async () => {
+    const degraded = (await listServices(cluster)).flatMap(({ ID, Spec, ServiceStatus }) => {
+      const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
+      return RunningTasks < Math.min(DesiredTasks, before.get(ID) ?? 0) ? `${Spec.Name} runs ${RunningTasks} of ${DesiredTasks} tasks` : [];
+    });
+    return degraded.length === 0 ? undefined : degraded.join(", ");
+  });
+}
+
+function listServices(cluster: NodeApi): Promise<readonly Service[]> {
+  return cluster.get<readonly Service[]>("/services?status=true");
+}

@@ -1,0 +1,125 @@
+import { type Context, command } from "../command.ts";
+import { hasContext, readSshContext, useContext, writeSshContext } from "../context/store.ts";
+import { formatFindings } from "../doctor.ts";
+import { CliError } from "../error.ts";
+import { boolFlag, type FlagValues, stringFlag, stringListFlag, uintFlag } from "../flag.ts";
+import { formatSshTarget, parseSshAddress, type SshAddress } from "../ssh/address.ts";
+import { parseKeyValues } from "../text/strings.ts";
+import { parseSubnet } from "./addresses.ts";
+import { createHosts, passwordStdinFlag } from "./host.ts";
+import { applyJoin, runDoctor } from "./join.ts";
+import { formatJoinPlan, type JoinRequest, planJoin } from "./join-plan.ts";
+import { toNodeApi } from "./node-api.ts";
+import { findPackages, packageFlag } from "./package.ts";
+import { scripts } from "./scripts.ts";
+import { createSession, dryRunFlag, printTable, runOnAll, withHint } from "./session.ts";
+
+const joinFlags = {
+  package: packageFlag,
+  subnet: stringFlag("Use the hosts' addresses in this subnet for cluster traffic (default: prefer private addresses)"),
+  encrypt: boolFlag("Encrypt traffic between nodes (default: only if they use public addresses)"),
+  label: stringListFlag("Add a node label (key=value)"),
+  "password-stdin": passwordStdinFlag,
+  "dry-run": dryRunFlag,
+};
+
+export const init = command({
+  usage: "machine init [OPTIONS] [USER@]HOST [[USER@]HOST...]",
+  summary: "Create a cluster on one or more servers",
+  about:
+    "Check the servers over SSH, install Docker Engine and Skein, and join the servers into a new cluster. Then save the cluster as the " +
+    "current context, and run 'skein doctor'. The user must be root or be allowed to use sudo. If the command is interrupted, run it again.",
+  examples: [
+    ["skein machine init root@192.0.2.11", "Create a cluster with one manager"],
+    ["skein machine init --name prod ops@m1 ops@m2 ops@m3 ops@w1", "Create a cluster with three managers and a worker"],
+  ],
+  next: "skein stack deploy -c compose.yml NAME",
+  flags: {
+    name: stringFlag('Name of the context to create (default "skein")'),
+    managers: uintFlag("Number of hosts that become managers (default 3, or 1 with fewer than three hosts)"),
+    ...joinFlags,
+  },
+  arguments: { min: 1 },
+  run: async (context, values, targets) => {
+    const { name = "skein", managers: managerCount = targets.length < 3 ? 1 : 3 } = values;
+    if (managerCount < 1 || managerCount > targets.length)
+      throw new CliError(`invalid --managers: specify a number from 1 to ${targets.length}, the number of hosts`, 125);
+    if (!/^[a-zA-Z0-9][\w.+-]+$/.test(name) || name === "default")
+      throw new CliError(`invalid --name "${name}": use two or more letters, digits and "_.+-", but not "default"`, 125);
+    const addresses = targets.map(parseSshAddress);
+    const saved = readSshContext(name, context.environment) ?? [];
+    const isOwnContext = saved.some(({ host }) => host === addresses[0]?.host);
+    const problems =
+      hasContext(name, context.environment) && !isOwnContext
+        ? [`the context "${name}" belongs to another cluster. Choose another name with --name, or add hosts to that cluster with \`skein machine add\``]
+        : [];
+    return join(context, values, addresses, { managerCount, cluster: undefined, problems }, name);
+  },
+});
+
+export const add = command({
+  usage: "machine add [OPTIONS] [USER@]HOST [[USER@]HOST...]",
+  summary: "Add one or more servers to the cluster",
+  about:
+    "Check the servers over SSH, install Docker Engine and Skein, and join the servers to the current cluster. Then run 'skein doctor'. " +
+    "New managers are added to the current SSH context. If the command is interrupted, run it again.",
+  examples: [
+    ["skein machine add --manager root@192.0.2.12 root@192.0.2.13", "Add two managers"],
+    ["skein machine add --label disk=ssd ops@w1", "Add a worker with a node label"],
+  ],
+  next: "skein node ls",
+  flags: { manager: boolFlag("Join the hosts as managers"), ...joinFlags },
+  arguments: { min: 1 },
+  run: (context, values, targets) => {
+    const managerCount = values.manager === true ? targets.length : 0;
+    const request = { managerCount, cluster: toNodeApi(context.api), problems: [] };
+    return join(context, values, targets.map(parseSshAddress), request, context.api.ssh?.contextName);
+  },
+});
+
+async function join(
+  context: Context,
+  values: FlagValues<typeof joinFlags>,
+  addresses: readonly SshAddress[],
+  request: Pick<JoinRequest, "managerCount" | "cluster" | "problems">,
+  contextName: string | undefined,
+): Promise<number> {
+  const session = createSession(context);
+  const { environment } = context;
+  const labels = parseKeyValues(values.label);
+  if ("" in labels) throw new CliError("invalid --label: expected key=value", 125);
+  const subnet = values.subnet === undefined ? undefined : parseSubnet(values.subnet);
+  const catalog = findPackages(context, values.package);
+  const hosts = createHosts(context, addresses, { passwordStdin: values["password-stdin"] });
+  session.log(`Checking ${hosts.map(({ name }) => name).join(", ")}`);
+  const plan = await planJoin({ ...request, hosts, catalog, subnet, encrypt: values.encrypt });
+  const managers = contextName === undefined ? [] : plan.steps.filter(({ role }) => role === "manager").map(({ machine }) => machine);
+  const sudoers = managers.filter(({ facts }) => facts.user !== "root");
+  printTable(session, formatJoinPlan(plan));
+  for (const note of plan.notes) session.log(note);
+  for (const { facts } of sudoers)
+    session.log(`${facts.hostname}: the user ${facts.user} will be in the group docker, to use the cluster without sudo`);
+  if (values["dry-run"] === true) return 0;
+
+  const findings = await withHint(
+    () => "Run the same command again to continue.",
+    async () => {
+      const cluster = await applyJoin(session, plan, labels);
+      await runOnAll(sudoers, ({ host, facts }) => host.run(scripts.joinDockerGroup, [facts.user], { isRepeatable: true }));
+      if (contextName !== undefined && managers.length > 0) {
+        const all = [...(readSshContext(contextName, environment) ?? []), ...managers.map(({ host }) => host.address)];
+        writeSshContext(contextName, all, environment);
+        if (request.cluster === undefined) useContext(contextName, environment);
+        const targets = [...new Set(all.map(formatSshTarget))].join(", ");
+        session.log(`The current context "${contextName}" connects skein and docker to ${targets}`);
+      }
+      session.log("Running skein doctor");
+      return runDoctor(cluster);
+    },
+  );
+  for (const line of formatFindings(findings)) session.log(line);
+  if (findings.some(({ Severity }) => Severity === "error"))
+    throw new CliError("The nodes have joined, but have the errors above. Fix them, and then run `skein doctor`.", 2);
+  session.log("The cluster is ready.");
+  return 0;
+}

@@ -1,0 +1,139 @@
+import type { Node, Swarm } from "../../model/api/responses.ts";
+import { chooseAddresses, controlPort, type Destination, isPublic, parseDestination, type Subnet } from "./addresses.ts";
+import { areCompatible, checkHostnames, checkInstallation, checkNewNode, throwIfProblems } from "./checks.ts";
+import { getNodeName, isManager, isReachable, listNodes } from "./cluster.ts";
+import { inspectHosts, type Machine } from "./facts.ts";
+import type { Host } from "./host.ts";
+import { createNodeApi, type NodeApi } from "./node-api.ts";
+import { type Catalog, describePackage } from "./package.ts";
+import { describeEvenCount } from "./quorum.ts";
+import { getCliMessage } from "./session.ts";
+
+export interface JoinRequest {
+  readonly hosts: readonly Host[];
+  /** The first hosts become managers. */
+  readonly managerCount: number;
+  /** The cluster to join. Without it, the first host creates a cluster, unless it has already done so. */
+  readonly cluster: NodeApi | undefined;
+  readonly catalog: Catalog;
+  readonly subnet: Subnet | undefined;
+  /** By default, a new cluster is encrypted if it uses public addresses. */
+  readonly encrypt: boolean | undefined;
+  /** Problems that the caller has found, which are reported together with those of the hosts. */
+  readonly problems: readonly string[];
+}
+
+export interface JoinStep {
+  readonly machine: Machine;
+  readonly role: "manager" | "worker";
+  readonly address: string;
+  /** Set if the host has already joined. */
+  readonly node: Node | undefined;
+}
+
+export interface JoinPlan {
+  readonly steps: readonly JoinStep[];
+  /** Undefined if the first step creates the cluster. */
+  readonly cluster: NodeApi | undefined;
+  readonly catalog: Catalog;
+  readonly isEncrypted: boolean;
+  readonly notes: readonly string[];
+}
+
+/** Checks all hosts, and changes nothing. Throws one error that lists every problem. */
+export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
+  const { hosts, catalog, subnet } = request;
+  const { machines, problems: loginProblems } = await inspectHosts(hosts);
+  const problems = [...request.problems, ...loginProblems];
+  const first = machines.find(({ host }) => host === hosts[0]);
+  const hasCreated = first !== undefined && first.status?.Node.Role === "manager";
+  const cluster = request.cluster ?? (hasCreated ? createNodeApi(first.host) : undefined);
+  const state = cluster === undefined ? undefined : await readCluster(cluster).catch(getCliMessage);
+  if (typeof state === "string") problems.push(`failed to read the cluster's state: ${state}`);
+  const { nodes = [], swarm } = (typeof state === "string" ? undefined : state) ?? {};
+  // Without the first manager, the hosts' memberships and addresses cannot be checked.
+  const isClusterKnown = swarm !== undefined || (cluster === undefined && first !== undefined);
+
+  const findNode = ({ facts }: Machine): Node | undefined => nodes.find(({ ID }) => ID === facts.nodeId);
+  const isNewManager = ({ host }: Machine): boolean => hosts.indexOf(host) < request.managerCount;
+  const newcomers = machines.filter(({ facts }) => facts.nodeId === "");
+  const dataPort = swarm?.DataPathPort ?? 4789;
+  for (const machine of machines) {
+    if (newcomers.includes(machine)) {
+      const ports = [...(isNewManager(machine) ? [`${controlPort}/tcp`] : []), `${dataPort}/udp`];
+      problems.push(...checkInstallation(machine, catalog), ...checkNewNode(machine, ports));
+      problems.push(...checkVersion(machine, catalog, nodes));
+    } else if (isClusterKnown && findNode(machine) === undefined) {
+      problems.push(
+        `${machine.host.name}: the host is already a node of a Skein cluster. To use it here, run \`skein swarm leave\` on the host first`,
+      );
+    }
+  }
+  problems.push(...checkHostnames(newcomers, nodes.map(getNodeName)));
+
+  const canProbe = isClusterKnown && (cluster !== undefined || newcomers[0] === first);
+  const { addresses, problems: addressProblems } = await chooseAddresses({
+    machines: canProbe ? newcomers : [],
+    newManagers: new Set(newcomers.filter(isNewManager)),
+    managers: listManagerAddresses(nodes),
+    subnet,
+  });
+  const publicAddress = [...addresses.values()].find(isPublic);
+  const isEncrypted =
+    swarm === undefined ? (request.encrypt ?? publicAddress !== undefined) : swarm.Spec.Labels?.["skein.encrypt"] === "true";
+  if (swarm !== undefined && !isEncrypted && (request.encrypt ?? publicAddress !== undefined)) {
+    problems.push(
+      `the cluster does not encrypt its traffic${publicAddress === undefined ? "" : `, and ${publicAddress} is a public address`}. Install wireguard-tools on its nodes, run \`skein swarm update --encrypt\` and recreate its overlay networks, or pass --encrypt=false`,
+    );
+  }
+  throwIfProblems([...problems, ...addressProblems]);
+
+  const steps = machines.map((machine): JoinStep => {
+    const node = findNode(machine);
+    const role = isNewManager(machine) || node?.Spec.Role === "manager" ? "manager" : "worker";
+    return { machine, role, node, address: addresses.get(machine) ?? node?.Status.Addr ?? "" };
+  });
+  const addedManagers = steps.filter(({ role, node }) => role === "manager" && (node === undefined || !isManager(node)));
+  const notes = [
+    publicAddress === undefined
+      ? undefined
+      : isEncrypted
+        ? "The nodes use public addresses, so their traffic is encrypted with WireGuard."
+        : `Warning: the nodes use public addresses without encryption. Allow ${dataPort}/udp only between the nodes.`,
+    addedManagers.length === 0 ? undefined : describeEvenCount(nodes.filter(isManager).length + addedManagers.length),
+  ];
+  return { steps, cluster, catalog, isEncrypted, notes: notes.filter((note) => note !== undefined) };
+}
+
+/** Returns the table of the plan, with tabs between the columns. */
+export function formatJoinPlan({ steps, cluster, catalog }: JoinPlan): readonly string[] {
+  const rows = steps.map(({ machine: { host, facts }, role, address, node }, index) => {
+    const found = catalog.get(facts.architecture);
+    const actions =
+      node === undefined
+        ? [
+            facts.engineVersion === "" && "install Docker Engine",
+            found !== undefined && found.build !== facts.build && `install ${describePackage(found)}`,
+            cluster === undefined && index === 0 ? "create the cluster" : "join",
+          ]
+        : [node.Spec.Role === role ? "none (already a node)" : "promote"];
+    return [host.name, facts.hostname, role, address, actions.filter((action) => action !== false).join(", ")].join("\t");
+  });
+  return ["HOST\tHOSTNAME\tROLE\tADDRESS\tACTIONS", ...rows];
+}
+
+export function listManagerAddresses(nodes: readonly Node[]): readonly Destination[] {
+  return nodes.filter(isReachable).map((node) => parseDestination(node.ManagerStatus?.Addr ?? ""));
+}
+
+async function readCluster(api: NodeApi): Promise<{ readonly nodes: readonly Node[]; readonly swarm: Swarm }> {
+  return { nodes: await listNodes(api), swarm: await api.get<Swarm>("/swarm") };
+}
+
+function checkVersion({ host, facts }: Machine, catalog: Catalog, nodes: readonly Node[]): readonly string[] {
+  const version = catalog.get(facts.architecture)?.version ?? facts.version;
+  const versions = nodes.flatMap((node) => node.Description.Engine?.Labels?.["skein.version"] ?? []);
+  const other = versions.find((candidate) => !areCompatible(candidate, version));
+  if (version === "" || other === undefined) return [];
+  return [`${host.name}: version ${version} cannot join a cluster that runs ${other}. Pass the cluster's package with --package`];
+}

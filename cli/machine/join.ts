@@ -1,0 +1,90 @@
+import type { Swarm } from "../../model/api/responses.ts";
+import type { DoctorReport, Finding } from "../../model/network/doctor.ts";
+import { CliError } from "../error.ts";
+import { emptySwarmSpec } from "../swarm/spec-flags.ts";
+import { controlPort, formatDestination } from "./addresses.ts";
+import { addLabels, describeUnhealthy, getNodeName, listNodes, sshLabel, updateNode } from "./cluster.ts";
+import { readStatus } from "./facts.ts";
+import { installSkein } from "./install.ts";
+import { type JoinPlan, type JoinStep, listManagerAddresses } from "./join-plan.ts";
+import { createNodeApi, ifFound, type NodeApi } from "./node-api.ts";
+import { runOnAll, type Session, waitFor } from "./session.ts";
+
+const startTimeoutMs = 120_000;
+
+/** Installs and joins the hosts, and waits until they are ready. Returns the cluster's API. */
+export async function applyJoin(
+  session: Session,
+  plan: JoinPlan,
+  labels: Readonly<Record<string, string>>,
+): Promise<NodeApi> {
+  const { steps, catalog, isEncrypted } = plan;
+  await runOnAll(
+    steps.filter(({ node }) => node === undefined),
+    async ({ machine }) => {
+      await installSkein(machine, catalog, { encrypt: isEncrypted }, session.log);
+      await waitFor(session, `skeind on ${machine.facts.hostname}`, startTimeoutMs, async () => {
+        await readStatus(machine.host);
+        return undefined;
+      });
+    },
+  );
+  const cluster = plan.cluster ?? (await createCluster(session, plan));
+  const ids = new Set<string>();
+  const join = async (step: JoinStep): Promise<void> => {
+    const id = await joinHost(session, cluster, step);
+    ids.add(id);
+    await addLabels(cluster, id, { ...labels, [sshLabel]: step.machine.host.name });
+    if (step.role === "manager") await updateNode(cluster, id, (spec) => ({ ...spec, Role: "manager" }));
+  };
+  // Raft changes its membership by one member at a time.
+  for (const step of steps.filter(({ role }) => role === "manager")) await join(step);
+  await runOnAll(
+    steps.filter(({ role }) => role === "worker"),
+    join,
+  );
+  await waitFor(session, "the nodes to be ready", startTimeoutMs, async () => {
+    const unhealthy = (await listNodes(cluster)).find((node) => ids.has(node.ID) && describeUnhealthy(node) !== undefined);
+    return unhealthy && `${getNodeName(unhealthy)} is ${describeUnhealthy(unhealthy)}`;
+  });
+  return cluster;
+}
+
+/** Returns the findings of `skein doctor`. Build 984c749 has no doctor. */
+export async function runDoctor(cluster: NodeApi, nodeIds: readonly string[] = []): Promise<readonly Finding[]> {
+  return (await ifFound(cluster.post<DoctorReport>("/skein/v1/doctor", { Nodes: nodeIds })))?.Findings ?? [];
+}
+
+async function createCluster(session: Session, { steps: [first], isEncrypted }: JoinPlan): Promise<NodeApi> {
+  if (first === undefined) throw new CliError("specify at least one host");
+  const api = createNodeApi(first.machine.host);
+  const Spec = { ...emptySwarmSpec, Labels: isEncrypted ? { "skein.encrypt": "true" } : null };
+  await api.post("/swarm/init", { ...getAddressFields(first), Spec });
+  session.log(`${first.machine.facts.hostname}: created the cluster`);
+  return api;
+}
+
+/** Returns the node's ID. */
+async function joinHost(session: Session, cluster: NodeApi, step: JoinStep): Promise<string> {
+  const { host, facts } = step.machine;
+  if (step.node !== undefined) return step.node.ID;
+  const { Node: before } = await readStatus(host);
+  if (before.NodeID !== "") return before.NodeID;
+  const { JoinTokens } = await cluster.get<Swarm>("/swarm");
+  const RemoteAddrs = listManagerAddresses(await listNodes(cluster)).map(formatDestination);
+  const JoinToken = step.role === "manager" ? JoinTokens.Manager : JoinTokens.Worker;
+  try {
+    await createNodeApi(host).post("/swarm/join", { ...getAddressFields(step), RemoteAddrs, JoinToken });
+  } catch (error) {
+    throw error instanceof CliError ? new CliError(`${host.name}: failed to join the cluster: ${error.message}`) : error;
+  }
+  session.log(`${facts.hostname}: joined as a ${step.role}`);
+  return (await readStatus(host)).Node.NodeID;
+}
+
+function getAddressFields({ address }: JoinStep): { readonly ListenAddr: string; readonly AdvertiseAddr: string } {
+  return {
+    ListenAddr: formatDestination({ address: address.includes(":") ? "::" : "0.0.0.0", port: controlPort }),
+    AdvertiseAddr: formatDestination({ address, port: controlPort }),
+  };
+}

@@ -1,0 +1,134 @@
+import type { Node } from "../../model/api/responses.ts";
+import { type Context, command } from "../command.ts";
+import { readSshContext, writeSshContext } from "../context/store.ts";
+import { CliError } from "../error.ts";
+import { boolFlag, durationFlag, type FlagValues, stringFlag, stringListFlag } from "../flag.ts";
+import { parseSshAddress } from "../ssh/address.ts";
+import { getNodeName, sshLabel } from "./cluster.ts";
+import { createHostFactory, passwordStdinFlag } from "./host.ts";
+import type { Maintenance } from "./members.ts";
+import { toNodeApi } from "./node-api.ts";
+import { findPackages, packageFlag } from "./package.ts";
+import { allowQuorumLossFlag } from "./quorum.ts";
+import { rebootNodes } from "./reboot.ts";
+import { removeNodes } from "./remove.ts";
+import { createSession, dryRunFlag } from "./session.ts";
+import { upgradeCluster } from "./upgrade.ts";
+
+const maintenanceFlags = {
+  timeout: durationFlag("Maximum time to wait for a node to drain or to be ready (default 5m)"),
+  "password-stdin": passwordStdinFlag,
+  "dry-run": dryRunFlag,
+};
+
+export const upgrade = command({
+  usage: "machine upgrade [OPTIONS] [[USER@]HOST...]",
+  summary: "Upgrade Skein on all nodes, one node at a time",
+  about:
+    "Back up the cluster state, and install the package on the followers, the leader and then the workers. Containers keep running. The " +
+    "command stops at the first node that does not become ready. It logs in to the address in each node's label skein.ssh, unless you " +
+    "specify the node's address. If the command is interrupted, run it again.",
+  examples: [
+    ["skein machine upgrade --package dist", "Upgrade all nodes with the packages in dist"],
+    ["skein machine upgrade --rollback", "Return to the build from before the last upgrade"],
+  ],
+  next: "skein node ls",
+  flags: {
+    package: packageFlag,
+    rollback: boolFlag("Install the build that each node had before the last upgrade"),
+    skip: stringListFlag("Do not change this node", { placeholder: "node" }),
+    recipient: stringFlag("Encrypt the backup to this age public key (default: generate and print a key)", "r"),
+    "allow-quorum-loss": allowQuorumLossFlag,
+    ...maintenanceFlags,
+  },
+  arguments: { min: 0 },
+  run: async (context, values, targets) => {
+    const { rollback, recipient } = values;
+    if (rollback === true && (values.package.length > 0 || recipient !== undefined))
+      throw new CliError("conflicting options: --rollback takes no --package and no --recipient", 125);
+    if (recipient !== undefined && !/^age1[a-z\d]+$/.test(recipient))
+      throw new CliError("invalid --recipient: specify an age public key, which starts with age1", 125);
+    await upgradeCluster({
+      ...createMaintenance(context, values),
+      target: rollback === true ? "previous" : findPackages(context, values.package),
+      addresses: targets.map(parseSshAddress),
+      skip: values.skip,
+      allowQuorumLoss: values["allow-quorum-loss"] === true,
+      backup: { directory: context.directory, recipient },
+    });
+    return 0;
+  },
+});
+
+export const reboot = command({
+  usage: "machine reboot [OPTIONS] [NODE...]",
+  summary: "Drain and reboot nodes, one node at a time",
+  about:
+    "Drain a node, reboot its host over SSH, and restore its availability when it is ready. The next node follows when the services " +
+    "run as many tasks as before. A manager is rebooted only while the other managers have a quorum.",
+  examples: [
+    ["skein machine reboot w1", "Reboot one node"],
+    ["skein machine reboot --all", "Reboot all nodes, for example after a kernel update"],
+  ],
+  next: "run 'skein service rebalance SERVICE' to move tasks back to the rebooted nodes",
+  flags: { all: boolFlag("Reboot all nodes"), "allow-quorum-loss": allowQuorumLossFlag, ...maintenanceFlags },
+  arguments: { min: 0 },
+  run: async (context, values, names) => {
+    if ((values.all === true) === names.length > 0) throw new CliError("specify either nodes or --all", 125);
+    await rebootNodes({
+      ...createMaintenance(context, values),
+      names: values.all === true ? "all" : names,
+      allowQuorumLoss: values["allow-quorum-loss"] === true,
+    });
+    return 0;
+  },
+});
+
+export const remove = command({
+  usage: "machine rm [OPTIONS] NODE [NODE...]",
+  summary: "Drain nodes and remove them from the cluster",
+  about:
+    "Drain a node, demote it if it is a manager, make its host leave the cluster, and remove it from the node list and the current " +
+    "context. Skein, Docker Engine and the volumes stay on the host. The command never removes a manager that is needed for quorum.",
+  examples: [
+    ["skein machine rm w1", "Remove a worker"],
+    ["skein machine rm --force m3", "Remove a manager whose host has failed permanently"],
+  ],
+  next: "skein node ls",
+  flags: {
+    force: boolFlag("Remove the node even if its host is unreachable, or if its data or tasks cannot move", "f"),
+    ...maintenanceFlags,
+  },
+  arguments: { min: 1 },
+  run: async (context, values, names) => {
+    await removeNodes({
+      ...createMaintenance(context, values),
+      names,
+      force: values.force === true,
+      onRemoved: (node) => removeFromContext(context, node),
+    });
+    return 0;
+  },
+});
+
+function createMaintenance(context: Context, values: FlagValues<typeof maintenanceFlags>): Maintenance {
+  const timeoutMs = values.timeout === undefined ? 300_000 : values.timeout / 1e6;
+  if (timeoutMs <= 0) throw new CliError("invalid --timeout: specify a positive duration, such as 10m", 125);
+  return {
+    session: createSession(context),
+    api: toNodeApi(context.api),
+    createHost: createHostFactory(context, { passwordStdin: values["password-stdin"] }),
+    isDryRun: values["dry-run"] === true,
+    timeoutMs,
+  };
+}
+
+function removeFromContext({ api, environment, terminal }: Context, node: Node): void {
+  const name = api.ssh?.contextName;
+  if (name === undefined) return;
+  const labelHost = node.Spec.Labels?.[sshLabel]?.replace(/^.*@|:\d+$/g, "").replace(/^\[|\]$/g, "");
+  const saved = readSshContext(name, environment) ?? [];
+  const kept = saved.filter(({ host }) => ![labelHost, getNodeName(node), node.Status.Addr].includes(host));
+  if (kept.length === 0) terminal.warn(`Warning: the context "${name}" has no other manager. Create a context for a remaining manager.\n`);
+  else if (kept.length < saved.length) writeSshContext(name, kept, environment);
+}

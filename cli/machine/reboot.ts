@@ -1,0 +1,104 @@
+import type { Node } from "../../model/api/responses.ts";
+import { throwIfProblems } from "./checks.ts";
+import { describeUnhealthy, isManager, listNodes, updateNode } from "./cluster.ts";
+import { countRunningTasks, findImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
+import { type Lock, withLock } from "./lock.ts";
+import { connectManagers, connectNode, type Maintenance, type Member, readUnlockKey, resolveNodes, waitUntilHealthy } from "./members.ts";
+import type { NodeApi } from "./node-api.ts";
+import { assumeReachable, checkRestart } from "./quorum.ts";
+import { scripts } from "./scripts.ts";
+import { waitFor, withHint } from "./session.ts";
+
+export interface RebootRequest extends Maintenance {
+  readonly names: readonly string[] | "all";
+  readonly allowQuorumLoss: boolean;
+}
+
+/** Set during a reboot, so that a repeated command can finish it. The value is "AVAILABILITY BOOT_ID" from before. */
+const rebootLabel = "skein.reboot";
+
+export async function rebootNodes(request: RebootRequest): Promise<void> {
+  const { session, names } = request;
+  const nodes = await listNodes(request.api);
+  const { found, problems } = names === "all" ? { found: nodes, problems: [] } : resolveNodes(nodes, names);
+  const results = await Promise.all(found.map((node) => connectNode(request, node)));
+  const members = results.filter((result) => typeof result !== "string").sort((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
+  // An interrupted reboot is finished first, so that manager counts towards quorum again.
+  const expected = assumeReachable(nodes, members.map(({ node }) => node).filter((node) => readProgress(node) !== undefined));
+  throwIfProblems([
+    ...problems,
+    ...results.filter((result) => typeof result === "string"),
+    ...found.flatMap(({ ID }) => checkRestart(expected, ID, request.allowQuorumLoss) ?? []),
+  ]);
+  session.log(`Reboot order: ${members.map(({ name }) => name).join(", ")}`);
+  for (const { node, name } of members) {
+    for (const service of await findImmovableServices(request.api, node))
+      session.log(`Warning: while ${name} reboots, no other node can run its tasks of ${service}`);
+  }
+  if (request.isDryRun) return;
+
+  // The manager that reboots last serves the requests, because a request to a rebooting host has to time out.
+  const cluster = connectManagers(request, nodes, members.toReversed(), request.api);
+  await withLock(session, cluster, "reboot", async (lock) => {
+    for (const [index, member] of members.entries()) {
+      const remaining = members.slice(index).map(({ name }) => name);
+      await withHint(
+        () => `To continue, run \`skein machine reboot ${remaining.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
+        () => rebootNode(request, cluster, lock, member),
+      );
+    }
+  });
+}
+
+async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, member: Member): Promise<void> {
+  const { session, timeoutMs } = request;
+  const { host, name } = member;
+  const readBootId = async (): Promise<string> => (await host.run(scripts.readBootId)).trim();
+  await host.run(scripts.waitForJob, [], { isRepeatable: true });
+  const node = await cluster.get<Node>(`/nodes/${member.node.ID}`);
+  const { availability, bootId } = readProgress(node) ?? { availability: node.Spec.Availability, bootId: await readBootId() };
+  const unlockKey = await readUnlockKey(cluster);
+  const running = await countRunningTasks(cluster);
+
+  if ((await readBootId()) === bootId) {
+    await lock.confirm();
+    session.log(`${name}: draining`);
+    await updateNode(cluster, node.ID, (spec) => ({
+      ...spec,
+      Availability: "drain",
+      Labels: { ...spec.Labels, [rebootLabel]: `${availability} ${bootId}` },
+    }));
+    // A node that is down cannot report that its tasks have stopped.
+    if (node.Status.State === "ready") await waitUntilDrained(request, cluster, node);
+    await waitFor(session, `a safe moment to reboot ${name}`, timeoutMs, async () =>
+      checkRestart(await listNodes(cluster), node.ID, request.allowQuorumLoss),
+    );
+    await lock.confirm();
+    session.log(`${name}: rebooting`);
+    await host.run(scripts.reboot, [bootId], { isRepeatable: true });
+    await waitFor(session, `${name} to boot`, timeoutMs, async () => {
+      // An open connection would hang until its timeout when the host goes down.
+      host.disconnect();
+      return (await readBootId()) === bootId ? "it has not shut down yet" : undefined;
+    });
+  }
+  await waitUntilHealthy(request, cluster, member, unlockKey);
+  await updateNode(cluster, node.ID, ({ Labels: { [rebootLabel]: _, ...Labels }, ...spec }) => ({ ...spec, Labels, Availability: availability }));
+  await waitForServices(request, cluster, running);
+  session.log(`${name}: ready`);
+}
+
+/** Returns the state of an interrupted reboot. A user cancels that reboot by ending the drain. */
+function readProgress({ Spec }: Node) {
+  const [text, bootId] = Spec.Labels?.[rebootLabel]?.split(" ") ?? [];
+  const availability = (["active", "pause", "drain"] as const).find((known) => known === text);
+  return Spec.Availability !== "drain" || availability === undefined || bootId === undefined ? undefined : { availability, bootId };
+}
+
+/** The leader is the last manager, so that there is only one election. */
+function rank({ node }: Member): number {
+  if (readProgress(node) !== undefined) return 0;
+  if (describeUnhealthy(node) !== undefined) return 1;
+  if (!isManager(node)) return 4;
+  return node.ManagerStatus?.Leader === true ? 3 : 2;
+}

@@ -1,0 +1,100 @@
+import type { Node } from "../../model/api/responses.ts";
+import type { VolumeCopy } from "../../model/api/volume-responses.ts";
+import { throwIfProblems, withHostName } from "./checks.ts";
+import { getNodeName, isManager, isReachable, listNodes, updateNode } from "./cluster.ts";
+import { countRunningTasks, findImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
+import { readStatus } from "./facts.ts";
+import { type Lock, withLock } from "./lock.ts";
+import { connectManagers, connectNode, type Maintenance, type Member, resolveNodes } from "./members.ts";
+import { createNodeApi, ifFound, type NodeApi } from "./node-api.ts";
+import { checkRemoval, describeEvenCount } from "./quorum.ts";
+import { waitFor, withHint } from "./session.ts";
+
+export interface RemoveRequest extends Maintenance {
+  readonly names: readonly string[];
+  /** Accepts an unreachable host, and data and tasks that cannot move. Never accepts loss of quorum. */
+  readonly force: boolean;
+  readonly onRemoved: (node: Node) => void;
+}
+
+export async function removeNodes(request: RemoveRequest): Promise<void> {
+  const { session, api, force } = request;
+  const nodes = await listNodes(api);
+  const { found, problems } = resolveNodes(nodes, request.names);
+  // Removing an unreachable manager first lowers the quorum for the removals that follow.
+  const targets = found.toSorted((left, right) => Number(isReachable(left)) - Number(isReachable(right)));
+  const results = await Promise.all(targets.map((node) => connectNode(request, node)));
+  const members = results.filter((result) => typeof result !== "string");
+  const risks = [
+    ...results.filter((result) => typeof result === "string"),
+    ...(await Promise.all(targets.map((node) => findLosses(api, node)))).flat(),
+  ];
+  throwIfProblems([
+    ...problems,
+    ...targets.flatMap(({ ID }, index) => checkRemoval(without(nodes, targets.slice(0, index)), ID) ?? []),
+    ...(force ? [] : risks.map((risk) => `${risk}. To remove the node anyway, pass --force`)),
+  ]);
+  const remaining = without(nodes, targets);
+  session.log(`Removal order: ${targets.map(getNodeName).join(", ")}`);
+  for (const risk of risks) session.log(`Warning: ${risk}`);
+  const note = targets.some(isManager) ? describeEvenCount(remaining.filter(isManager).length) : undefined;
+  if (note !== undefined) session.log(note);
+  if (request.isDryRun) return;
+
+  const cluster = connectManagers(request, remaining, [], api);
+  await withLock(session, cluster, "rm", async (lock) => {
+    for (const [index, node] of targets.entries()) {
+      const member = members.find((candidate) => candidate.node === node);
+      await withHint(
+        () => `To continue, run \`skein machine rm ${force ? "--force " : ""}${targets.slice(index).map(getNodeName).join(" ")}\`.`,
+        () => removeNode(request, cluster, lock, node, member),
+      );
+    }
+  });
+}
+
+async function removeNode(request: RemoveRequest, cluster: NodeApi, lock: Lock, node: Node, member: Member | undefined): Promise<void> {
+  const { session, timeoutMs } = request;
+  const name = getNodeName(node);
+  const running = await countRunningTasks(cluster);
+  await lock.confirm();
+  session.log(`${name}: draining`);
+  await updateNode(cluster, node.ID, (spec) => ({ ...spec, Availability: "drain" }));
+  if (node.Status.State === "ready") await waitUntilDrained(request, cluster, node);
+  if (!request.force) await waitForServices(request, cluster, running);
+
+  if (isManager(node) || node.Spec.Role === "manager") {
+    await waitFor(session, `a safe moment to demote ${name}`, timeoutMs, async () => checkRemoval(await listNodes(cluster), node.ID));
+    await lock.confirm();
+    session.log(`${name}: demoting`);
+    await updateNode(cluster, node.ID, (spec) => ({ ...spec, Role: "worker" }));
+    await waitFor(session, `${name} to become a worker`, timeoutMs, async () =>
+      isManager(await cluster.get<Node>(`/nodes/${node.ID}`)) ? "it is still a member of the Raft cluster" : undefined,
+    );
+  }
+  if (member?.status !== undefined && (await readStatus(member.host)).Node.State !== "inactive") {
+    // The node may not have noticed its demotion yet. It is no longer a Raft member, so forcing it to leave is safe.
+    await createNodeApi(member.host).post("/swarm/leave?force=1");
+  }
+  await ifFound(cluster.delete(`/nodes/${node.ID}?force=1`));
+  request.onRemoved(node);
+  const hasLeft = member !== undefined && (member.status !== undefined || member.facts.nodeId === "");
+  session.log(`${name}: removed${hasLeft ? "" : ". Before you reuse the host, run `skein swarm leave --force` on it"}`);
+}
+
+/** Describes the data and the tasks that the cluster would lose with the node. */
+async function findLosses(api: NodeApi, node: Node): Promise<readonly string[]> {
+  // Build 6b3cf54 does not track volumes.
+  const copies = (await ifFound(api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`))) ?? [];
+  const volumes = copies.filter(
+    ({ Content, Stale, Superseded, Services }) => (Content === "data" || Content === "mounted") && !Stale && Superseded !== true && Services.length > 0,
+  );
+  return withHostName(getNodeName(node), [
+    volumes.length > 0 && `services use the data of its volumes ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
+    ...(await findImmovableServices(api, node)).map((service) => `no other node can run its tasks of ${service}`),
+  ]);
+}
+
+function without(nodes: readonly Node[], removed: readonly Node[]): readonly Node[] {
+  return nodes.filter((node) => !removed.includes(node));
+}

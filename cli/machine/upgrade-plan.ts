@@ -1,0 +1,96 @@
+import type { Node } from "../../model/api/responses.ts";
+import { areCompatible, checkInstallation, describeMissingPackage, withHostName } from "./checks.ts";
+import { describeUnhealthy, isManager } from "./cluster.ts";
+import type { Machine } from "./facts.ts";
+import type { Member } from "./members.ts";
+import { type Catalog, describePackage, shortenBuild } from "./package.ts";
+import { assumeReachable, checkRestart } from "./quorum.ts";
+
+/** The packages to install, or "previous" for a rollback. */
+export type UpgradeTarget = Catalog | "previous";
+
+export function getTargetBuild({ facts }: Machine, target: UpgradeTarget): string {
+  return target === "previous" ? facts.previousBuild : (target.get(facts.architecture)?.build ?? "");
+}
+
+export function needsInstallation(machine: Machine, target: UpgradeTarget): boolean {
+  return machine.facts.build !== getTargetBuild(machine, target);
+}
+
+export function describeTarget({ facts }: Machine, target: UpgradeTarget): string {
+  const found = target === "previous" ? undefined : target.get(facts.architecture);
+  return found === undefined ? `the previous build ${shortenBuild(facts.previousBuild)}` : describePackage(found);
+}
+
+/**
+ * Unhealthy nodes come first, because restarting them risks nothing and may repair them. Nodes that have the build
+ * already come next, so that a resumed upgrade verifies them before it changes anything. Then come the followers, the
+ * leader and the workers.
+ */
+export function sortForUpgrade(members: readonly Member[], nodes: readonly Node[], target: UpgradeTarget): readonly Member[] {
+  const rank = (member: Member): number => {
+    const node = nodes.find(({ ID }) => ID === member.node.ID) ?? member.node;
+    if (describeUnhealthy(node) !== undefined || member.status?.Node.State !== "active") return 0;
+    if (!needsInstallation(member, target)) return 1;
+    if (!isManager(node)) return 4;
+    return node.ManagerStatus?.Leader === true ? 3 : 2;
+  };
+  return members.toSorted((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
+}
+
+export function checkUpgrade(
+  members: readonly Member[],
+  nodes: readonly Node[],
+  target: UpgradeTarget,
+  allowQuorumLoss: boolean,
+): readonly string[] {
+  // The upgrade stops unless each member becomes healthy. Only the other managers can be unreachable for all of it.
+  const expected = assumeReachable(nodes, members.map(({ node }) => node));
+  const restarts = members.filter((member) => needsInstallation(member, target));
+  return [
+    ...members.flatMap((member) => (target === "previous" ? checkRollback(member) : checkPackage(member, target))),
+    ...restarts.flatMap(({ node }) => checkRestart(expected, node.ID, allowQuorumLoss) ?? []),
+  ];
+}
+
+export function formatUpgradePlan(members: readonly Member[], target: UpgradeTarget): readonly string[] {
+  const rows = members.map((member) => {
+    const { name, node, host, facts } = member;
+    const role = node.ManagerStatus?.Leader === true ? "leader" : node.Spec.Role;
+    const installed = facts.build === "" ? "incomplete" : `${facts.version} (${shortenBuild(facts.build)})`;
+    const action = needsInstallation(member, target) ? `install ${describeTarget(member, target)}` : "none";
+    return [name, host.name, role, installed, action].join("\t");
+  });
+  return ["NODE\tHOST\tROLE\tINSTALLED\tACTION", ...rows];
+}
+
+function checkPackage(member: Member, catalog: Catalog): readonly string[] {
+  const { name, node, facts } = member;
+  const found = catalog.get(facts.architecture);
+  if (found?.build === facts.build) return [];
+  const unhealthy = describeUnhealthy(node);
+  const isInterrupted = facts.isBusy || facts.build === "" || member.status?.Node.State === "locked";
+  return [
+    ...checkInstallation(member, catalog),
+    ...withHostName(name, [
+      found === undefined && facts.build !== "" && describeMissingPackage(facts.architecture),
+      found !== undefined &&
+        facts.version !== "" &&
+        !areCompatible(facts.version, found.version) &&
+        `version ${facts.version} cannot be upgraded directly to ${found.version}. Upgrade by one minor version at a time`,
+      unhealthy !== undefined && !isInterrupted && `the node is ${unhealthy}. Recover it, or pass --skip ${name}`,
+    ]),
+  ];
+}
+
+export function checkRollback({ facts }: Machine): readonly string[] {
+  const name = facts.hostname;
+  return withHostName(name, [
+    facts.previousBuild === "" &&
+      `the host has no previous package, because \`skein machine upgrade\` has not upgraded it. Pass --skip ${name}, or upgrade to the older package with --package`,
+    facts.isPreviousLegacy &&
+      facts.hasLargeSnapshot &&
+      facts.previousBuild !== facts.build &&
+      "the previous build cannot read this manager's Raft snapshot, which is larger than 256 KiB. Keep the installed build",
+  ]);
+}

@@ -1,0 +1,216 @@
+import type { Node } from "../../model/api/responses.ts";
+import { CliError } from "../error.ts";
+import type { SshAddress } from "../ssh/address.ts";
+import { type BackupOptions, copyStateDirectory, downloadBackup } from "./backup.ts";
+import { throwIfProblems } from "./checks.ts";
+import { addLabels, isManager, listNodes, sshLabel } from "./cluster.ts";
+import { inspectHost, inspectHosts, type Machine, readStatus } from "./facts.ts";
+import { runJob, uploadPackage } from "./install.ts";
+import { type Lock, withLock } from "./lock.ts";
+import {
+  connectManagers,
+  connectNode,
+  type Maintenance,
+  type Member,
+  readUnlockKey,
+  resolveNodes,
+  toMember,
+  waitUntilHealthy,
+} from "./members.ts";
+import { createNodeApi, type NodeApi, withFailover } from "./node-api.ts";
+import type { Catalog } from "./package.ts";
+import { checkRestart } from "./quorum.ts";
+import { scripts } from "./scripts.ts";
+import { getCliMessage, printTable, runOnAll, waitFor, withHint } from "./session.ts";
+import {
+  checkRollback,
+  checkUpgrade,
+  describeTarget,
+  formatUpgradePlan,
+  getTargetBuild,
+  needsInstallation,
+  sortForUpgrade,
+  type UpgradeTarget,
+} from "./upgrade-plan.ts";
+
+export interface UpgradeRequest extends Maintenance {
+  readonly target: UpgradeTarget;
+  /** These addresses take precedence over the nodes' labels. */
+  readonly addresses: readonly SshAddress[];
+  /** The names of nodes to leave as they are. */
+  readonly skip: readonly string[];
+  readonly allowQuorumLoss: boolean;
+  readonly backup: BackupOptions;
+}
+
+export async function upgradeCluster(request: UpgradeRequest): Promise<void> {
+  const { session, target } = request;
+  session.log("Checking the nodes");
+  const given = await inspectHosts(request.addresses.map(request.createHost));
+  const hasNoLeader = given.machines.every(({ status }) => status?.Cluster === undefined);
+  const failed = given.machines.filter((machine) => machine.status === undefined && machine.facts.nodeId !== "");
+  if (target === "previous" && hasNoLeader && failed.length > 0 && (await isClusterDown(request, given.machines))) {
+    throwIfProblems([...given.problems, ...failed.flatMap(checkRollback)]);
+    await restoreFailedHosts(request, failed);
+    if (request.isDryRun) return;
+    return rollOut(request, await inspectHosts(given.machines.map(({ host }) => host)));
+  }
+  return rollOut(request, given);
+}
+
+async function rollOut(request: UpgradeRequest, given: Awaited<ReturnType<typeof inspectHosts>>): Promise<void> {
+  const { session, target } = request;
+  const entry = findEntryPoint(request, given.machines);
+  const nodes = await listNodes(entry).catch(getCliMessage);
+  if (typeof nodes === "string") {
+    const hint = "If the context does not work, specify the SSH addresses of the managers";
+    return throwIfProblems([...given.problems, `failed to list the nodes: ${nodes}. ${hint}`]);
+  }
+  const { members, problems } = await findMembers(request, nodes, given.machines);
+  throwIfProblems([...given.problems, ...problems, ...checkUpgrade(members, nodes, target, request.allowQuorumLoss)]);
+  printTable(session, formatUpgradePlan(sortForUpgrade(members, nodes, target), target));
+  if (request.isDryRun) return;
+
+  const cluster = connectManagers(request, [], members, entry);
+  await withLock(session, cluster, target === "previous" ? "upgrade --rollback" : "upgrade", async (lock) => {
+    // An interrupted command may have left an installation running, and the previous lock holder may have changed hosts.
+    const current = await Promise.all(members.map(reinspect));
+    const unlockKey = await readUnlockKey(cluster);
+    for (const { node, host } of current)
+      if (node.Spec.Labels?.[sshLabel] === undefined) await addLabels(cluster, node.ID, { [sshLabel]: host.name });
+    const rollout = { request, cluster, lock, unlockKey };
+    if (target !== "previous") {
+      await withHint(() => "No node was upgraded.", () => prepare(rollout, current, target));
+    }
+    await withHint(() => getResumeHint(target), () => installAll(rollout, current));
+  });
+  session.log(target === "previous" ? "The rollback is complete." : "The upgrade is complete.");
+}
+
+interface Rollout {
+  readonly request: UpgradeRequest;
+  readonly cluster: NodeApi;
+  readonly lock: Lock;
+  readonly unlockKey: string;
+}
+
+/** Does everything that can fail without harm before the first installation: uploads, downloads and the backup. */
+async function prepare(rollout: Rollout, members: readonly Member[], catalog: Catalog): Promise<void> {
+  const { request, cluster } = rollout;
+  const { session } = request;
+  const outdated = members.filter((member) => needsInstallation(member, catalog));
+  await runOnAll(outdated, async ({ host, facts, name }) => {
+    const found = catalog.get(facts.architecture);
+    if (found === undefined) return;
+    await uploadPackage(host, found, (line) => session.log(`${name}: ${line}`));
+    await runJob(host, scripts.prepareUpgrade, [found.build]);
+  });
+  if (outdated.some(({ node }) => isManager(node))) {
+    const sorted = sortForUpgrade(members, await listNodes(cluster), catalog);
+    await backUp(rollout, sorted.filter(({ node, status }) => isManager(node) && status?.Node.State === "active"));
+  }
+  await rollout.lock.confirm();
+  await runOnAll(outdated, (member) =>
+    member.host.run(scripts.recordPrevious, [getTargetBuild(member, catalog)], { isRepeatable: true }),
+  );
+}
+
+async function backUp(rollout: Rollout, managers: readonly Member[]): Promise<void> {
+  const { session, backup } = rollout.request;
+  // The leader creates a backup, and any of the managers can be the leader.
+  const legacy = managers.find(({ facts }) => facts.isLegacy);
+  if (legacy !== undefined) return restart(rollout, legacy, () => copyStateDirectory(session, legacy));
+  if (managers[0] === undefined) throw new CliError("failed to back up the cluster state: no manager is running");
+  await downloadBackup(session, managers[0], backup);
+}
+
+async function installAll(rollout: Rollout, members: readonly Member[]): Promise<void> {
+  const { request, cluster, unlockKey } = rollout;
+  const { session, target } = request;
+  // The order is computed again for each node, because the leader can change.
+  for (let remaining = members; ; ) {
+    const [member, ...rest] = remaining.length === 0 ? [] : sortForUpgrade(remaining, await listNodes(cluster), target);
+    if (member === undefined) return;
+    remaining = rest;
+    if (needsInstallation(member, target)) {
+      await restart(rollout, member, async () => {
+        session.log(`${member.name}: installing ${describeTarget(member, target)}`);
+        await runJob(member.host, scripts.install, [getTargetBuild(member, target)]);
+      });
+    } else await waitUntilHealthy(request, cluster, member, unlockKey);
+    session.log(`${member.name}: ready (${members.length - remaining.length} of ${members.length})`);
+  }
+}
+
+/** Runs an action that restarts skeind as soon as quorum allows it, and waits until the node is healthy again. */
+async function restart({ request, cluster, lock, unlockKey }: Rollout, member: Member, action: () => Promise<void>): Promise<void> {
+  await waitFor(request.session, `a safe moment to restart ${member.name}`, request.timeoutMs, async () =>
+    checkRestart(await listNodes(cluster), member.node.ID, request.allowQuorumLoss),
+  );
+  await lock.confirm();
+  await action();
+  await waitUntilHealthy(request, cluster, member, unlockKey);
+}
+
+async function findMembers(request: UpgradeRequest, nodes: readonly Node[], given: readonly Machine[]) {
+  const skipped = resolveNodes(nodes, request.skip);
+  const results = await Promise.all(
+    nodes
+      .filter((node) => !skipped.found.includes(node))
+      .map(async (node) => {
+        const machine = given.find(({ facts }) => facts.nodeId === node.ID);
+        const result = machine === undefined ? await connectNode(request, node) : toMember(machine, node);
+        return typeof result === "string" ? `${result}. You can also pass its address as an argument, or use --skip` : result;
+      }),
+  );
+  const foreign = given.filter(({ facts }) => !nodes.some(({ ID }) => ID === facts.nodeId));
+  return {
+    members: results.filter((result) => typeof result !== "string"),
+    problems: [
+      ...skipped.problems,
+      ...foreign.map(({ host }) => `${host.name}: the host is not a node of this cluster. Add it with \`skein machine add\``),
+      ...results.filter((result) => typeof result === "string"),
+    ],
+  };
+}
+
+/** Managers on the command line select the cluster, so that the command works without a context. */
+function findEntryPoint({ api }: UpgradeRequest, given: readonly Machine[]): NodeApi {
+  const managers = given.filter(({ status }) => status?.Node.Role === "manager");
+  const [first] = managers;
+  if (first === undefined) return api;
+  const sameCluster = managers.filter(({ status }) => status?.Node.ClusterID === first.status?.Node.ClusterID);
+  return withFailover(sameCluster.map(({ host }) => createNodeApi(host)));
+}
+
+async function isClusterDown(request: UpgradeRequest, given: readonly Machine[]): Promise<boolean> {
+  const nodes = await listNodes(findEntryPoint(request, given)).catch(getCliMessage);
+  return typeof nodes === "string";
+}
+
+/** Without a leader, there is no lock to take and no quorum to protect. Only hosts whose skeind is down are changed. */
+async function restoreFailedHosts({ session, isDryRun, timeoutMs }: UpgradeRequest, failed: readonly Machine[]): Promise<void> {
+  for (const { host, facts } of failed) {
+    session.log(`${facts.hostname}: skeind is down and the cluster has no leader, so this node is rolled back first`);
+    if (!isDryRun) await runJob(host, scripts.install, [facts.previousBuild]);
+  }
+  if (isDryRun) return;
+  await runOnAll(failed, ({ host, facts }) =>
+    waitFor(session, `skeind on ${facts.hostname}`, timeoutMs, async () => {
+      const { Node, ClusterError } = await readStatus(host);
+      if (Node.State === "locked") return "the manager is locked. Run `skein swarm unlock` on the host";
+      return Node.State === "active" ? ClusterError : `its state is ${Node.State}`;
+    }),
+  );
+}
+
+async function reinspect({ host, node }: Member): Promise<Member> {
+  await host.run(scripts.waitForJob, [], { isRepeatable: true });
+  return toMember(await inspectHost(host), node);
+}
+
+function getResumeHint(target: UpgradeTarget): string {
+  return target === "previous"
+    ? "The rollback has stopped. Run the same command again to continue."
+    : "The upgrade has stopped. Run the same command again to continue, or run `skein machine upgrade --rollback`.";
+}
