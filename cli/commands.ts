@@ -240,11 +240,27 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
   machine: {
     summary: "Set up and maintain servers over SSH",
     commands: {
-      init: entry("Create a cluster on one or more servers", async () => (await import("./machine/join-commands.ts")).init),
-      add: entry("Add one or more servers to the cluster", async () => (await import("./machine/join-commands.ts")).add),
-      upgrade: entry("Upgrade Skein on all nodes, one node at a time", async () => (await import("./machine/maintenance-commands.ts")).upgrade),
-      reboot: entry("Drain and reboot nodes, one node at a time", async () => (await import("./machine/maintenance-commands.ts")).reboot),
-      rm: entry("Drain nodes and remove them from the cluster", async () => (await import("./machine/maintenance-commands.ts")).remove, ["remove"]),
+      init: entry(
+        "Create a cluster on one or more servers",
+        async () => (await import("./machine/join-commands.ts")).init,
+      ),
+      add: entry(
+        "Add one or more servers to the cluster",
+        async () => (await import("./machine/join-commands.ts")).add,
+      ),
+      upgrade: entry(
+        "Upgrade Skein on all nodes, one node at a time",
+        async () => (await import("./machine/maintenance-commands.ts")).upgrade,
+      ),
+      reboot: entry(
+        "Drain and reboot nodes, one node at a time",
+        async () => (await import("./machine/maintenance-commands.ts")).reboot,
+      ),
+      rm: entry(
+        "Drain nodes and remove them from the cluster",
+        async () => (await import("./machine/maintenance-commands.ts")).remove,
+        ["remove"],
+      ),
     },
   },
   doctor: entry("Diagnose network problems between nodes", async () => (await import("./doctor.ts")).doctor),

@@ -96,7 +96,10 @@ export async function chooseAddresses(request: AddressRequest): Promise<AddressP
   const peers = [...addresses].filter(([machine]) => machine !== founder && newManagers.has(machine));
   const peerProblems = [...addresses.keys()].map(async (from) => {
     const others = peers.filter(([machine]) => machine !== from);
-    const results = await probe(from, others.map(([, address]) => toControlPort(address)));
+    const results = await probe(
+      from,
+      others.map(([, address]) => toControlPort(address)),
+    );
     return others
       .filter(([, address]) => (results.get(address)?.result ?? "blocked") === "blocked")
       .map(([machine, address]) => describeBlocked(from, toControlPort(address), machine));
@@ -112,7 +115,9 @@ function listCandidates({ facts }: Machine, subnet: Subnet | undefined): readonl
   const usable = facts.addresses.filter(
     ({ device, address }) => isIP(address) !== 0 && (subnet?.contains(address) ?? !localDevice.test(device)),
   );
-  const publicDevices = usable.filter(({ address }) => isPublic(address) && !isIPv6(address)).map(({ device }) => device);
+  const publicDevices = usable
+    .filter(({ address }) => isPublic(address) && !isIPv6(address))
+    .map(({ device }) => device);
   // Some providers add a private address to the public interface, for their own purposes.
   const rank = ({ device, address }: (typeof usable)[number]): number =>
     (isPublic(address) ? 4 : publicDevices.includes(device) ? 2 : 0) + (isIPv6(address) ? 1 : 0);

@@ -9,13 +9,20 @@ const activeStates: readonly string[] = ["assigned", "accepted", "preparing", "r
 /** Describes the services with tasks that no other node can run. Global services are not expected to move. */
 export async function findImmovableServices(cluster: NodeApi, node: Node): Promise<readonly string[]> {
   const { Services } = await cluster.get<Outage>(`/skein/v1/nodes/${node.ID}/outage?drain=true`);
-  const globalIds = (await listServices(cluster)).filter(({ Spec }) => Spec.Mode?.Global !== undefined).map(({ ID }) => ID);
+  const globalIds = (await listServices(cluster))
+    .filter(({ Spec }) => Spec.Mode?.Global !== undefined)
+    .map(({ ID }) => ID);
   return Services.filter(
-    ({ ServiceID, Tasks, Moves }) => !globalIds.includes(ServiceID) && Tasks > Moves.reduce((sum, move) => sum + move.Tasks, 0),
+    ({ ServiceID, Tasks, Moves }) =>
+      !globalIds.includes(ServiceID) && Tasks > Moves.reduce((sum, move) => sum + move.Tasks, 0),
   ).map(({ ServiceName, Reasons }) => (Reasons.length === 0 ? ServiceName : `${ServiceName} (${Reasons.join("; ")})`));
 }
 
-export async function waitUntilDrained({ session, timeoutMs }: Maintenance, cluster: NodeApi, node: Node): Promise<void> {
+export async function waitUntilDrained(
+  { session, timeoutMs }: Maintenance,
+  cluster: NodeApi,
+  node: Node,
+): Promise<void> {
   const filters = encodeURIComponent(JSON.stringify({ node: { [node.ID]: true } }));
   await waitFor(session, `${getNodeName(node)} to drain`, timeoutMs, async () => {
     const tasks = await cluster.get<readonly Task[]>(`/tasks?filters=${filters}`);
@@ -35,11 +42,17 @@ export async function countRunningTasks(cluster: NodeApi): Promise<RunningCounts
 }
 
 /** Waits until the services run as many tasks as before, so that the next drain cannot stop a service's last task. */
-export async function waitForServices({ session, timeoutMs }: Maintenance, cluster: NodeApi, before: RunningCounts): Promise<void> {
+export async function waitForServices(
+  { session, timeoutMs }: Maintenance,
+  cluster: NodeApi,
+  before: RunningCounts,
+): Promise<void> {
   await waitFor(session, "the services to recover", timeoutMs, async () => {
     const degraded = (await listServices(cluster)).flatMap(({ ID, Spec, ServiceStatus }) => {
       const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
-      return RunningTasks < Math.min(DesiredTasks, before.get(ID) ?? 0) ? `${Spec.Name} runs ${RunningTasks} of ${DesiredTasks} tasks` : [];
+      return RunningTasks < Math.min(DesiredTasks, before.get(ID) ?? 0)
+        ? `${Spec.Name} runs ${RunningTasks} of ${DesiredTasks} tasks`
+        : [];
     });
     return degraded.length === 0 ? undefined : degraded.join(", ");
   });

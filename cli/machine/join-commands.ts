@@ -45,13 +45,18 @@ export const init = command({
     if (managerCount < 1 || managerCount > targets.length)
       throw new CliError(`invalid --managers: specify a number from 1 to ${targets.length}, the number of hosts`, 125);
     if (!/^[a-zA-Z0-9][\w.+-]+$/.test(name) || name === "default")
-      throw new CliError(`invalid --name "${name}": use two or more letters, digits and "_.+-", but not "default"`, 125);
+      throw new CliError(
+        `invalid --name "${name}": use two or more letters, digits and "_.+-", but not "default"`,
+        125,
+      );
     const addresses = targets.map(parseSshAddress);
     const saved = readSshContext(name, context.environment) ?? [];
     const isOwnContext = saved.some(({ host }) => host === addresses[0]?.host);
     const problems =
       hasContext(name, context.environment) && !isOwnContext
-        ? [`the context "${name}" belongs to another cluster. Choose another name with --name, or add hosts to that cluster with \`skein machine add\``]
+        ? [
+            `the context "${name}" belongs to another cluster. Choose another name with --name, or add hosts to that cluster with \`skein machine add\``,
+          ]
         : [];
     return join(context, values, addresses, { managerCount, cluster: undefined, problems }, name);
   },
@@ -93,19 +98,24 @@ async function join(
   const hosts = createHosts(context, addresses, { passwordStdin: values["password-stdin"] });
   session.log(`Checking ${hosts.map(({ name }) => name).join(", ")}`);
   const plan = await planJoin({ ...request, hosts, catalog, subnet, encrypt: values.encrypt });
-  const managers = contextName === undefined ? [] : plan.steps.filter(({ role }) => role === "manager").map(({ machine }) => machine);
+  const managers =
+    contextName === undefined ? [] : plan.steps.filter(({ role }) => role === "manager").map(({ machine }) => machine);
   const sudoers = managers.filter(({ facts }) => facts.user !== "root");
   printTable(session, formatJoinPlan(plan));
   for (const note of plan.notes) session.log(note);
   for (const { facts } of sudoers)
-    session.log(`${facts.hostname}: the user ${facts.user} will be in the group docker, to use the cluster without sudo`);
+    session.log(
+      `${facts.hostname}: the user ${facts.user} will be in the group docker, to use the cluster without sudo`,
+    );
   if (values["dry-run"] === true) return 0;
 
   const findings = await withHint(
     () => "Run the same command again to continue.",
     async () => {
       const cluster = await applyJoin(session, plan, labels);
-      await runOnAll(sudoers, ({ host, facts }) => host.run(scripts.joinDockerGroup, [facts.user], { isRepeatable: true }));
+      await runOnAll(sudoers, ({ host, facts }) =>
+        host.run(scripts.joinDockerGroup, [facts.user], { isRepeatable: true }),
+      );
       if (contextName !== undefined && managers.length > 0) {
         const all = [...(readSshContext(contextName, environment) ?? []), ...managers.map(({ host }) => host.address)];
         writeSshContext(contextName, all, environment);

@@ -1,5 +1,12 @@
 import type { Node, Swarm } from "../../model/api/responses.ts";
-import { chooseAddresses, controlPort, type Destination, isPublic, parseDestination, type Subnet } from "./addresses.ts";
+import {
+  chooseAddresses,
+  controlPort,
+  type Destination,
+  isPublic,
+  parseDestination,
+  type Subnet,
+} from "./addresses.ts";
 import { areCompatible, checkHostnames, checkInstallation, checkNewNode, throwIfProblems } from "./checks.ts";
 import { getNodeName, isManager, isReachable, listNodes } from "./cluster.ts";
 import { inspectHosts, type Machine } from "./facts.ts";
@@ -80,7 +87,9 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
   });
   const publicAddress = [...addresses.values()].find(isPublic);
   const isEncrypted =
-    swarm === undefined ? (request.encrypt ?? publicAddress !== undefined) : swarm.Spec.Labels?.["skein.encrypt"] === "true";
+    swarm === undefined
+      ? (request.encrypt ?? publicAddress !== undefined)
+      : swarm.Spec.Labels?.["skein.encrypt"] === "true";
   if (swarm !== undefined && !isEncrypted && (request.encrypt ?? publicAddress !== undefined)) {
     problems.push(
       `the cluster does not encrypt its traffic${publicAddress === undefined ? "" : `, and ${publicAddress} is a public address`}. Install wireguard-tools on its nodes, run \`skein swarm update --encrypt\` and recreate its overlay networks, or pass --encrypt=false`,
@@ -93,7 +102,9 @@ export async function planJoin(request: JoinRequest): Promise<JoinPlan> {
     const role = isNewManager(machine) || node?.Spec.Role === "manager" ? "manager" : "worker";
     return { machine, role, node, address: addresses.get(machine) ?? node?.Status.Addr ?? "" };
   });
-  const addedManagers = steps.filter(({ role, node }) => role === "manager" && (node === undefined || !isManager(node)));
+  const addedManagers = steps.filter(
+    ({ role, node }) => role === "manager" && (node === undefined || !isManager(node)),
+  );
   const notes = [
     publicAddress === undefined
       ? undefined
@@ -117,7 +128,9 @@ export function formatJoinPlan({ steps, cluster, catalog }: JoinPlan): readonly 
             cluster === undefined && index === 0 ? "create the cluster" : "join",
           ]
         : [node.Spec.Role === role ? "none (already a node)" : "promote"];
-    return [host.name, facts.hostname, role, address, actions.filter((action) => action !== false).join(", ")].join("\t");
+    return [host.name, facts.hostname, role, address, actions.filter((action) => action !== false).join(", ")].join(
+      "\t",
+    );
   });
   return ["HOST\tHOSTNAME\tROLE\tADDRESS\tACTIONS", ...rows];
 }
@@ -135,5 +148,7 @@ function checkVersion({ host, facts }: Machine, catalog: Catalog, nodes: readonl
   const versions = nodes.flatMap((node) => node.Description.Engine?.Labels?.["skein.version"] ?? []);
   const other = versions.find((candidate) => !areCompatible(candidate, version));
   if (version === "" || other === undefined) return [];
-  return [`${host.name}: version ${version} cannot join a cluster that runs ${other}. Pass the cluster's package with --package`];
+  return [
+    `${host.name}: version ${version} cannot join a cluster that runs ${other}. Pass the cluster's package with --package`,
+  ];
 }

@@ -44,7 +44,9 @@ export async function applyJoin(
     join,
   );
   await waitFor(session, "the nodes to be ready", startTimeoutMs, async () => {
-    const unhealthy = (await listNodes(cluster)).find((node) => ids.has(node.ID) && describeUnhealthy(node) !== undefined);
+    const unhealthy = (await listNodes(cluster)).find(
+      (node) => ids.has(node.ID) && describeUnhealthy(node) !== undefined,
+    );
     return unhealthy && `${getNodeName(unhealthy)} is ${describeUnhealthy(unhealthy)}`;
   });
   return cluster;
@@ -76,7 +78,9 @@ async function joinHost(session: Session, cluster: NodeApi, step: JoinStep): Pro
   try {
     await createNodeApi(host).post("/swarm/join", { ...getAddressFields(step), RemoteAddrs, JoinToken });
   } catch (error) {
-    throw error instanceof CliError ? new CliError(`${host.name}: failed to join the cluster: ${error.message}`) : error;
+    throw error instanceof CliError
+      ? new CliError(`${host.name}: failed to join the cluster: ${error.message}`)
+      : error;
   }
   session.log(`${facts.hostname}: joined as a ${step.role}`);
   return (await readStatus(host)).Node.NodeID;

@@ -91,7 +91,8 @@ export async function waitUntilHealthy(
   await waitFor(session, `${name} to be ready`, timeoutMs, async () => {
     const status = await readStatus(host);
     const { State, Role, Error: reason } = status.Node;
-    if (State === "locked" && unlockKey !== "") await createNodeApi(host).post("/swarm/unlock", { UnlockKey: unlockKey });
+    if (State === "locked" && unlockKey !== "")
+      await createNodeApi(host).post("/swarm/unlock", { UnlockKey: unlockKey });
     if (State !== "active") return `its state is ${State}${reason ? ` (${reason})` : ""}`;
     if (Role === "manager" && status.Cluster === undefined) return status.ClusterError ?? "it cannot reach the leader";
     // A manager answers a read only after it has caught up with the leader.
@@ -100,7 +101,9 @@ export async function waitUntilHealthy(
     if (unhealthy !== undefined) return `it is ${unhealthy}`;
     // A node stays "ready" during a short restart. Only a request through the leader proves that it has reconnected.
     const findings = await runDoctor(cluster, [ID]);
-    return findings.find(({ Check, Severity, Node }) => Check === "node" && Severity === "error" && (Node === name || Node === ID))?.Cause;
+    return findings.find(
+      ({ Check, Severity, Node }) => Check === "node" && Severity === "error" && (Node === name || Node === ID),
+    )?.Cause;
   });
 }
 

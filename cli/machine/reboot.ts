@@ -3,7 +3,15 @@ import { throwIfProblems } from "./checks.ts";
 import { describeUnhealthy, isManager, listNodes, updateNode } from "./cluster.ts";
 import { countRunningTasks, findImmovableServices, waitForServices, waitUntilDrained } from "./drain.ts";
 import { type Lock, withLock } from "./lock.ts";
-import { connectManagers, connectNode, type Maintenance, type Member, readUnlockKey, resolveNodes, waitUntilHealthy } from "./members.ts";
+import {
+  connectManagers,
+  connectNode,
+  type Maintenance,
+  type Member,
+  readUnlockKey,
+  resolveNodes,
+  waitUntilHealthy,
+} from "./members.ts";
 import type { NodeApi } from "./node-api.ts";
 import { assumeReachable, checkRestart } from "./quorum.ts";
 import { scripts } from "./scripts.ts";
@@ -22,9 +30,14 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
   const nodes = await listNodes(request.api);
   const { found, problems } = names === "all" ? { found: nodes, problems: [] } : resolveNodes(nodes, names);
   const results = await Promise.all(found.map((node) => connectNode(request, node)));
-  const members = results.filter((result) => typeof result !== "string").sort((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
+  const members = results
+    .filter((result) => typeof result !== "string")
+    .sort((left, right) => rank(left) - rank(right) || left.name.localeCompare(right.name));
   // An interrupted reboot is finished first, so that manager counts towards quorum again.
-  const expected = assumeReachable(nodes, members.map(({ node }) => node).filter((node) => readProgress(node) !== undefined));
+  const expected = assumeReachable(
+    nodes,
+    members.map(({ node }) => node).filter((node) => readProgress(node) !== undefined),
+  );
   throwIfProblems([
     ...problems,
     ...results.filter((result) => typeof result === "string"),
@@ -43,7 +56,8 @@ export async function rebootNodes(request: RebootRequest): Promise<void> {
     for (const [index, member] of members.entries()) {
       const remaining = members.slice(index).map(({ name }) => name);
       await withHint(
-        () => `To continue, run \`skein machine reboot ${remaining.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
+        () =>
+          `To continue, run \`skein machine reboot ${remaining.join(" ")}\`. To return ${member.name} to service instead, run \`skein node update --availability active ${member.name}\`.`,
         () => rebootNode(request, cluster, lock, member),
       );
     }
@@ -56,7 +70,10 @@ async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, 
   const readBootId = async (): Promise<string> => (await host.run(scripts.readBootId)).trim();
   await host.run(scripts.waitForJob, [], { isRepeatable: true });
   const node = await cluster.get<Node>(`/nodes/${member.node.ID}`);
-  const { availability, bootId } = readProgress(node) ?? { availability: node.Spec.Availability, bootId: await readBootId() };
+  const { availability, bootId } = readProgress(node) ?? {
+    availability: node.Spec.Availability,
+    bootId: await readBootId(),
+  };
   const unlockKey = await readUnlockKey(cluster);
   const running = await countRunningTasks(cluster);
 
@@ -83,7 +100,11 @@ async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, 
     });
   }
   await waitUntilHealthy(request, cluster, member, unlockKey);
-  await updateNode(cluster, node.ID, ({ Labels: { [rebootLabel]: _, ...Labels }, ...spec }) => ({ ...spec, Labels, Availability: availability }));
+  await updateNode(cluster, node.ID, ({ Labels: { [rebootLabel]: _, ...Labels }, ...spec }) => ({
+    ...spec,
+    Labels,
+    Availability: availability,
+  }));
   await waitForServices(request, cluster, running);
   session.log(`${name}: ready`);
 }
@@ -92,7 +113,9 @@ async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, 
 function readProgress({ Spec }: Node) {
   const [text, bootId] = Spec.Labels?.[rebootLabel]?.split(" ") ?? [];
   const availability = (["active", "pause", "drain"] as const).find((known) => known === text);
-  return Spec.Availability !== "drain" || availability === undefined || bootId === undefined ? undefined : { availability, bootId };
+  return Spec.Availability !== "drain" || availability === undefined || bootId === undefined
+    ? undefined
+    : { availability, bootId };
 }
 
 /** The leader is the last manager, so that there is only one election. */

@@ -46,14 +46,21 @@ export async function removeNodes(request: RemoveRequest): Promise<void> {
     for (const [index, node] of targets.entries()) {
       const member = members.find((candidate) => candidate.node === node);
       await withHint(
-        () => `To continue, run \`skein machine rm ${force ? "--force " : ""}${targets.slice(index).map(getNodeName).join(" ")}\`.`,
+        () =>
+          `To continue, run \`skein machine rm ${force ? "--force " : ""}${targets.slice(index).map(getNodeName).join(" ")}\`.`,
         () => removeNode(request, cluster, lock, node, member),
       );
     }
   });
 }
 
-async function removeNode(request: RemoveRequest, cluster: NodeApi, lock: Lock, node: Node, member: Member | undefined): Promise<void> {
+async function removeNode(
+  request: RemoveRequest,
+  cluster: NodeApi,
+  lock: Lock,
+  node: Node,
+  member: Member | undefined,
+): Promise<void> {
   const { session, timeoutMs } = request;
   const name = getNodeName(node);
   const running = await countRunningTasks(cluster);
@@ -64,7 +71,9 @@ async function removeNode(request: RemoveRequest, cluster: NodeApi, lock: Lock, 
   if (!request.force) await waitForServices(request, cluster, running);
 
   if (isManager(node) || node.Spec.Role === "manager") {
-    await waitFor(session, `a safe moment to demote ${name}`, timeoutMs, async () => checkRemoval(await listNodes(cluster), node.ID));
+    await waitFor(session, `a safe moment to demote ${name}`, timeoutMs, async () =>
+      checkRemoval(await listNodes(cluster), node.ID),
+    );
     await lock.confirm();
     session.log(`${name}: demoting`);
     await updateNode(cluster, node.ID, (spec) => ({ ...spec, Role: "worker" }));
@@ -87,10 +96,12 @@ async function findLosses(api: NodeApi, node: Node): Promise<readonly string[]> 
   // Build 6b3cf54 does not track volumes.
   const copies = (await ifFound(api.get<readonly VolumeCopy[]>(`/skein/v1/volumes?node=${node.ID}`))) ?? [];
   const volumes = copies.filter(
-    ({ Content, Stale, Superseded, Services }) => (Content === "data" || Content === "mounted") && !Stale && Superseded !== true && Services.length > 0,
+    ({ Content, Stale, Superseded, Services }) =>
+      (Content === "data" || Content === "mounted") && !Stale && Superseded !== true && Services.length > 0,
   );
   return withHostName(getNodeName(node), [
-    volumes.length > 0 && `services use the data of its volumes ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
+    volumes.length > 0 &&
+      `services use the data of its volumes ${volumes.map(({ Name }) => Name).join(", ")}. Move the data with \`skein service move\``,
     ...(await findImmovableServices(api, node)).map((service) => `no other node can run its tasks of ${service}`),
   ]);
 }

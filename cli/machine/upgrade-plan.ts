@@ -27,7 +27,11 @@ export function describeTarget({ facts }: Machine, target: UpgradeTarget): strin
  * already come next, so that a resumed upgrade verifies them before it changes anything. Then come the followers, the
  * leader and the workers.
  */
-export function sortForUpgrade(members: readonly Member[], nodes: readonly Node[], target: UpgradeTarget): readonly Member[] {
+export function sortForUpgrade(
+  members: readonly Member[],
+  nodes: readonly Node[],
+  target: UpgradeTarget,
+): readonly Member[] {
   const rank = (member: Member): number => {
     const node = nodes.find(({ ID }) => ID === member.node.ID) ?? member.node;
     if (describeUnhealthy(node) !== undefined || member.status?.Node.State !== "active") return 0;
@@ -45,7 +49,10 @@ export function checkUpgrade(
   allowQuorumLoss: boolean,
 ): readonly string[] {
   // The upgrade stops unless each member becomes healthy. Only the other managers can be unreachable for all of it.
-  const expected = assumeReachable(nodes, members.map(({ node }) => node));
+  const expected = assumeReachable(
+    nodes,
+    members.map(({ node }) => node),
+  );
   const restarts = members.filter((member) => needsInstallation(member, target));
   return [
     ...members.flatMap((member) => (target === "previous" ? checkRollback(member) : checkPackage(member, target))),

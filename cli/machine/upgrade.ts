@@ -80,9 +80,15 @@ async function rollOut(request: UpgradeRequest, given: Awaited<ReturnType<typeof
       if (node.Spec.Labels?.[sshLabel] === undefined) await addLabels(cluster, node.ID, { [sshLabel]: host.name });
     const rollout = { request, cluster, lock, unlockKey };
     if (target !== "previous") {
-      await withHint(() => "No node was upgraded.", () => prepare(rollout, current, target));
+      await withHint(
+        () => "No node was upgraded.",
+        () => prepare(rollout, current, target),
+      );
     }
-    await withHint(() => getResumeHint(target), () => installAll(rollout, current));
+    await withHint(
+      () => getResumeHint(target),
+      () => installAll(rollout, current),
+    );
   });
   session.log(target === "previous" ? "The rollback is complete." : "The upgrade is complete.");
 }
@@ -107,7 +113,10 @@ async function prepare(rollout: Rollout, members: readonly Member[], catalog: Ca
   });
   if (outdated.some(({ node }) => isManager(node))) {
     const sorted = sortForUpgrade(members, await listNodes(cluster), catalog);
-    await backUp(rollout, sorted.filter(({ node, status }) => isManager(node) && status?.Node.State === "active"));
+    await backUp(
+      rollout,
+      sorted.filter(({ node, status }) => isManager(node) && status?.Node.State === "active"),
+    );
   }
   await rollout.lock.confirm();
   await runOnAll(outdated, (member) =>
@@ -143,7 +152,11 @@ async function installAll(rollout: Rollout, members: readonly Member[]): Promise
 }
 
 /** Runs an action that restarts skeind as soon as quorum allows it, and waits until the node is healthy again. */
-async function restart({ request, cluster, lock, unlockKey }: Rollout, member: Member, action: () => Promise<void>): Promise<void> {
+async function restart(
+  { request, cluster, lock, unlockKey }: Rollout,
+  member: Member,
+  action: () => Promise<void>,
+): Promise<void> {
   await waitFor(request.session, `a safe moment to restart ${member.name}`, request.timeoutMs, async () =>
     checkRestart(await listNodes(cluster), member.node.ID, request.allowQuorumLoss),
   );
@@ -160,7 +173,9 @@ async function findMembers(request: UpgradeRequest, nodes: readonly Node[], give
       .map(async (node) => {
         const machine = given.find(({ facts }) => facts.nodeId === node.ID);
         const result = machine === undefined ? await connectNode(request, node) : toMember(machine, node);
-        return typeof result === "string" ? `${result}. You can also pass its address as an argument, or use --skip` : result;
+        return typeof result === "string"
+          ? `${result}. You can also pass its address as an argument, or use --skip`
+          : result;
       }),
   );
   const foreign = given.filter(({ facts }) => !nodes.some(({ ID }) => ID === facts.nodeId));
@@ -168,7 +183,9 @@ async function findMembers(request: UpgradeRequest, nodes: readonly Node[], give
     members: results.filter((result) => typeof result !== "string"),
     problems: [
       ...skipped.problems,
-      ...foreign.map(({ host }) => `${host.name}: the host is not a node of this cluster. Add it with \`skein machine add\``),
+      ...foreign.map(
+        ({ host }) => `${host.name}: the host is not a node of this cluster. Add it with \`skein machine add\``,
+      ),
       ...results.filter((result) => typeof result === "string"),
     ],
   };
@@ -189,7 +206,10 @@ async function isClusterDown(request: UpgradeRequest, given: readonly Machine[])
 }
 
 /** Without a leader, there is no lock to take and no quorum to protect. Only hosts whose skeind is down are changed. */
-async function restoreFailedHosts({ session, isDryRun, timeoutMs }: UpgradeRequest, failed: readonly Machine[]): Promise<void> {
+async function restoreFailedHosts(
+  { session, isDryRun, timeoutMs }: UpgradeRequest,
+  failed: readonly Machine[],
+): Promise<void> {
   for (const { host, facts } of failed) {
     session.log(`${facts.hostname}: skeind is down and the cluster has no leader, so this node is rolled back first`);
     if (!isDryRun) await runJob(host, scripts.install, [facts.previousBuild]);

@@ -75,11 +75,11 @@ export class SshLab {
     await new Lab(this.#lab).down();
   }
 
-  /** Loads the demo images whose names match into the engine of every host. */
-  async loadImages(names = /./): Promise<void> {
+  /** Loads the demo images whose names match into the engines of the hosts. */
+  async loadImages(names = /./, hosts = this.hosts): Promise<void> {
     const images = (await buildDemoImages(() => undefined)).filter(({ name }) => names.test(name));
     const load = images.map((image) => `docker load --quiet --input /mnt/${relative(repositoryRoot, image.path)}`);
-    await Promise.all(this.hosts.map((host) => this.sh(host, load.join(" && "))));
+    await Promise.all(hosts.map((host) => this.sh(host, load.join(" && "))));
   }
 
   plan(host: string): HostPlan {

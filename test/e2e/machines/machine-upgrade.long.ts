@@ -1,0 +1,114 @@
+import { relative } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { labName, root } from "../harness/cluster.ts";
+import { debianPackage } from "../harness/debian-package.ts";
+import { BackgroundCommand, counterStack, waitForInstallation } from "./helpers.ts";
+import { buildOlderPackage } from "./packages.ts";
+import { SshLab, sudoPassword } from "./ssh-lab.ts";
+
+/*
+ * Upgrades a cluster that was installed manually with build 6b3cf54, while a client sends requests to every node. Each
+ * test continues from the previous test's state.
+ */
+
+const lab = new SshLab(`${labName.slice(0, 6)}up`, { managers: 3, workers: 1 });
+const addresses = "root@m1 bob@m2 root@m3 alice@w1";
+let current: string;
+let load: BackgroundCommand | undefined;
+let containers: readonly string[];
+
+beforeAll(async () => {
+  current = await debianPackage();
+  const older = relative(root, await buildOlderPackage("6b3cf54"));
+  await lab.start(() => `dpkg --install /mnt/${older}`);
+  await lab.loadImages();
+  await lab.sh("m1", "skein swarm init --advertise-addr 10.99.0.11");
+  for (const host of ["m2", "m3", "w1"]) {
+    const token = await lab.sh("m1", `skein swarm join-token --quiet ${host === "w1" ? "worker" : "manager"}`);
+    await lab.sh(host, `skein swarm join --token ${token} 10.99.0.11:2377`);
+  }
+  await lab.sh("m1", `sed 's/== w2/== w1/' /mnt/${relative(root, counterStack)} >/tmp/compose.yml`);
+  await lab.sh("m1", "skein stack deploy --resolve-image never -c /tmp/compose.yml counter");
+  await lab.sh("client", "cat >password", `${sudoPassword}\n`);
+  containers = await listContainers();
+  const urls = lab.hosts.map((host) => `http://${lab.plan(host).address}:8080/`);
+  for (const url of urls)
+    await expect.poll(() => lab.sh("client", `curl -s -m 5 ${url}`), { timeout: 30_000 }).toMatch(/count: \d+/);
+  load = new BackgroundCommand(lab, `node ${root}/test/e2e/harness/load.ts 50 10000 ${urls.join(" ")}`);
+});
+afterAll(async () => {
+  await load?.kill();
+  await lab.stop();
+});
+
+function listContainers(): Promise<readonly string[]> {
+  const line = "docker inspect --format '{{.Id}} {{.State.StartedAt}}' $(docker ps --all --quiet) | sort";
+  return Promise.all(lab.hosts.map((host) => lab.sh(host, line)));
+}
+
+function formatUpgrade(options: string): string {
+  return `skein -H ssh://root@m1 machine upgrade --password-stdin ${options} <password`;
+}
+
+async function upgrade(options: string): Promise<{ readonly code: number; readonly output: string }> {
+  const { code, stdout: output } = await lab.try("client", `${formatUpgrade(options)} 2>&1`);
+  console.log(`$ skein machine upgrade ${options}\n${output.replace(/AGE-SECRET-KEY\S+/, "…")}`);
+  return { code, output };
+}
+
+/** Returns the hosts whose CLI has a command that build 6b3cf54 lacks. */
+async function listUpgradedHosts(): Promise<readonly string[]> {
+  const helps = await Promise.all(lab.hosts.map((host) => lab.sh(host, "skein swarm --help")));
+  return lab.hosts.filter((_, index) => helps[index]?.includes("backup"));
+}
+
+test("upgrades from 6b3cf54 although the SSH connection is cut and the command is killed", async () => {
+  const first = new BackgroundCommand(lab, formatUpgrade(`--package ${root}/${current} ${addresses}`));
+  await first.waitForOutput(/uploading/);
+  const second = await upgrade(`--package ${root}/${current} ${addresses}`);
+  expect(second).toEqual({ code: 1, output: expect.stringContaining("is working on this cluster") });
+
+  const [, copy = "", copyHost = ""] = await first.waitForOutput(/Saved the cluster state to (\S+) on (\w+)/);
+  expect(await lab.sh(copyHost, `tar --list --file ${copy}`)).toMatch(/identity\.json/);
+  const [, cutHost = ""] = await first.waitForOutput(/(m\d): installing/);
+  await waitForInstallation(lab, cutHost);
+  await lab.sh(cutHost, "kill -KILL $(pgrep --parent $(systemctl show --property MainPID --value ssh))");
+  await first.waitForOutput(/reconnecting/);
+  const [, killedHost = ""] = await first.waitForOutput(/ready \(1 of 4\)\n(?:.*\n)*?(m\d): installing/);
+  await waitForInstallation(lab, killedHost);
+  await first.kill();
+  console.log(first.output);
+
+  // The first command has stored the addresses in labels.
+  expect((await upgrade(`--package ${root}/${current}`)).code).toBe(0);
+  expect(await listUpgradedHosts()).toEqual(lab.hosts);
+  for (const host of lab.hosts) expect(await lab.sh(host, "dpkg --audit")).toBe("");
+  expect(await lab.sh("m1", "skein config ls --quiet")).toBe("");
+});
+
+test("rolls back to the manually installed build", async () => {
+  expect((await upgrade("--rollback")).code).toBe(0);
+  expect(await listUpgradedHosts()).toEqual([]);
+});
+
+test("has restarted no container and failed no request", async () => {
+  await load?.finish();
+  const report = JSON.parse(load?.output.trim() ?? "");
+  console.log(`${report.answered} requests`);
+  expect(report).toMatchObject({ failures: [], uncounted: 0 });
+  expect(report.answered).toBeGreaterThan(100);
+  expect(await listContainers()).toEqual(containers);
+});
+
+test("stops at the first node that does not start, and rolls that node back", async () => {
+  expect((await upgrade(`--package ${root}/${current} --skip w1`)).code).toBe(0);
+  const breakDaemon = "sed -i '2i exit 1' broken/usr/lib/skein/bin/skeind && echo '# broken' >>broken/DEBIAN/postinst";
+  await lab.sh("client", `dpkg-deb --raw-extract ${root}/${current} broken && ${breakDaemon} && dpkg-deb -Znone --build broken`);
+  const { code, output } = await upgrade("--package broken.deb --skip w1 --timeout 10s");
+  expect(code).toBe(1);
+  expect(output).toMatch(/Saved the cluster state to \S+\.age[\s\S]*The upgrade has stopped/);
+  expect(output.match(/: installing/g)).toHaveLength(1);
+  const rollback = await upgrade("--rollback --skip w1");
+  expect([rollback.code, rollback.output.match(/: installing/g)?.length]).toEqual([0, 1]);
+  expect(await lab.sh("m1", "skein node ls")).not.toMatch(/Down|Unreachable/);
+});
