@@ -1,0 +1,103 @@
+import { expect, test } from "vitest";
+import { parseSubnet } from "./addresses.ts";
+import { areCompatible } from "./checks.ts";
+import { applyJoin } from "./join.ts";
+import { type JoinRequest, planJoin } from "./join-plan.ts";
+import { catalogOf, FakeFleet, interruptAfter } from "./test/fake-fleet.ts";
+
+async function join(fleet: FakeFleet, names: string, options: Partial<JoinRequest> = {}): Promise<readonly string[]> {
+  const hosts = names.split(" ").map((host) => fleet.createHost({ host }));
+  const defaults = { managerCount: 1, cluster: undefined, subnet: undefined, encrypt: undefined, problems: [] };
+  const plan = await planJoin({ hosts, catalog: catalogOf("new"), ...defaults, ...options });
+  await applyJoin(fleet.session, plan, { disk: "ssd" });
+  return plan.notes;
+}
+
+function listJoins(fleet: FakeFleet): readonly string[] {
+  return fleet.events.filter((event) => /^(init|join)/.test(event));
+}
+
+test("reports the problems of all hosts at once, and changes nothing", async () => {
+  const fleet = new FakeFleet("a b c d e f");
+  fleet.server("a").facts = { port: "2377/tcp", kernel: "5.4.0", firewall: "ufw" };
+  fleet.server("b").facts = { swarm: "active", port: "4789/udp" };
+  fleet.server("c").facts = { architecture: "arm64", hostname: "a" };
+  fleet.server("d").facts = { systemd: "", freeKb: "1024", time: "0" };
+  fleet.server("e").facts = { nodeId: "other" };
+  fleet.blocked.add("f 10.0.0.1");
+  const message = await join(fleet, "a b c d e f g").catch(String);
+  const expected = [
+    "Found 11 problems",
+    "failed to connect over SSH to g",
+    "a: the kernel is 5.4.0",
+    "a: port 2377/tcp is in use",
+    "run `skein takeover plan`",
+    "c: found no Skein package for arm64",
+    "c: a also has the hostname a",
+    "d: systemd is not running",
+    "d: only 1 MB",
+    "d: the clock is",
+    "e: the host is already a node",
+    "f: failed to connect to the manager at 10.0.0.1:2377",
+    "ufw allow",
+  ];
+  for (const text of expected) expect(message).toContain(text);
+  expect(fleet.events).toEqual([]);
+});
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("completes the cluster when repeated after change %i", async (count) => {
+  const fleet = new FakeFleet("a b c");
+  expect(await interruptAfter(fleet, count, () => join(fleet, "a b c", { managerCount: 2 }))).toBe(true);
+  await join(fleet, "a b c", { managerCount: 2 });
+  expect(listJoins(fleet)).toEqual(["init a manager 10.0.0.1:2377", "join b manager 10.0.0.2:2377", "join c worker 10.0.0.3:2377"]);
+  for (const { name, labels } of fleet.servers) expect(labels).toEqual({ disk: "ssd", "skein.ssh": name });
+  expect([...fleet.arguments, ...fleet.output].join()).not.toContain("SWMTKN");
+});
+
+function createCloud(): FakeFleet {
+  const fleet = new FakeFleet("a b");
+  fleet.server("a").addresses = ["203.0.113.1", "10.0.0.1"];
+  fleet.server("b").addresses = ["203.0.113.2", "10.0.0.2"];
+  return fleet;
+}
+
+test("prefers a private network, and does not encrypt it", async () => {
+  const fleet = createCloud();
+  await join(fleet, "a b");
+  expect([listJoins(fleet), fleet.swarmLabels]).toEqual([["init a manager 10.0.0.1:2377", "join b worker 10.0.0.2:2377"], null]);
+});
+
+test.each(["blocked", "not selected"])("uses public addresses with encryption when the private network is %s", async (reason) => {
+  const fleet = createCloud();
+  if (reason === "blocked") fleet.blocked.add("b 10.0.0.1");
+  await join(fleet, "a b", reason === "blocked" ? {} : { subnet: parseSubnet("203.0.113.0/24") });
+  expect(listJoins(fleet)).toEqual(["init a manager 203.0.113.1:2377", "join b worker 203.0.113.2:2377"]);
+  expect([fleet.swarmLabels, fleet.arguments]).toEqual([{ "skein.encrypt": "true" }, expect.arrayContaining(["wireguard-tools"])]);
+});
+
+test("adds a public address to an unencrypted cluster only with --encrypt=false", async () => {
+  const fleet = new FakeFleet("m1 a");
+  fleet.server("m1").addresses = ["203.0.113.1"];
+  fleet.server("a").addresses = ["203.0.113.2"];
+  const options = { cluster: fleet.maintenance().api, managerCount: 1 };
+  await expect(join(fleet, "a", options)).rejects.toThrow("203.0.113.2 is a public address");
+  const notes = await join(fleet, "a", { ...options, encrypt: false });
+  expect(notes).toEqual([expect.stringContaining("without encryption"), expect.stringContaining("odd number")]);
+});
+
+test("rejects a host behind NAT, and a new manager that another host cannot reach", async () => {
+  const fleet = new FakeFleet("a b c");
+  fleet.blocked.add("c 10.0.0.2");
+  await expect(join(fleet, "a b c", { managerCount: 3 })).rejects.toThrow("c: failed to connect to the manager at 10.0.0.2");
+  fleet.server("a").addresses = ["203.0.113.1"];
+  await expect(join(fleet, "a b")).rejects.toThrow("behind NAT");
+});
+
+test.each([
+  ["0.1.0", "0.2.3", true],
+  ["0.3.0", "0.1.0", false],
+  ["0.9.0", "1.0.0", true],
+  ["0.9.0", "1.1.0", false],
+])("compatibility of %s and %s is %s", (left, right, expected) => {
+  expect(areCompatible(left, right)).toBe(expected);
+});

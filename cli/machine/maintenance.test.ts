@@ -1,0 +1,232 @@
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { hostname, tmpdir } from "node:os";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { rebootNodes } from "./reboot.ts";
+import { removeNodes } from "./remove.ts";
+import { catalogOf, FakeFleet, interruptAfter } from "./test/fake-fleet.ts";
+import { type UpgradeRequest, upgradeCluster } from "./upgrade.ts";
+
+let directory: string;
+beforeEach(() => {
+  directory = mkdtempSync(`${tmpdir()}/skein-machine-`);
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+function upgrade(fleet: FakeFleet, options: Partial<UpgradeRequest> = {}): Promise<void> {
+  const backup = { directory: mkdtempSync(`${directory}/`), recipient: undefined };
+  const defaults = { target: catalogOf("new"), addresses: [], skip: [], allowQuorumLoss: false, backup };
+  return upgradeCluster({ ...fleet.maintenance(), ...defaults, ...options });
+}
+
+function listEvents(fleet: FakeFleet, pattern: RegExp): string {
+  return fleet.events.filter((event) => pattern.test(event)).join(", ");
+}
+
+function listBuilds(fleet: FakeFleet): string {
+  return fleet.servers.map(({ build }) => build).join(" ");
+}
+
+describe("upgrade", () => {
+  test("uploads and backs up first, and then upgrades the followers, the leader and the workers", async () => {
+    const fleet = new FakeFleet("w1 m1 m2 m3");
+    await upgrade(fleet, { backup: { directory, recipient: undefined } });
+    expect(fleet.events.slice(4).join(", ")).toBe("backup, install m2 new, install m3 new, install m1 new, install w1 new");
+    expect(readdirSync(directory).filter((name) => name.endsWith(".age"))).toHaveLength(1);
+    expect([fleet.hasLostQuorum, fleet.lease]).toEqual([false, undefined]);
+  });
+
+  test("copies a follower's state directory when the managers have no backup API", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    for (const server of fleet.servers) server.facts = { legacy: "yes" };
+    await upgrade(fleet);
+    expect(listEvents(fleet, /^(copy|backup|install m2)/)).toBe("copy m2, install m2 new");
+  });
+
+  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("can be repeated or rolled back when interrupted after change %i", async (count) => {
+    for (const isRollback of count > 5 ? [false, true] : [false]) {
+      const fleet = new FakeFleet("m1 m2 m3 w1");
+      expect(await interruptAfter(fleet, count, () => upgrade(fleet))).toBe(true);
+      const again = { ...fleet.maintenance(count === 8 ? "m2" : "m1"), ...(isRollback && { target: "previous" as const }) };
+      await upgrade(fleet, again);
+      await upgrade(fleet, again);
+      expect(listBuilds(fleet)).toBe(isRollback ? "old old old old" : "new new new new");
+      expect(fleet.hasLostQuorum).toBe(false);
+    }
+  });
+
+  test("stops at a node that does not start, also when repeated, and rolls back only that node", async () => {
+    const fleet = new FakeFleet("m1 m2 m3 w1");
+    for (const _ of ["first", "repeated"])
+      await expect(upgrade(fleet, { target: catalogOf("broken") })).rejects.toThrow(/waiting for m2 to be ready[\s\S]*--rollback/);
+    await upgrade(fleet, { target: "previous" });
+    expect(listEvents(fleet, /^install/)).toBe("install m2 broken, install m2 old");
+  });
+
+  test("rolls back the only manager when its skeind does not start", async () => {
+    const fleet = new FakeFleet("m1 w1");
+    await expect(upgrade(fleet, { target: catalogOf("broken"), allowQuorumLoss: true })).rejects.toThrow("has stopped");
+    await upgrade(fleet, { target: "previous", addresses: [{ host: "m1" }] });
+    expect(listBuilds(fleet)).toBe("old old");
+  });
+
+  test.each(["m1 w1", "m1 m2"])("requires --allow-quorum-loss for the cluster %s", async (names) => {
+    const fleet = new FakeFleet(names);
+    await expect(upgrade(fleet)).rejects.toThrow(/Found 1 problem:.*\n.*--allow-quorum-loss/);
+    expect(fleet.events).toEqual([]);
+    await upgrade(fleet, { allowQuorumLoss: true });
+    expect(listBuilds(fleet)).toBe("new new");
+  });
+
+  test("skips a failed manager only if the other managers keep quorum", async () => {
+    const [three, five] = [new FakeFleet("m1 m2 m3"), new FakeFleet("m1 m2 m3 m4 m5")];
+    for (const fleet of [three, five]) fleet.server("m3").isOff = true;
+    await expect(upgrade(three, { skip: ["m3"], allowQuorumLoss: true })).rejects.toThrow("unreachable: m3");
+    await upgrade(five, { skip: ["m3"] });
+    expect([three.events, listBuilds(five), five.hasLostQuorum]).toEqual([[], "new new old new new", false]);
+  });
+
+  test("does not restart the next manager when another manager fails midway", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    fleet.onEvent = (event) => {
+      if (event === "backup") fleet.server("m3").downUntil = Number.POSITIVE_INFINITY;
+    };
+    fleet.server("m3").build = "new";
+    await expect(upgrade(fleet)).rejects.toThrow("has stopped");
+    expect(listEvents(fleet, /^install/)).toBe("");
+  });
+
+  test("unlocks each manager after its restart, and passes the key in no argument", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    fleet.unlockKey = "SWMKEY-1-secret";
+    await upgrade(fleet);
+    expect([listBuilds(fleet), fleet.hasLostQuorum]).toEqual(["new new new", false]);
+    expect([...fleet.arguments, ...fleet.output].join()).not.toContain("SWMKEY");
+  });
+
+  test("reports the problems of all nodes at once, and changes nothing", async () => {
+    const fleet = new FakeFleet("m1 m2 m3 w1 w2 w3");
+    fleet.server("m2").facts = { architecture: "arm64" };
+    fleet.server("m3").facts = { version: "0.3.0" };
+    fleet.server("w1").labels = {};
+    fleet.server("w2").labels = { "skein.ssh": "m1" };
+    fleet.server("w3").labels = { "skein.ssh": "-oProxyCommand=id" };
+    const message = await upgrade(fleet).catch(String);
+    for (const text of ["m2: found no Skein package for arm64", "m3: version 0.3.0", "w1: the node has no SSH address", "w2: the SSH address m1 leads", "w3: invalid SSH address"])
+      expect(message).toContain(text);
+    expect(fleet.events).toEqual([]);
+  });
+
+  test("rejects a rollback to a build that cannot read the manager's snapshot", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    await upgrade(fleet);
+    fleet.server("m2").facts = { previousLegacy: "yes", largeSnapshot: "yes" };
+    await expect(upgrade(fleet, { target: "previous" })).rejects.toThrow("m2: the previous build cannot read");
+  });
+
+  test("changes nothing in a dry run", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    await upgrade(fleet, { isDryRun: true });
+    expect(fleet.events).toEqual([]);
+    expect(fleet.output.at(-1)).toMatch(/^m1 +m1 +leader +0.1.0 \(old\) +install Skein 0.1.0 \(build new\)/);
+  });
+});
+
+describe("lock", () => {
+  function lockBy(fleet: FakeFleet, host: string, pid: number) {
+    fleet.lease = { ID: "lease", Version: { Index: 1 }, Spec: { Labels: { operation: "upgrade", host, pid: `${pid}`, token: "other" } } };
+    return fleet.lease;
+  }
+
+  test("rejects a second command while the first command renews the lease", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    const lease = lockBy(fleet, "laptop", 1);
+    fleet.onSleep = () => {
+      lease.Version.Index = 1 + Math.floor(fleet.now / 15_000);
+    };
+    await expect(upgrade(fleet)).rejects.toThrow("(process 1 on laptop) is working on this cluster");
+    expect([fleet.events, fleet.lease]).toEqual([[], lease]);
+  });
+
+  test.each([
+    ["after a minute when its holder is on another computer", "laptop", 60_000],
+    ["immediately when its holder on this computer has exited", hostname(), 0],
+  ])("takes over a lease %s", async (_, host, expectedMs) => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    lockBy(fleet, host, 2 ** 30);
+    await interruptAfter(fleet, 1, () => upgrade(fleet));
+    expect(fleet.now).toBe(expectedMs);
+  });
+
+  test("stops before the next node when another command has taken the lease", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    fleet.onEvent = (event) => event.startsWith("install") && lockBy(fleet, "laptop", 1);
+    await expect(upgrade(fleet)).rejects.toThrow("has taken over");
+    expect([listBuilds(fleet), fleet.lease?.Spec.Labels["token"]]).toEqual(["old new old", "other"]);
+  });
+});
+
+describe("reboot", () => {
+  const reboot = (fleet: FakeFleet, names: readonly string[] | "all"): Promise<void> =>
+    rebootNodes({ ...fleet.maintenance(), names, allowQuorumLoss: false });
+
+  test("drains and reboots one node at a time, and restores each node's availability", async () => {
+    const fleet = new FakeFleet("m1 m2 m3 w1");
+    fleet.server("w1").availability = "pause";
+    await reboot(fleet, "all");
+    const managers = ["m2", "m3", "m1"].map((name) => `drain ${name}, reboot ${name}, active ${name}`).join(", ");
+    expect(fleet.events.join(", ")).toBe(`${managers}, drain w1, reboot w1, pause w1`);
+    expect([fleet.hasLostQuorum, fleet.server("w1").labels]).toEqual([false, { "skein.ssh": "w1" }]);
+  });
+
+  test.each([1, 2])("reboots the host once when repeated after change %i", async (count) => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    expect(await interruptAfter(fleet, count, () => reboot(fleet, ["m2"]))).toBe(true);
+    await reboot(fleet, ["m3", "m2"]);
+    expect(fleet.events.join(", ")).toBe("drain m2, reboot m2, active m2, drain m3, reboot m3, active m3");
+    expect(fleet.hasLostQuorum).toBe(false);
+  });
+
+  test("rejects a manager when another manager is unreachable", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    fleet.server("m3").isOff = true;
+    await expect(reboot(fleet, ["m2", "m9"])).rejects.toThrow(/m9 not found.*\n.*loss of quorum/);
+    expect(fleet.events).toEqual([]);
+  });
+
+  test("does not reboot a manager when another manager fails during the drain", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    fleet.onEvent = () => {
+      fleet.server("m3").isOff = true;
+    };
+    await expect(reboot(fleet, ["m2"])).rejects.toThrow("loss of quorum");
+    expect(fleet.events).toEqual(["drain m2"]);
+  });
+});
+
+describe("rm", () => {
+  const remove = (fleet: FakeFleet, names: readonly string[], force = false): Promise<void> =>
+    removeNodes({ ...fleet.maintenance(), names, force, onRemoved: () => undefined });
+
+  test("drains, demotes and removes the manager that the context uses", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    await remove(fleet, ["m1"]);
+    expect(fleet.events.join(", ")).toBe("drain m1, worker m1, leave m1, delete m1");
+    expect([fleet.lease, fleet.output]).toEqual([undefined, expect.arrayContaining([expect.stringContaining("odd number")])]);
+  });
+
+  test("needs --force for an unreachable host, and removes that manager first", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    fleet.server("m3").isOff = true;
+    await expect(remove(fleet, ["m2", "m3"])).rejects.toThrow("pass --force");
+    await remove(fleet, ["m2", "m3"], true);
+    expect([listEvents(fleet, /^delete/), fleet.hasLostQuorum]).toEqual(["delete m3, delete m2", false]);
+  });
+
+  test("never removes the last manager or a manager that is needed for quorum, even with --force", async () => {
+    const fleet = new FakeFleet("m1 m2 m3");
+    await expect(remove(fleet, ["m1", "m2", "m3"], true)).rejects.toThrow("m3 is the last manager");
+    fleet.server("m3").isOff = true;
+    await expect(remove(fleet, ["m2"], true)).rejects.toThrow("loss of quorum");
+    expect(fleet.events).toEqual([]);
+  });
+});
