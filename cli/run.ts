@@ -129,6 +129,7 @@ Options:
 ${formatColumns(options).join("\n")}
 
 Getting started:
+  $ skein machine init root@HOST...                    Set up a cluster on servers over SSH
   $ skein swarm init                                   Make this host the first manager
   $ skein swarm join --token TOKEN HOST:2377           Join other hosts (swarm init prints this command)
   $ skein service create --name web -p 8080:80 nginx   Run a service on port 8080 of every node

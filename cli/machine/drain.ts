@@ -45,12 +45,13 @@ export async function countRunningTasks(cluster: NodeApi): Promise<RunningCounts
 export async function waitForServices(
   { session, timeoutMs }: Maintenance,
   cluster: NodeApi,
-  before: RunningCounts,
+  before: RunningCounts | "all",
 ): Promise<void> {
   await waitFor(session, "the services to recover", timeoutMs, async () => {
-    const degraded = (await listServices(cluster)).flatMap(({ ID, Spec, ServiceStatus }) => {
+    const degraded = (await listServices(cluster)).flatMap(({ ID, Spec, ServiceStatus, JobStatus }) => {
+      if (JobStatus !== undefined) return [];
       const { RunningTasks = 0, DesiredTasks = 0 } = ServiceStatus ?? {};
-      return RunningTasks < Math.min(DesiredTasks, before.get(ID) ?? 0)
+      return RunningTasks < Math.min(DesiredTasks, before === "all" ? DesiredTasks : (before.get(ID) ?? 0))
         ? `${Spec.Name} runs ${RunningTasks} of ${DesiredTasks} tasks`
         : [];
     });

@@ -29,16 +29,26 @@ shift 5
 exec "$@"`;
   writeFileSync(`${directory}/sudo`, sudo, { mode: 0o755 });
   const commandLines: string[] = [];
-  const run = async ([program = "", ...args]: readonly string[], { stdin = "" }: { stdin?: string | Uint8Array | Readable } = {}) => {
+  const run = async (
+    [program = "", ...args]: readonly string[],
+    { stdin = "" }: { stdin?: string | Uint8Array | Readable } = {},
+  ) => {
     const failure = failures.shift();
     if (failure !== undefined) throw failure;
     commandLines.push([program, ...args].join(" "));
     const input = stdin instanceof Readable ? await buffer(stdin) : stdin;
-    const { status, stdout, stderr } = spawnSync(program, args, { input, encoding: "utf8", env: { PATH: `${directory}:/usr/bin:/bin` } });
+    const { status, stdout, stderr } = spawnSync(program, args, {
+      input,
+      encoding: "utf8",
+      env: { PATH: `${directory}:/usr/bin:/bin` },
+    });
     return { exitCode: status ?? 1, stdout, stderr };
   };
   const getPassword = () => (typed === undefined ? undefined : Promise.resolve(typed));
-  return { host: new SshHost({ address, run, close: () => undefined }, new FakeFleet("m1").session, getPassword), commandLines };
+  return {
+    host: new SshHost({ address, run, close: () => undefined }, new FakeFleet("m1").session, getPassword),
+    commandLines,
+  };
 }
 
 describe("root access", () => {
@@ -62,7 +72,8 @@ describe("root access", () => {
   });
 
   test("reconnects after a lost connection only for a repeatable script", async () => {
-    const createFailures = () => (["disconnected", "unreachable"] as const).map((kind) => new SshError(address, kind, "cut"));
+    const createFailures = () =>
+      (["disconnected", "unreachable"] as const).map((kind) => new SshError(address, kind, "cut"));
     await expect(createHost(password, createFailures()).host.run("echo ok")).rejects.toThrow("cut");
     expect(await createHost(password, createFailures()).host.run("echo ok", [], { isRepeatable: true })).toBe("ok\n");
   });
@@ -76,16 +87,20 @@ describe("packages", () => {
   function buildPackage(file: string, architecture: string, md5sums: string, name = "skein"): string {
     const tree = mkdtempSync(`${directory}/tree-`);
     mkdirSync(`${tree}/DEBIAN`, { mode: 0o755 });
-    writeFileSync(`${tree}/DEBIAN/control`, `Package: ${name}\nVersion: 0.1.0\nArchitecture: ${architecture}\nMaintainer: a\nDescription: a\n`);
+    writeFileSync(
+      `${tree}/DEBIAN/control`,
+      `Package: ${name}\nVersion: 0.1.0\nArchitecture: ${architecture}\nMaintainer: a\nDescription: a\n`,
+    );
     writeFileSync(`${tree}/DEBIAN/md5sums`, md5sums);
-    execFileSync("dpkg-deb", ["--nocheck", "-Zgzip", "--build", tree, `${directory}/${file}`]);
+    execFileSync("dpkg-deb", ["--nocheck", "-Zgzip", "--build", tree, `${directory}/${file}`], { stdio: "ignore" });
     return `${directory}/${file}`;
   }
   const find = (...paths: string[]) => findPackages({ directory, environment: {} }, paths);
 
   test("finds the package of each architecture in ./dist", () => {
     mkdirSync(`${directory}/dist`);
-    for (const architecture of ["amd64", "arm64"]) buildPackage(`dist/skein_0.1.0_${architecture}.deb`, architecture, architecture);
+    for (const architecture of ["amd64", "arm64"])
+      buildPackage(`dist/skein_0.1.0_${architecture}.deb`, architecture, architecture);
     expect([...find().keys()]).toEqual(["amd64", "arm64"]);
   });
 

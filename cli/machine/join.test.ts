@@ -49,7 +49,11 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("completes the cluster when repeated afte
   const fleet = new FakeFleet("a b c");
   expect(await interruptAfter(fleet, count, () => join(fleet, "a b c", { managerCount: 2 }))).toBe(true);
   await join(fleet, "a b c", { managerCount: 2 });
-  expect(listJoins(fleet)).toEqual(["init a manager 10.0.0.1:2377", "join b manager 10.0.0.2:2377", "join c worker 10.0.0.3:2377"]);
+  expect(listJoins(fleet)).toEqual([
+    "init a manager 10.0.0.1:2377",
+    "join b manager 10.0.0.2:2377",
+    "join c worker 10.0.0.3:2377",
+  ]);
   for (const { name, labels } of fleet.servers) expect(labels).toEqual({ disk: "ssd", "skein.ssh": name });
   expect([...fleet.arguments, ...fleet.output].join()).not.toContain("SWMTKN");
 });
@@ -64,16 +68,25 @@ function createCloud(): FakeFleet {
 test("prefers a private network, and does not encrypt it", async () => {
   const fleet = createCloud();
   await join(fleet, "a b");
-  expect([listJoins(fleet), fleet.swarmLabels]).toEqual([["init a manager 10.0.0.1:2377", "join b worker 10.0.0.2:2377"], null]);
+  expect([listJoins(fleet), fleet.swarmLabels]).toEqual([
+    ["init a manager 10.0.0.1:2377", "join b worker 10.0.0.2:2377"],
+    null,
+  ]);
 });
 
-test.each(["blocked", "not selected"])("uses public addresses with encryption when the private network is %s", async (reason) => {
-  const fleet = createCloud();
-  if (reason === "blocked") fleet.blocked.add("b 10.0.0.1");
-  await join(fleet, "a b", reason === "blocked" ? {} : { subnet: parseSubnet("203.0.113.0/24") });
-  expect(listJoins(fleet)).toEqual(["init a manager 203.0.113.1:2377", "join b worker 203.0.113.2:2377"]);
-  expect([fleet.swarmLabels, fleet.arguments]).toEqual([{ "skein.encrypt": "true" }, expect.arrayContaining(["wireguard-tools"])]);
-});
+test.each(["blocked", "not selected"])(
+  "uses public addresses with encryption when the private network is %s",
+  async (reason) => {
+    const fleet = createCloud();
+    if (reason === "blocked") fleet.blocked.add("b 10.0.0.1");
+    await join(fleet, "a b", reason === "blocked" ? {} : { subnet: parseSubnet("203.0.113.0/24") });
+    expect(listJoins(fleet)).toEqual(["init a manager 203.0.113.1:2377", "join b worker 203.0.113.2:2377"]);
+    expect([fleet.swarmLabels, fleet.arguments]).toEqual([
+      { "skein.encrypt": "true" },
+      expect.arrayContaining(["wireguard-tools"]),
+    ]);
+  },
+);
 
 test("adds a public address to an unencrypted cluster only with --encrypt=false", async () => {
   const fleet = new FakeFleet("m1 a");
@@ -88,7 +101,9 @@ test("adds a public address to an unencrypted cluster only with --encrypt=false"
 test("rejects a host behind NAT, and a new manager that another host cannot reach", async () => {
   const fleet = new FakeFleet("a b c");
   fleet.blocked.add("c 10.0.0.2");
-  await expect(join(fleet, "a b c", { managerCount: 3 })).rejects.toThrow("c: failed to connect to the manager at 10.0.0.2");
+  await expect(join(fleet, "a b c", { managerCount: 3 })).rejects.toThrow(
+    "c: failed to connect to the manager at 10.0.0.2",
+  );
   fleet.server("a").addresses = ["203.0.113.1"];
   await expect(join(fleet, "a b")).rejects.toThrow("behind NAT");
 });

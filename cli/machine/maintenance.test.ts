@@ -30,7 +30,9 @@ describe("upgrade", () => {
   test("uploads and backs up first, and then upgrades the followers, the leader and the workers", async () => {
     const fleet = new FakeFleet("w1 m1 m2 m3");
     await upgrade(fleet, { backup: { directory, recipient: undefined } });
-    expect(fleet.events.slice(4).join(", ")).toBe("backup, install m2 new, install m3 new, install m1 new, install w1 new");
+    expect(fleet.events.slice(4).join(", ")).toBe(
+      "backup, install m2 new, install m3 new, install m1 new, install w1 new",
+    );
     expect(readdirSync(directory).filter((name) => name.endsWith(".age"))).toHaveLength(1);
     expect([fleet.hasLostQuorum, fleet.lease]).toEqual([false, undefined]);
   });
@@ -42,22 +44,30 @@ describe("upgrade", () => {
     expect(listEvents(fleet, /^(copy|backup|install m2)/)).toBe("copy m2, install m2 new");
   });
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("can be repeated or rolled back when interrupted after change %i", async (count) => {
-    for (const isRollback of count > 5 ? [false, true] : [false]) {
-      const fleet = new FakeFleet("m1 m2 m3 w1");
-      expect(await interruptAfter(fleet, count, () => upgrade(fleet))).toBe(true);
-      const again = { ...fleet.maintenance(count === 8 ? "m2" : "m1"), ...(isRollback && { target: "previous" as const }) };
-      await upgrade(fleet, again);
-      await upgrade(fleet, again);
-      expect(listBuilds(fleet)).toBe(isRollback ? "old old old old" : "new new new new");
-      expect(fleet.hasLostQuorum).toBe(false);
-    }
-  });
+  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
+    "can be repeated or rolled back when interrupted after change %i",
+    async (count) => {
+      for (const isRollback of count > 5 ? [false, true] : [false]) {
+        const fleet = new FakeFleet("m1 m2 m3 w1");
+        expect(await interruptAfter(fleet, count, () => upgrade(fleet))).toBe(true);
+        const again = {
+          ...fleet.maintenance(count === 8 ? "m2" : "m1"),
+          ...(isRollback && { target: "previous" as const }),
+        };
+        await upgrade(fleet, again);
+        await upgrade(fleet, again);
+        expect(listBuilds(fleet)).toBe(isRollback ? "old old old old" : "new new new new");
+        expect(fleet.hasLostQuorum).toBe(false);
+      }
+    },
+  );
 
   test("stops at a node that does not start, also when repeated, and rolls back only that node", async () => {
     const fleet = new FakeFleet("m1 m2 m3 w1");
     for (const _ of ["first", "repeated"])
-      await expect(upgrade(fleet, { target: catalogOf("broken") })).rejects.toThrow(/waiting for m2 to be ready[\s\S]*--rollback/);
+      await expect(upgrade(fleet, { target: catalogOf("broken") })).rejects.toThrow(
+        /waiting for m2 to be ready[\s\S]*--rollback/,
+      );
     await upgrade(fleet, { target: "previous" });
     expect(listEvents(fleet, /^install/)).toBe("install m2 broken, install m2 old");
   });
@@ -111,7 +121,13 @@ describe("upgrade", () => {
     fleet.server("w2").labels = { "skein.ssh": "m1" };
     fleet.server("w3").labels = { "skein.ssh": "-oProxyCommand=id" };
     const message = await upgrade(fleet).catch(String);
-    for (const text of ["m2: found no Skein package for arm64", "m3: version 0.3.0", "w1: the node has no SSH address", "w2: the SSH address m1 leads", "w3: invalid SSH address"])
+    for (const text of [
+      "m2: found no Skein package for arm64",
+      "m3: version 0.3.0",
+      "w1: the node has no SSH address",
+      "w2: the SSH address m1 leads",
+      "w3: invalid SSH address",
+    ])
       expect(message).toContain(text);
     expect(fleet.events).toEqual([]);
   });
@@ -133,7 +149,11 @@ describe("upgrade", () => {
 
 describe("lock", () => {
   function lockBy(fleet: FakeFleet, host: string, pid: number) {
-    fleet.lease = { ID: "lease", Version: { Index: 1 }, Spec: { Labels: { operation: "upgrade", host, pid: `${pid}`, token: "other" } } };
+    fleet.lease = {
+      ID: "lease",
+      Version: { Index: 1 },
+      Spec: { Labels: { operation: "upgrade", host, pid: `${pid}`, token: "other" } },
+    };
     return fleet.lease;
   }
 
@@ -211,7 +231,10 @@ describe("rm", () => {
     const fleet = new FakeFleet("m1 m2 m3");
     await remove(fleet, ["m1"]);
     expect(fleet.events.join(", ")).toBe("drain m1, worker m1, leave m1, delete m1");
-    expect([fleet.lease, fleet.output]).toEqual([undefined, expect.arrayContaining([expect.stringContaining("odd number")])]);
+    expect([fleet.lease, fleet.output]).toEqual([
+      undefined,
+      expect.arrayContaining([expect.stringContaining("odd number")]),
+    ]);
   });
 
   test("needs --force for an unreachable host, and removes that manager first", async () => {

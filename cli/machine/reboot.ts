@@ -75,7 +75,8 @@ async function rebootNode(request: RebootRequest, cluster: NodeApi, lock: Lock, 
     bootId: await readBootId(),
   };
   const unlockKey = await readUnlockKey(cluster);
-  const running = await countRunningTasks(cluster);
+  // After an interruption, the counts from before the drain are unknown.
+  const running = readProgress(node) === undefined ? await countRunningTasks(cluster) : "all";
 
   if ((await readBootId()) === bootId) {
     await lock.confirm();

@@ -24,6 +24,8 @@ is_busy() { systemctl is-active ${unit} 2>/dev/null | grep -qx -e active -e acti
 const inspect = `${functions}
 set +e
 has() { command -v "$1" >/dev/null; }
+# The files of a package that is still being installed are not foreign.
+is_foreign() { has "$1" && ! is_busy && ! dpkg-query --search "*/$1" | grep -q -e ^skein: -e ^docker.io: -e ^docker-ce:; }
 echo "hostname=$(uname -n)"
 echo "system=$(uname -s)"
 echo "kernel=$(uname -r)"
@@ -42,13 +44,13 @@ if is_installed docker.io || is_installed docker-ce; then
   systemctl is-active --quiet docker && echo "swarm=$(timeout 20 docker --host unix:///var/run/docker.sock info \\
     --format '{{.Swarm.LocalNodeState}}' 2>/dev/null)"
   [ -e /var/lib/docker/swarm/docker-state.json ] && echo swarmFiles=yes
-elif has dockerd || [ -e /snap/bin/docker ]; then
+elif is_foreign dockerd || [ -e /snap/bin/docker ]; then
   echo foreignEngine=yes
 fi
 echo "build=$(installed_build)"
 is_installed skein && echo "version=$(dpkg-query --show --showformat='\${Version}' skein)"
 is_legacy && echo legacy=yes
-has skeind && ! dpkg-query --search /usr/bin/skeind >/dev/null 2>&1 && echo foreignSkein=yes
+! is_installed skein && is_foreign skeind && echo foreignSkein=yes
 is_busy && echo busy=yes
 echo "nodeId=$(grep -so '"nodeId": *"[a-z0-9]*"' /var/lib/skein/identity.json | head -n 1 | cut -d '"' -f 4)"
 previous=$(cat ${store}/previous 2>/dev/null)

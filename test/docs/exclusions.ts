@@ -25,6 +25,11 @@ export const excludedCommands: readonly Exclusion[] = [
     reason: "needs a host with systemd",
     coveredBy: "test/real-hosts/rpm-and-npm.long.ts",
   },
+  {
+    matches: /^skein machine /,
+    reason: "needs hosts with sshd and systemd",
+    coveredBy: "test/e2e/machines/machine-setup.long.ts",
+  },
   { matches: /^ethtool /, reason: "changes a hardware network interface, which test hosts do not have" },
   {
     matches: /^(sudo )?npm (start|stop|run (--silent )?lab)\b/,

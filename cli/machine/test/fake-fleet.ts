@@ -65,7 +65,15 @@ export class FakeFleet {
       const state = { previous: "", bootId: index * 100, downUntil: 0, isLocked: false, isOff: false, facts: {} };
       const labels = role === undefined ? {} : { "skein.ssh": name };
       const addresses = [`10.0.0.${index + 1}`];
-      return { name, role, build: role === undefined ? "" : "old", availability: "active", labels, addresses, ...state };
+      return {
+        name,
+        role,
+        build: role === undefined ? "" : "old",
+        availability: "active",
+        labels,
+        addresses,
+        ...state,
+      };
     });
   }
 
@@ -84,7 +92,9 @@ export class FakeFleet {
       if (server.isOff) throw new CliError(`failed to connect over SSH to ${server.name}`);
       this.arguments.push(...args);
       if (script === scripts.request) return this.#respond(server, JSON.parse(String(stdin)));
-      return script === scripts.runJob ? this.#run(server, String(stdin), args.slice(1)) : this.#run(server, script, args);
+      return script === scripts.runJob
+        ? this.#run(server, String(stdin), args.slice(1))
+        : this.#run(server, script, args);
     },
   });
 
@@ -135,7 +145,14 @@ export class FakeFleet {
   }
 
   #inspect({ name, role, build, previous, bootId, addresses, facts }: FakeServer): string {
-    const system = { system: "Linux", kernel: "6.1.0", architecture: "amd64", systemd: "yes", freeKb: 9e6, user: "root" };
+    const system = {
+      system: "Linux",
+      kernel: "6.1.0",
+      architecture: "amd64",
+      systemd: "yes",
+      freeKb: 9e6,
+      user: "root",
+    };
     const skein = { build, previous, version: build && "0.1.0", nodeId: role === undefined ? "" : name };
     const all = { hostname: name, bootId, engine: "20.10.24", time: Date.now() / 1_000, ...system, ...skein, ...facts };
     const lines = Object.entries(all).map(([key, value]) => `${key}=${value}`);
@@ -189,7 +206,10 @@ export class FakeFleet {
     if (route.includes(" /configs/")) return this.#serveLease(route, body);
     const responses: Readonly<Record<string, unknown>> = {
       "GET /nodes": this.servers.filter(({ role }) => role !== undefined).map((node) => this.#toNode(node)),
-      "GET /swarm": { JoinTokens: { Worker: "SWMTKN-worker", Manager: "SWMTKN-manager" }, Spec: { Labels: this.swarmLabels } },
+      "GET /swarm": {
+        JoinTokens: { Worker: "SWMTKN-worker", Manager: "SWMTKN-manager" },
+        Spec: { Labels: this.swarmLabels },
+      },
       "GET /swarm/unlockkey": { UnlockKey: this.unlockKey },
       "POST /skein/v1/doctor": { Findings: [] },
     };
@@ -211,7 +231,8 @@ export class FakeFleet {
     if (route.startsWith("GET") && this.lease === undefined) throw new ApiError(404, "not found");
     if (route.endsWith("create") && this.lease !== undefined) throw new ApiError(409, "exists");
     if (route.startsWith("DELETE")) this.lease = undefined;
-    if (route.startsWith("POST")) this.lease = { ID: "lease", Version: { Index: (this.lease?.Version.Index ?? 0) + 1 }, Spec: { Labels } };
+    if (route.startsWith("POST"))
+      this.lease = { ID: "lease", Version: { Index: (this.lease?.Version.Index ?? 0) + 1 }, Spec: { Labels } };
     return this.lease ?? {};
   }
 
@@ -241,7 +262,11 @@ interface RequestBody {
 }
 
 /** Runs `command`, and interrupts it directly after its change number `count`. Returns whether it got that far. */
-export async function interruptAfter(fleet: FakeFleet, count: number, command: () => Promise<unknown>): Promise<boolean> {
+export async function interruptAfter(
+  fleet: FakeFleet,
+  count: number,
+  command: () => Promise<unknown>,
+): Promise<boolean> {
   const interruption = new Error("interrupted");
   fleet.onEvent = () => {
     if (fleet.events.length >= count) throw interruption;

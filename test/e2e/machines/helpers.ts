@@ -43,5 +43,8 @@ export class BackgroundCommand {
 
 /** Waits until dpkg is working on the host. */
 export async function waitForInstallation(lab: SshLab, host: string): Promise<void> {
-  await lab.sh(host, "timeout 120 sh -c 'until pgrep --full \"^/usr/bin/dpkg .*--(unpack|configure)\"; do sleep 0.05; done'");
+  await lab.sh(
+    host,
+    "timeout 120 sh -c 'until pgrep --full \"^/usr/bin/dpkg .*--(unpack|configure)\"; do sleep 0.05; done'",
+  );
 }

@@ -45,7 +45,10 @@ function listNodes(): Promise<string> {
 
 test("reports the problems of all hosts at once, and changes nothing", async () => {
   await lab.sh("m3", "docker swarm init --advertise-addr 10.99.0.13");
-  await lab.sh("m1", "nft 'add table inet test; add chain inet test input { type filter hook input priority 0; }; add rule inet test input tcp dport 2377 drop'");
+  await lab.sh(
+    "m1",
+    "nft 'add table inet test; add chain inet test input { type filter hook input priority 0; }; add rule inet test input tcp dport 2377 drop'",
+  );
   const { code, stderr } = await machine(`init ${managers}`, "wrong");
   expect(stderr).toMatch(/alice@m2: sudo failed/);
   expect(stderr).toMatch(/bob@m3: .*`skein takeover plan`/);
@@ -54,7 +57,8 @@ test("reports the problems of all hosts at once, and changes nothing", async () 
   await lab.sh("m3", "docker swarm leave --force");
   await lab.sh("m1", "nft delete table inet test");
   expect(await expectSuccess(`init --dry-run ${managers}`)).toMatch(/alice@m2 +m2 +manager +10.99.0.12 +install Skein/);
-  for (const host of lab.hosts) expect((await lab.try(host, "ls -d /var/lib/skein*/ | grep -v skein-lab")).stdout).toBe("");
+  for (const host of lab.hosts)
+    expect((await lab.try(host, "ls -d /var/lib/skein*/ | grep -v skein-lab")).stdout).toBe("");
 });
 
 test("turns three hosts into a cluster that runs the example stack with two commands", async () => {
@@ -88,7 +92,9 @@ test("finishes a reboot that was interrupted, and does not reboot the host twice
   await reboot.waitForOutput(/m1: rebooting/);
   await expect.poll(() => lab.sh("m2", "skein node ls"), { timeout: 60_000, interval: 1_000 }).toContain("Unreachable");
   await reboot.kill();
-  await expect.poll(() => lab.sh("client", "ssh root@m1 docker ps"), { timeout: 60_000, interval: 1_000 }).toBeDefined();
+  await expect
+    .poll(() => lab.sh("client", "ssh root@m1 docker ps"), { timeout: 60_000, interval: 1_000 })
+    .toBeDefined();
   const output = await expectSuccess("reboot m1 m3");
   expect(output).not.toContain("m1: rebooting");
   expect(output).toMatch(/while m3 reboots, no other node can run its tasks of counter_redis[\s\S]*m3: rebooting/);

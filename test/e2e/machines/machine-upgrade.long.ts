@@ -20,7 +20,7 @@ let containers: readonly string[];
 beforeAll(async () => {
   current = await debianPackage();
   const older = relative(root, await buildOlderPackage("6b3cf54"));
-  await lab.start(() => `dpkg --install /mnt/${older}`);
+  await lab.start(() => `rm -rf /var/lib/apt/lists/*; dpkg --install /mnt/${older}`);
   await lab.loadImages();
   await lab.sh("m1", "skein swarm init --advertise-addr 10.99.0.11");
   for (const host of ["m2", "m3", "w1"]) {
@@ -103,7 +103,10 @@ test("has restarted no container and failed no request", async () => {
 test("stops at the first node that does not start, and rolls that node back", async () => {
   expect((await upgrade(`--package ${root}/${current} --skip w1`)).code).toBe(0);
   const breakDaemon = "sed -i '2i exit 1' broken/usr/lib/skein/bin/skeind && echo '# broken' >>broken/DEBIAN/postinst";
-  await lab.sh("client", `dpkg-deb --raw-extract ${root}/${current} broken && ${breakDaemon} && dpkg-deb -Znone --build broken`);
+  await lab.sh(
+    "client",
+    `dpkg-deb --raw-extract ${root}/${current} broken && ${breakDaemon} && dpkg-deb -Znone --build broken`,
+  );
   const { code, output } = await upgrade("--package broken.deb --skip w1 --timeout 10s");
   expect(code).toBe(1);
   expect(output).toMatch(/Saved the cluster state to \S+\.age[\s\S]*The upgrade has stopped/);

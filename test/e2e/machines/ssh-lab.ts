@@ -155,6 +155,8 @@ printf '%s\\n' 'HostKey /etc/ssh/ssh_host_ed25519_key' 'AuthorizedKeysFile /etc/
   'PasswordAuthentication no' 'KbdInteractiveAuthentication no' >/etc/ssh/sshd_config
 sed -i '/pam_systemd\\|pam_motd\\|pam_loginuid/d' /etc/pam.d/sshd /etc/pam.d/common-session
 SYSTEMCTL_SKIP_SYSV=1 systemctl --quiet enable ssh.service
+# Indexing the man pages of this computer would take longer than the installation itself.
+rm -f /var/lib/man-db/auto-update /etc/apt/apt.conf.d/docker-clean
 useradd --create-home --groups sudo alice
 useradd --create-home bob
 echo ${btoa(`alice:${sudoPassword}`)} | base64 --decode | chpasswd
