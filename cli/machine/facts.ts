@@ -18,7 +18,7 @@ export interface NodeStatus {
 }
 
 /** The state of a host. A string is empty if it does not apply. */
-export type HostFacts = ReturnType<typeof parseFacts>;
+type HostFacts = ReturnType<typeof parseFacts>;
 
 export interface Machine {
   readonly host: Host;
@@ -27,7 +27,7 @@ export interface Machine {
   readonly status: NodeStatus | undefined;
 }
 
-export function parseFacts(output: string, nowMs: number) {
+function parseFacts(output: string, nowMs: number) {
   const lines = output.split("\n");
   const all = (key: string): string[] =>
     lines.filter((line) => line.startsWith(`${key}=`)).map((line) => line.slice(key.length + 1));

@@ -13,7 +13,7 @@ import { getCliMessage, type Session } from "./session.ts";
  * its version stays the same while another command waits.
  */
 
-export const lockName = "skein-machine-lock";
+const lockName = "skein-machine-lock";
 const renewEveryMs = 15_000;
 const expiryMs = 60_000;
 

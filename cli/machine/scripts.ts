@@ -142,8 +142,7 @@ apt_install() {
   retry_locked dpkg --configure --pending || :
   set -- apt-get install --yes --no-remove --allow-downgrades --reinstall -o Dpkg::Options::=--force-confold "$@"
   # A new server has no package lists, or outdated ones.
-  retry_locked "$@" --download-only || { retry_locked apt-get update && retry_locked "$@" --download-only; }
-  [ "\${download_only:-}" = yes ] || retry_locked "$@"
+  retry_locked "$@" || { retry_locked apt-get update && retry_locked "$@"; }
 }
 `;
 
@@ -169,8 +168,7 @@ systemctl start skeind.socket skeind.service docker.service`;
  * was installed manually, the package is rebuilt from the installed files.
  */
 const prepareUpgrade = `${aptFunctions}
-download_only=yes
-apt_install "${store}/$1.deb"
+apt_install --download-only "${store}/$1.deb"
 build=$(installed_build)
 [ -n "$build" ] || exit 0
 ! is_legacy || touch "${store}/$build.legacy"

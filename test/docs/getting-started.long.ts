@@ -17,7 +17,7 @@ const readOnlyCommand = /^curl |^skein \w+ (ls|ps) /;
 
 beforeAll(async () => {
   const file = `${root}/${await debianPackage()}`;
-  await lab.start();
+  await lab.start(() => "rm -rf /var/lib/apt/lists/*");
   await lab.loadImages(/^busybox/);
   await lab.sh("client", `mkdir dist && ln -s ${file} dist/`);
   const [, compose = ""] = /^```yaml\n([\s\S]*?)^```/m.exec(page) ?? [];
@@ -36,6 +36,7 @@ function normalize(output: string): string {
     .replace(/^\w+: \d+\/\d+ running.*\n/gm, "")
     .replace(/^m\d(?=: (uploading|installing))/gm, "NODE")
     .replace(/^NODE: uploading.*\n/gm, "")
+    .replace(/^warning: .*external DNS names.*\n/gm, "") // The lab has no nameserver.
     .replace(/build [\da-f]{8}/g, "build ID")
     .replace(/\b([a-z0-9]{25}|[a-z0-9]{12}(?= +hello_web\.))\b/g, "ID")
     .replace(/(\d+|Less than a|About a) (second|minute)s? ago/g, "TIME")

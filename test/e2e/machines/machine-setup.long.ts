@@ -23,7 +23,7 @@ beforeAll(async () => {
   if (readdirSync(downloads).length === 0) await run(["apt-get", "download", "docker.io"], { directory: downloads });
   // The lab has no package mirror, so the host without Docker Engine finds the engine in apt's cache.
   const removeEngine = "dpkg --remove docker.io; cp /mnt/.cache/docker-package/*.deb /var/cache/apt/archives/";
-  await lab.start((host) => (host === "w1" ? removeEngine : ":"));
+  await lab.start((host) => (host === "w1" ? removeEngine : "rm -rf /var/lib/apt/lists/*"));
   await lab.loadImages(/./, ["m1", "m2", "m3"]);
 });
 afterAll(() => lab.stop());

@@ -1,5 +1,6 @@
 import { relative } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { until } from "../../../deploy/tools/until.ts";
 import { labName, root } from "../harness/cluster.ts";
 import { debianPackage } from "../harness/debian-package.ts";
 import { BackgroundCommand, counterStack, waitForInstallation } from "./helpers.ts";
@@ -33,7 +34,9 @@ beforeAll(async () => {
   containers = await listContainers();
   const urls = lab.hosts.map((host) => `http://${lab.plan(host).address}:8080/`);
   for (const url of urls)
-    await expect.poll(() => lab.sh("client", `curl -s -m 5 ${url}`), { timeout: 30_000 }).toMatch(/count: \d+/);
+    await until({ what: url, timeoutMs: 60_000, everyMs: 500 }, async () =>
+      /count: \d+/.test((await lab.try("client", `curl -s -m 5 ${url}`)).stdout),
+    );
   load = new BackgroundCommand(lab, `node ${root}/test/e2e/harness/load.ts 50 10000 ${urls.join(" ")}`);
 });
 afterAll(async () => {

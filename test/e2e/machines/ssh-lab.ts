@@ -157,6 +157,8 @@ sed -i '/pam_systemd\\|pam_motd\\|pam_loginuid/d' /etc/pam.d/sshd /etc/pam.d/com
 SYSTEMCTL_SKIP_SYSV=1 systemctl --quiet enable ssh.service
 # Indexing the man pages of this computer would take longer than the installation itself.
 rm -f /var/lib/man-db/auto-update /etc/apt/apt.conf.d/docker-clean
+# The lab has no package mirror to download recommended packages from.
+echo 'APT::Install-Recommends "false";' >/etc/apt/apt.conf.d/99lab
 useradd --create-home --groups sudo alice
 useradd --create-home bob
 echo ${btoa(`alice:${sudoPassword}`)} | base64 --decode | chpasswd
