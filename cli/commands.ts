@@ -327,6 +327,10 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
       ),
     },
   },
+  "port-forward": entry(
+    "Forward local ports to a service",
+    async () => (await import("./port-forward/command.ts")).portForward,
+  ),
   top: entry("Display the resource usage of tasks", async () => (await import("./top.ts")).top),
   dashboard: entry("Open the web dashboard in a browser", async () => (await import("./dashboard.ts")).dashboard),
   info: entry("Display information about this node", async () => (await import("./system/info.ts")).info),

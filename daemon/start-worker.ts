@@ -10,6 +10,7 @@ import { type PublicIdentity, statePaths } from "../node/state/identity.ts";
 import { memoryDirectory } from "../node/state/memory-directory.ts";
 import { moveWorkerDirectory } from "../node/state/worker-directory.ts";
 import { readSandbox } from "../overlay-net/io/driver/sandbox-state.ts";
+import { connectInContainer } from "../overlay-net/io/host/container-socket.ts";
 import { kernelHasIpv6 } from "../overlay-net/io/host/ipv6-forwarding.ts";
 import { listTcpListeners } from "../overlay-net/io/kernel/listeners.ts";
 import type { DataPlane } from "../worker/data-plane.ts";
@@ -17,6 +18,7 @@ import { toNodeDescription } from "../worker/engine/description.ts";
 import type { Engine } from "../worker/engine/engine.ts";
 import { removeContainers } from "../worker/io/executor/remove-containers.ts";
 import type { Log } from "../worker/io/log.ts";
+import type { ContainerConnector } from "../worker/io/network/port-forward.ts";
 import { restoreDataPlane } from "../worker/io/network/restore-data-plane.ts";
 import type { ProxyLoader } from "../worker/io/proxy/controller.ts";
 import { createWorker } from "../worker/io/worker.ts";
@@ -32,6 +34,8 @@ export interface WorkerStartOptions {
   /** Replaces the directory under /run that holds the secrets of tasks. Must be on a tmpfs. */
   readonly secretsDirectory?: string;
   /** Returns this host's node description for the identity. Rejects if the engine is unavailable. */
+  /** Replaces the real connections of `skein port-forward` in tests. */
+  readonly connectInContainer?: ContainerConnector | undefined;
   readonly describe: (identity: PublicIdentity) => Promise<NodeDescription>;
   readonly clock: Clock;
   readonly random: Random;
@@ -60,6 +64,7 @@ export function createWorkerStarter(options: WorkerStartOptions): StartWorker {
       openPorts: (namespace) =>
         listTcpListeners(namespace)?.flatMap(({ port, on }) => (on === "loopback" ? [] : [port])),
       readSandbox,
+      connectInContainer: options.connectInContainer ?? connectInContainer,
       directories: {
         secrets: options.secretsDirectory ?? memoryDirectory(stateDir, "secrets"),
         configs: join(statePaths(stateDir).worker, "configs"),

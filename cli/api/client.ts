@@ -213,7 +213,7 @@ async function negotiateCapabilities(endpoint: Endpoint): Promise<DaemonCapabili
  * A transient 503 has a Retry-After header. Older managers omit the header, so their "no leader" message is matched
  * too.
  */
-async function toResponseError(response: IncomingMessage): Promise<CliError> {
+export async function toResponseError(response: IncomingMessage): Promise<CliError> {
   const status = response.statusCode ?? 0;
   const reason = parseErrorMessage(await readBody(response), status);
   const isTransient = response.headers["retry-after"] !== undefined || reason.includes("does not have a leader");

@@ -1,23 +1,55 @@
-import type { Info, Swarm } from "../../model/api/responses.ts";
+import type { Info, JoinTokenResponse, Swarm } from "../../model/api/responses.ts";
+import { type Api, ApiError } from "../api/client.ts";
 import { command } from "../command.ts";
 import { CliError } from "../error.ts";
-import { boolFlag } from "../flag.ts";
+import { boolFlag, durationFlag, parsedListFlag } from "../flag.ts";
 import { formatJoinInstructions } from "./join-instructions.ts";
 
 export const joinToken = command({
   usage: "swarm join-token [OPTIONS] (worker|manager)",
   summary: "Display or rotate join tokens",
   about:
-    "Print the command for joining the swarm as a worker or manager. --rotate invalidates the old token, but does not affect nodes that have already joined.",
+    "Print the command for joining the swarm as a worker or manager. --rotate invalidates the old token, but does not affect nodes that have already joined. " +
+    "With --label or --expires, this command creates an additional token. --rotate also invalidates all additional tokens of the role.",
   examples: [
-    ["skein swarm join-token worker", "Print the join command for a worker"],
     ["skein swarm join-token --rotate -q manager", "Rotate the manager token and print only the new token"],
+    [
+      "skein swarm join-token --label zone=b --expires 1h worker",
+      "Create a token that labels new workers and is valid for one hour",
+    ],
   ],
   next: "run the printed command on the new host",
-  flags: { quiet: boolFlag("Only display the token", "q"), rotate: boolFlag("Rotate the join token") },
+  flags: {
+    quiet: boolFlag("Only display the token", "q"),
+    rotate: boolFlag("Rotate the join token"),
+    label: parsedListFlag(parseLabel, "Set a label on each node that joins with the token (key=value)", {
+      placeholder: "list",
+    }),
+    expires: durationFlag("Time after which the token is rejected, such as 30m or 24h (default: never)"),
+  },
   arguments: { min: 1, max: 1 },
   run: async ({ api, terminal }, values, [role = ""]) => {
     if (role !== "worker" && role !== "manager") throw new CliError(`unknown role ${role}: must be worker or manager`);
+    const isDerived = values.label.length > 0 || values.expires !== undefined;
+    if (isDerived && values.rotate === true)
+      throw new CliError("conflicting options: cannot combine --rotate with --label or --expires", 125);
+    if (isDerived) {
+      const expiry = values.expires === undefined ? {} : { ExpiresIn: values.expires / 1e9 };
+      const { Token, ExpiresAt } = await createToken(api, {
+        Role: role,
+        Labels: Object.fromEntries(values.label),
+        ...expiry,
+      });
+      if (values.quiet === true) terminal.printLine(Token);
+      else {
+        const { Swarm } = await api.get<Info>("/info");
+        terminal.print(await formatJoinInstructions(api, Swarm.NodeID, role, Token));
+        terminal.printLine(
+          ExpiresAt === undefined ? "The token does not expire." : `The token expires at ${ExpiresAt}.`,
+        );
+      }
+      return 0;
+    }
     if (values.rotate === true) {
       const before = await api.get<Swarm>("/swarm");
       const query = {
@@ -39,3 +71,20 @@ export const joinToken = command({
     return 0;
   },
 });
+
+function parseLabel(text: string): readonly [key: string, value: string] {
+  const [key = "", ...value] = text.split("=");
+  if (key === "") throw new CliError("expected key=value");
+  return [key, value.join("=")];
+}
+
+async function createToken(api: Api, body: object): Promise<JoinTokenResponse> {
+  try {
+    return await api.post<JoinTokenResponse>("/skein/v1/join-tokens", { body });
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 404) throw error;
+    throw new CliError(
+      "the cluster does not support join tokens with labels or an expiry: upgrade Skein on the managers",
+    );
+  }
+}

@@ -3,33 +3,34 @@ import { dirname, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type PreRenderedChunk, rolldown } from "rolldown";
 import { build as buildPages } from "vite";
+import { packCli } from "./cli-package.ts";
 import { type BundledPackage, findPackageDirectories, formatNotices } from "./notices.ts";
 
 /*
  * npm run build: writes dist/skein, which contains everything that a host needs except Node.js. The npm and Debian
  * packages contain this directory unchanged. The sources are compiled because Node.js does not strip types under
  * node_modules. They are bundled because one file loads faster than a hundred.
+ *
+ * npm run package:cli: builds only the CLI into dist/skein-cli, and packs it for npm.
  */
 
 const root = fileURLToPath(new URL("../../", import.meta.url)).replace(/\/$/, "");
-const target = `${root}/dist/skein`;
+const isCliOnly = process.argv.includes("--cli");
+const target = `${root}/dist/${isCliOnly ? "skein-cli" : "skein"}`;
 // The build goes to a temporary directory first, so that a process running from the previous build never sees partially
 // written files.
 const scratch = `${target}-${process.pid}`;
 
 try {
   const bundled = new Set<string>();
-  for (const program of ["cli", "daemon"]) for (const file of await bundle(program)) bundled.add(file);
+  for (const program of isCliOnly ? ["cli"] : ["cli", "daemon"]) for (const file of await bundle(program)) bundled.add(file);
   for (const file of await buildDashboard()) bundled.add(file);
-  for (const name of ["apply-sysctl", "create-proxy-user", "find-node", "skein", "skeind"]) copyScript(`bin/${name}`);
-  // `skeind --install-systemd` reads these files, so they have the same paths as in a clone.
-  for (const path of ["deploy/systemd", "deploy/package/debian/sysctl.conf"]) {
-    cpSync(`${root}/${path}`, `${scratch}/${path}`, { recursive: true });
-  }
+  if (!isCliOnly) copyHostFiles();
   cpSync(`${root}/LICENSE`, `${scratch}/LICENSE`);
   writeFileSync(`${scratch}/THIRD-PARTY-LICENSES`, formatNotices(findPackageDirectories(bundled).map(readPackage)));
   rmSync(target, { recursive: true, force: true });
   renameSync(scratch, target);
+  if (isCliOnly) console.log(packCli(target));
 } finally {
   rmSync(scratch, { recursive: true, force: true });
 }
@@ -86,6 +87,14 @@ function dropSourceMap(code: string): { code: string; map: { mappings: "" } } {
 function getChunkName(program: string, { facadeModuleId }: PreRenderedChunk): string {
   if (facadeModuleId == null) return `${program}/shared/[name].cjs`;
   return `${relative(root, facadeModuleId).replace(/\.ts$/, "")}.cjs`;
+}
+
+function copyHostFiles(): void {
+  for (const name of ["apply-sysctl", "create-proxy-user", "find-node", "skein", "skeind"]) copyScript(`bin/${name}`);
+  // `skeind --install-systemd` reads these files, so they have the same paths as in a clone.
+  for (const path of ["deploy/systemd", "deploy/package/debian/sysctl.conf"]) {
+    cpSync(`${root}/${path}`, `${scratch}/${path}`, { recursive: true });
+  }
 }
 
 function copyScript(path: string): void {

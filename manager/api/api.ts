@@ -24,6 +24,7 @@ import { type ApiSocket, type Authenticator, createApiServer } from "./http/serv
 import { clusterImageRoutes, internalImageRoutes, localImageRoutes } from "./image/routes.ts";
 import type { LocalContext, LocalRoute } from "./local-route.ts";
 import { localLogRoutes } from "./logs/follow.ts";
+import { portForwardRoute, portForwardTargetRoute } from "./port-forward/routes.ts";
 import { containerRoutes } from "./routes/container/create.ts";
 import { containerViewRoutes } from "./routes/container/inspect.ts";
 import { lifecycleRoutes } from "./routes/container/lifecycle.ts";
@@ -44,6 +45,7 @@ import { clusterVolumeRoutes } from "./routes/skein/cluster-volume.ts";
 import { explainRoutes } from "./routes/skein/explain.ts";
 import { httpRouteRoutes } from "./routes/skein/http-route.ts";
 import { ingressRoutes } from "./routes/skein/ingress.ts";
+import { joinTokenRoutes } from "./routes/skein/join-token.ts";
 import { liveRoutes } from "./routes/skein/live.ts";
 import { metricsRoutes } from "./routes/skein/metrics.ts";
 import { outageRoutes } from "./routes/skein/outage.ts";
@@ -97,6 +99,7 @@ export function createApi(options: ApiOptions): Api {
   const matchClusterRoute = createMatcher<ClusterRoute>([
     ...clusterRoutes,
     deniedRequestsRoute,
+    portForwardTargetRoute,
     ...internalImageRoutes,
   ]);
   const matchLocalRoute = createMatcher<LocalRoute>(localRoutes);
@@ -156,6 +159,7 @@ export function createLocalRoutes({ clock, log }: Pick<ApiOptions, "clock" | "lo
     ...whoamiRoutes(),
     ...liveRoutes(clock),
     ...localLogRoutes(clock),
+    portForwardRoute,
   ];
 }
 
@@ -186,6 +190,7 @@ export function createClusterRoutes({ clock, random }: Required<Pick<ApiOptions,
     ...eventRoutes(clock),
     ...accessRoutes(),
     ...alertRoutes(),
+    ...joinTokenRoutes(),
     ...ingressRoutes(),
     ...httpRouteRoutes(),
   ];

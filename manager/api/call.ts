@@ -1,3 +1,4 @@
+import type { Duplex } from "node:stream";
 import type { Caller } from "../../model/cluster/access.ts";
 import type { ManagerBackend, NodeBackend, ReadBackend } from "./backend.ts";
 
@@ -20,6 +21,8 @@ export interface Call {
   readonly caller: Caller;
   /** Whether this is the first request on its connection. Undefined for forwarded requests. */
   readonly opensConnection?: boolean;
+  /** Whether the client requested a protocol upgrade, so that the response may have a `tunnel`. */
+  readonly isUpgrade?: boolean;
   /** Aborts when the client disconnects. */
   readonly signal: AbortSignal;
 }
@@ -29,6 +32,8 @@ export interface ApiResponse {
   readonly headers: Readonly<Record<string, string>>;
   /** If this is a stream, the headers are sent at once, before its first byte. */
   readonly body: Uint8Array | AsyncIterable<Uint8Array>;
+  /** The stream to connect to the client after a protocol upgrade. The call's signal must destroy the stream. */
+  readonly tunnel?: Duplex;
 }
 
 /** A route that the leader serves, regardless of which manager receives the request. */

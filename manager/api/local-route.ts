@@ -6,6 +6,8 @@ import type { EngineRouter } from "./engine/router.ts";
 export interface LocalRoute {
   readonly method: string;
   readonly path: string;
+  /** Whether the route accepts a protocol upgrade. Other routes ignore the Upgrade header. */
+  readonly canUpgrade?: boolean;
   handle(context: LocalContext, call: Call): Promise<ApiResponse>;
 }
 

@@ -4,7 +4,7 @@ import type { Cluster } from "../../model/cluster/cluster.ts";
 import type { Node, Role } from "../../model/node/node.ts";
 import { getOrganizationalUnit, parseIdentity } from "./identity.ts";
 import { decideIssue, type IssueRequest, requireNotRemoved } from "./issue.ts";
-import { createJoinToken } from "./join-token.ts";
+import { createJoinToken, deriveJoinToken, parseJoinToken } from "./join-token.ts";
 import { dayMs, getNodeValidity, getRenewalTime, renewalRetryMs } from "./renewal.ts";
 
 const now = 1_800_000_000_000;
@@ -17,12 +17,24 @@ const removed = [{ id: asId<"node">("gone"), until: now + dayMs }];
 const cluster = { joinTokens: tokens, removedNodes: removed } as unknown as Cluster;
 const row = (id: string, requested: Role): Node => ({ id, spec: { Role: requested } }) as unknown as Node;
 const caller = (id: string, role: Role) => ({ nodeId: asId<"node">(id), role, clusterId: asId<"cluster">("c") });
-const request = (part: Partial<IssueRequest>) => decideIssue({ cluster, token: "", ...part });
+const request = (part: Partial<IssueRequest>) => decideIssue({ cluster, now, token: "", ...part });
 
 describe("certificate issuance", () => {
   test("grants the role of the join token", () => {
     expect(request({ token: tokens.manager })).toEqual({ kind: "join", role: "manager" });
     expect(request({ token: tokens.worker })).toEqual({ kind: "join", role: "worker" });
+  });
+
+  test("grants the stored role and labels of a derived token, until it expires or its parent is rotated", () => {
+    const derivedTokens = [{ id: "t1", role: "worker", labels: { zone: "b" }, expiresAt: now + 1 }] as const;
+    const token = deriveJoinToken(tokens.worker, "t1");
+    const valid = { cluster: { ...cluster, derivedTokens }, token };
+    expect(parseJoinToken(token).digest).toBe(parseJoinToken(tokens.worker).digest);
+    expect(request(valid)).toEqual({ kind: "join", role: "worker", labels: { zone: "b" } });
+    expect(() => request({ ...valid, now: now + 1 })).toThrow("the join token expired at 2027-");
+    const joinTokens = { ...tokens, worker: createJoinToken("root", new Uint8Array(16).fill(2)) };
+    for (const change of [{ cluster: { ...valid.cluster, joinTokens } }, { cluster }, { token: deriveJoinToken(token, "t1") }])
+      expect(() => request({ ...valid, ...change })).toThrow("A valid join token is necessary");
   });
 
   test("keeps the node ID and uses the current desired role on renewal", () => {

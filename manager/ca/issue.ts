@@ -2,12 +2,14 @@ import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
 import type { NodeId } from "../../base/id.ts";
 import type { Cluster } from "../../model/cluster/cluster.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
 import type { Node, Role } from "../../model/node/node.ts";
 import type { Identity } from "./identity.ts";
-import { getTokenRole } from "./join-token.ts";
+import { findDerivedToken, getTokenRole } from "./join-token.ts";
 
 export interface IssueRequest {
   readonly cluster: Cluster;
+  readonly now: Instant;
   /** A join token; empty for a renewal, which needs `caller`. */
   readonly token: string;
   /** The identity in the caller's certificate, or undefined if the caller has no certificate. */
@@ -18,14 +20,16 @@ export interface IssueRequest {
 
 export type IssueDecision =
   /** A node that is new to the cluster. Its id is computed from its public key. */
-  | { readonly kind: "join"; readonly role: Role }
+  | { readonly kind: "join"; readonly role: Role; readonly labels?: Labels }
   | { readonly kind: "renew"; readonly role: Role; readonly nodeId: NodeId };
 
 /**
  * Decides whether a caller gets a certificate, and for which role. Uses only the token and the caller's certificate.
  * Throws SkeinError if the request is denied.
  */
-export function decideIssue({ cluster, token, caller, node }: IssueRequest): IssueDecision {
+export function decideIssue({ cluster, token, caller, node, now }: IssueRequest): IssueDecision {
+  const derived = token === "" ? undefined : findDerivedToken(token, cluster, now);
+  if (derived !== undefined) return { kind: "join", role: derived.role, labels: derived.labels };
   if (token !== "") return { kind: "join", role: getTokenRole(token, cluster.joinTokens) };
   if (caller === undefined) throw createUnauthenticatedError();
   if (node === undefined || node.id !== caller.nodeId) {

@@ -1,5 +1,7 @@
-import { createHash, timingSafeEqual } from "node:crypto";
+import { createHash, createHmac, timingSafeEqual } from "node:crypto";
+import type { Instant } from "../../base/clock.ts";
 import { SkeinError } from "../../base/error.ts";
+import type { Cluster, DerivedToken } from "../../model/cluster/cluster.ts";
 import type { Role } from "../../model/node/node.ts";
 
 /** A parsed join token: the digest of the root certificate to trust, and the secret that permits joining. */
@@ -17,6 +19,22 @@ const tokenPattern = /^SWMTKN-1-([0-9a-z]{50})-([0-9a-z]{25})$/;
 /** Creates a token for the cluster with this root (PEM) from 16 random bytes, in Swarm's format. */
 export function createJoinToken(root: string, random: Uint8Array): string {
   return `SWMTKN-1-${toBase36(hashRoot(root), digestLength)}-${toBase36(toHex(random.subarray(0, secretBytes)), secretLength)}`;
+}
+
+/** Returns a token in the same format as `parent`, whose secret does not reveal the parent's secret. */
+export function deriveJoinToken(parent: string, id: string): string {
+  const secret = createHmac("sha256", parent).update(id).digest().subarray(0, secretBytes);
+  return `${parent.slice(0, -secretLength)}${toBase36(toHex(secret), secretLength)}`;
+}
+
+/** Returns the settings of a derived token, or undefined for any other text. Throws INVALID if the token has expired. */
+export function findDerivedToken(token: string, cluster: Cluster, now: Instant): DerivedToken | undefined {
+  const found = cluster.derivedTokens?.find(({ id, role }) =>
+    isEqualConstantTime(token.trim(), deriveJoinToken(cluster.joinTokens[role], id)),
+  );
+  if (found?.expiresAt === undefined || now < found.expiresAt) return found;
+  const reason = `the join token expired at ${new Date(found.expiresAt).toISOString()}: create a new token with \`skein swarm join-token\``;
+  throw new SkeinError("INVALID", { reason });
 }
 
 /** Throws SkeinError UNKNOWN (status 500, like Docker) if the text is not a token. */

@@ -8,6 +8,7 @@ import { addAlert, recordAlertDelivery, removeAlert } from "./cluster/alert.ts";
 import { finishRotation, markNodesRotated } from "./cluster/ca-rotation.ts";
 import { seedCluster, updateCluster } from "./cluster/cluster.ts";
 import { putGrant, removeGrant } from "./cluster/grant.ts";
+import { addDerivedToken } from "./cluster/join-token.ts";
 import { joinNode, removeNode, setManager, setRole, takeOver, updateNode } from "./cluster/node.ts";
 import { adoptBackup, resumeSchedules } from "./cluster/restore.ts";
 import { activateUnlockKey } from "./cluster/unlock-keys.ts";
@@ -168,6 +169,9 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
     case "reportBackupJob":
     case "reportSnapshots":
       return executeBackupCommand(draft, command, context);
+    case "createJoinToken":
+      return addDerivedToken(draft, command, context);
+    case "forwardPort":
     case "noteBackup":
       return done;
     case "restoreBackup":

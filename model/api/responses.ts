@@ -422,3 +422,9 @@ export type CredentialKind = "certificate" | "token";
 /** `GET /skein/v1/access/whoami`. On the local socket, `Name` is the Unix user and `Credential` is absent. */
 export type Whoami = Pick<Grant, "Name" | "Role" | "Stacks" | "Privileged" | "ExpiresAt"> &
   Partial<Pick<Grant, "Credential">>;
+
+/** A join token with node labels or an expiry. Skein extension. */
+export interface JoinTokenResponse {
+  readonly Token: string;
+  readonly ExpiresAt?: string;
+}

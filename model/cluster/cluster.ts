@@ -19,6 +19,7 @@ export interface Cluster {
    */
   readonly rootMoveMs?: number;
   readonly joinTokens: { readonly worker: string; readonly manager: string };
+  readonly derivedTokens?: readonly DerivedToken[];
   readonly defaultAddressPool: readonly string[];
   readonly subnetSize: number;
   readonly dataPathPort: number;
@@ -50,6 +51,17 @@ export interface Cluster {
   readonly schedulesSuspendedAt?: Instant;
   /** Removed nodes. Their certificates are rejected until they expire. */
   readonly removedNodes: readonly { readonly id: NodeId; readonly until: Instant }[];
+}
+
+/**
+ * The settings of a join token with node labels or an expiry. The token itself is not stored: it is derived from `id`
+ * and the cluster's token for the role, so rotating that token also revokes the derived token.
+ */
+export interface DerivedToken {
+  readonly id: string;
+  readonly role: keyof Cluster["joinTokens"];
+  readonly labels: Labels;
+  readonly expiresAt?: Instant;
 }
 
 /** A root CA certificate and key in PEM format. The key is empty if it is held by an external CA. */

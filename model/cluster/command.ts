@@ -1,4 +1,14 @@
-import type { AlertId, ClusterId, ConfigId, GrantId, NetworkId, NodeId, SecretId, ServiceId } from "../../base/id.ts";
+import type {
+  AlertId,
+  ClusterId,
+  ConfigId,
+  GrantId,
+  NetworkId,
+  NodeId,
+  SecretId,
+  ServiceId,
+  TaskId,
+} from "../../base/id.ts";
 import type { BackupCommand } from "../backup/command.ts";
 import type { SiteCertificate } from "../http/certificate.ts";
 import type { Ingress, IngressUpdate } from "../http/ingress.ts";
@@ -187,6 +197,9 @@ type CommandKind =
   /** Records a rejected command and the reason in the audit log, and changes nothing else. */
   | { readonly kind: "noteRefusal"; readonly refused: Command; readonly reason: string }
   | { readonly kind: "noteRefusedRequests"; readonly requests: readonly DeniedRequest[] }
+  | { readonly kind: "createJoinToken"; readonly role: Role; readonly labels: Labels; readonly lifetimeMs?: number }
+  /** Authorizes a forwarded connection and records it in the audit log, and changes nothing else. */
+  | { readonly kind: "forwardPort"; readonly id: ServiceId; readonly taskId: TaskId; readonly port: number }
   /** Records a backup in the audit log, and changes nothing else. */
   | { readonly kind: "noteBackup"; readonly recipients: readonly string[] }
   /** Applied to the cluster state from a backup before the restored manager starts. */

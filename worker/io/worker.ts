@@ -30,6 +30,7 @@ import { LogRequestHandler } from "./logs/request-handler.ts";
 import { type AwaitedChange, ConnectedContainerWatcher, hasChange, isTaskOf } from "./network/connected-containers.ts";
 import { DataPlaneSync } from "./network/data-plane-sync.ts";
 import { EndpointMonitor, type ReadSandbox } from "./network/endpoint-monitor.ts";
+import { type ContainerConnector, createPortForwardHandlers } from "./network/port-forward.ts";
 import { ProxyController, type ProxyLoader } from "./proxy/controller.ts";
 import { buildInventory } from "./session/bucket-digests.ts";
 import { callImageCache } from "./session/cache-call.ts";
@@ -68,6 +69,8 @@ export interface WorkerOptions {
   /** The procfs mount point. Defaults to "/proc". */
   readonly processes?: string;
   readonly openPorts?: OpenPorts;
+  /** Without this function, the node does not support port forwarding. */
+  readonly connectInContainer?: ContainerConnector | undefined;
   readonly readSandbox?: ReadSandbox;
   readonly clock: Clock;
   readonly random: Random;
@@ -248,15 +251,18 @@ class WorkerImpl implements Worker {
       onReport: (report) => this.#onReport(report),
       onForget: () => this.#save(),
     });
+    const findRunningContainer = (task: TaskId) => {
+      const { container } = this.#executor.records.get(task)?.context ?? {};
+      return container?.state === "running" ? container : undefined;
+    };
+    if (options.connectInContainer !== undefined)
+      this.#channels.register(createPortForwardHandlers(findRunningContainer, options.connectInContainer));
     this.backups = new BackupRunner({
       ...sharedOptions,
       directory: join(options.daemonStateDir ?? options.stateDir, "backup"),
       secretDirectory: join(options.directories.secrets, "backup"),
       environment: process.env,
-      findContainer: (task) => {
-        const { container } = this.#executor.records.get(task)?.context ?? {};
-        return container?.state === "running" ? container.id : undefined;
-      },
+      findContainer: (task) => findRunningContainer(task)?.id,
       prepareContainer: (task, until) => this.#actions.preparePlan(task, until),
       removeTaskFiles: (task) => this.#actions.taskFiles.remove(task),
     });

@@ -1,6 +1,7 @@
 import { chmod, mkdir } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { dirname } from "node:path";
+import type { Duplex } from "node:stream";
 import { type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from "fastify";
 import { assertPresent } from "../../../base/assert.ts";
 import { SkeinError } from "../../../base/error.ts";
@@ -21,6 +22,7 @@ import { pageNotFound, toErrorResponse } from "./error-response.ts";
 import { createMatcher } from "./match-route.ts";
 import { type CertificateSource, createTlsServer } from "./tls-server.ts";
 import { UnauthenticatedConnections } from "./unauthenticated-connections.ts";
+import { serveUpgrade } from "./upgrade.ts";
 import { acceptUploads, getUpload } from "./upload.ts";
 import { writeResponse } from "./write-response.ts";
 
@@ -34,6 +36,7 @@ interface ApiServerOptions {
 interface RoutePattern {
   readonly method: string;
   readonly path: string;
+  readonly canUpgrade?: boolean;
 }
 
 /**
@@ -73,6 +76,22 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const isSkeinRoute = (request: IncomingMessage): boolean => {
     const { path } = splitVersion(splitUrl(request.url ?? "/").path);
     return isSwarmPath(path) || matchRoute(request.method ?? "GET", path) !== undefined;
+  };
+  const canUpgrade = (request: IncomingMessage): boolean => {
+    const { path } = splitVersion(splitUrl(request.url ?? "/").path);
+    return !isSkeinRoute(request) || matchRoute(request.method ?? "GET", path)?.route.canUpgrade === true;
+  };
+  // Node does not close upgraded connections together with the server.
+  const upgradedSockets = new Set<Duplex>();
+  const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
+    if (!isSkeinRoute(request)) {
+      passThrough.upgrade(request, socket, head);
+      return;
+    }
+    upgradedSockets.add(socket.once("close", () => upgradedSockets.delete(socket)));
+    serveUpgrade({ request, caller: getRequestCaller(request), socket, head }, options.serve).catch((error: unknown) =>
+      writeRawError(socket.resume(), handleError(request, error)),
+    );
   };
   const servers = new Map<Server, ListenerOptions>();
   // Fastify gets a server that never listens. The listening servers pass their requests to it.
@@ -137,14 +156,14 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
       // authentication.
       socket.on("error", () => socket.destroy());
       const writeError: ErrorWriter = (response) => writeRawError(socket, response);
-      handleConnectionRequest(request, listenerOptions, writeError, () => passThrough.upgrade(request, socket, head));
+      handleConnectionRequest(request, listenerOptions, writeError, () => upgrade(request, socket, head));
     });
   };
   return {
     app,
     async listen(socket, authenticate) {
       await app.ready();
-      const server = createHttpServer(socket, (request) => !isSkeinRoute(request));
+      const server = createHttpServer(socket, canUpgrade);
       const isTcp = typeof socket === "object" && "host" in socket;
       serve(server, { authenticate, ...(isTcp && { unauthenticated: new UnauthenticatedConnections(server) }) });
       if (typeof socket === "string") await listenOnUnixSocket(server, socket);
@@ -153,6 +172,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     },
     async close() {
       passThrough.close();
+      for (const socket of upgradedSockets) socket.destroy();
       deniedRequests.close();
       // Fastify does not close these servers, because it did not start them.
       const closed = [...servers.keys()].map((server) => new Promise((resolve) => server.close(resolve)));

@@ -1,6 +1,6 @@
 import { omit } from "../../../base/collections.ts";
 import { SkeinError } from "../../../base/error.ts";
-import { asId, type ServiceId } from "../../../base/id.ts";
+import { asId, type ServiceId, type TaskId } from "../../../base/id.ts";
 import { backupLabel, backupLabels } from "../../../model/backup/policy.ts";
 import type { Caller } from "../../../model/cluster/access.ts";
 import type { Command } from "../../../model/cluster/command.ts";
@@ -23,7 +23,7 @@ import { isSame } from "../../../model/service/spec-equality.ts";
 import { isTerminal } from "../../../model/task/task.ts";
 import { movesOnDrain } from "../../../model/volume/move-labels.ts";
 import { coversStack } from "./images.ts";
-import { listNetworkPrivileges, listServicePrivileges } from "./privileges.ts";
+import { listNetworkPrivileges, listServicePrivileges, listTaskPrivileges } from "./privileges.ts";
 import { findStackByPrefix, getOwner, hasStackPrefix, isNamedAfter, listStacks } from "./stack-owner.ts";
 import { isOfOwnStack, VisibleView } from "./visible-view.ts";
 
@@ -43,6 +43,10 @@ export function authorizeCommand(caller: Caller, command: Command, all: View): v
       break;
     case "moveService":
       requireMovableVolumes(caller, requireService(rows, command.id).spec, rows);
+      break;
+    case "forwardPort":
+      requireService(rows, command.id);
+      requireTaskPrivileges(caller, command.taskId, all);
       break;
     case "cancelMove":
     case "removeService":
@@ -465,4 +469,19 @@ function notFoundError(kind: string, name: string): SkeinError {
 
 function permissionError({ name, role }: Caller, subject: string): SkeinError {
   return new SkeinError("FORBIDDEN", { reason: `${name} (role ${role}) lacks ${subject}` });
+}
+
+/** A forwarded connection comes from inside the container, so it requires the same privileges as `docker exec`. */
+function requireTaskPrivileges(caller: Caller, id: TaskId, all: View): void {
+  const task = all.task(id);
+  if (task === undefined) throw notFoundError("task", id);
+  if (caller.privileged === true) return;
+  const rows = task.attachments.flatMap(({ networkId }) => all.network(networkId) ?? []);
+  const networks = rows.map(({ spec }) => spec.Name);
+  const [privilege] = [...listTaskPrivileges(caller, { spec: task.spec, networks }), ...listNetworkPrivileges(rows)];
+  if (privilege !== undefined)
+    throw permissionError(
+      caller,
+      `permission to use ${privilege}, which this task has (\`skein access grant --privileged\`)`,
+    );
 }

@@ -34,6 +34,8 @@ const auditedCommands = {
   updateNode: { table: "node", cliCommand: "node update" },
   removeNode: { table: "node", cliCommand: "node rm" },
   updateCluster: { table: "cluster", cliCommand: "swarm update" },
+  createJoinToken: { table: "cluster", cliCommand: "swarm join-token" },
+  forwardPort: { table: "service", cliCommand: "port-forward" },
   noteBackup: { table: "cluster", cliCommand: "swarm backup" },
   restoreBackup: { table: "node", cliCommand: "swarm restore" },
   resumeSchedules: { table: "cluster", cliCommand: "swarm resume" },
@@ -80,6 +82,7 @@ export interface RowChange {
 /** Formats the command like its CLI equivalent, such as "service update shop_web". */
 export function describeCommand(command: AuditedCommand, { before, after }: RowChange): string {
   if (command.kind === "updateIngress") return getVerb(command);
+  if (command.kind === "createJoinToken") return `${getVerb(command)} ${command.role}`;
   if (command.kind === "tagImage") return `${getVerb(command)} ${command.name}`;
   if (command.kind === "removeImage") return `${getVerb(command)} ${command.tags.join(" ") || command.digest}`;
   const row = after ?? before;
@@ -156,6 +159,13 @@ export function describeCommandChanges(
       return [...(command.stack === "" ? [] : [`stack ${command.stack}`]), `digest ${command.digest}`];
     case "takeOver":
       return [`failed managers demoted: ${command.lost.length}`];
+    case "createJoinToken":
+      return [
+        command.lifetimeMs === undefined ? "no expiry" : `expires in ${command.lifetimeMs / 1000}s`,
+        ...Object.keys(command.labels).map((name) => `label ${name}`),
+      ];
+    case "forwardPort":
+      return [`port ${command.port}`];
     case "noteBackup":
       return command.recipients.map((recipient) => `recipient ${recipient}`);
     case "addBackupTarget":

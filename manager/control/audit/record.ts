@@ -26,7 +26,8 @@ export function recordChange(
   command: Command,
   { result, context }: { readonly result: CommandResult; readonly context: Context },
 ): void {
-  if (command.by === undefined || !isAudited(command) || (draft.empty && command.kind !== "noteBackup")) return;
+  const isAccess = command.kind === "noteBackup" || command.kind === "forwardPort";
+  if (command.by === undefined || !isAudited(command) || (draft.empty && !isAccess)) return;
   const table = getTable(command);
   // The result of a backup command lists the runs that it started, not the object that it works on.
   const createdId = command.kind in auditedBackupCommands ? undefined : result.id;
@@ -36,9 +37,25 @@ export function recordChange(
     after: draft.get(table, id),
   });
   const change = { ...getAuthor(command), ...description, objects: [id, ...getReplacedGrantIds(draft, command)] };
+  if (command.kind === "forwardPort" && wasRecordedRecently(draft, change, context.now)) return;
   const rowId = getAuditRowId(draft, context.now);
   const { changes } = draft.get("audit", rowId) ?? { changes: [] };
   draft.put("audit", { id: rowId, meta: newMeta(context.now), changes: [...changes, change] });
+}
+
+const repeatIntervalMs = 3_600_000;
+
+/** A client can open thousands of forwarded connections, which must not displace the other entries of the audit log. */
+function wasRecordedRecently(draft: Draft, { by, from, asked, details }: AuditedChange, now: Instant): boolean {
+  const isSame = (other: AuditedChange): boolean =>
+    other.by === by &&
+    other.from === from &&
+    other.asked === asked &&
+    other.details === details &&
+    other.refused === undefined;
+  return [...draft.auditBatches()].some(
+    ({ meta, changes }) => Math.abs(now - meta.createdAt) < repeatIntervalMs && changes.some(isSame),
+  );
 }
 
 /**

@@ -46,6 +46,7 @@ export function finishRotation(
     ...cluster,
     rootCa,
     joinTokens,
+    ...(cluster.derivedTokens !== undefined && { derivedTokens: [] }),
     formerRoots: [...previous, retiredRoot].slice(-maxPreviousRoots),
   });
   return done;

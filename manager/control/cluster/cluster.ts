@@ -12,6 +12,7 @@ import { done, getCluster, requireInSequence } from "../check.ts";
 import type { Context } from "../context.ts";
 import { updateEncryption, withEncryptionLabels } from "../network/encryption.ts";
 import { applyRootChange } from "./ca-rotation.ts";
+import { withoutRevokedTokens } from "./join-token.ts";
 import { getLatestCertificateExpiry, joinNode, setManager } from "./node.ts";
 import { getUpdatedUnlockKeys } from "./unlock-keys.ts";
 
@@ -64,7 +65,10 @@ export function updateCluster(
   const older = isExpiryShortened ? { olderCertificatesUntil: getLatestCertificateExpiry(cluster, context.now) } : {};
   const Labels = withImageCacheLabel(command.spec.Labels, cluster.spec.Labels);
   const spec = withEncryptionLabels({ ...command.spec, Labels }, cluster.spec);
-  const changed = { ...cluster, ...older, ...getUpdatedUnlockKeys(draft, command), spec, joinTokens };
+  const changed = withoutRevokedTokens(
+    { ...cluster, ...older, ...getUpdatedUnlockKeys(draft, command), spec, joinTokens },
+    cluster.joinTokens,
+  );
   draft.put("cluster", command.root === undefined ? changed : applyRootChange(draft, changed, command.root));
   updateEncryption(draft, context);
   return done;

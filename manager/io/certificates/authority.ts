@@ -5,6 +5,7 @@ import { SkeinError } from "../../../base/error.ts";
 import { idFromBytes, type NodeId } from "../../../base/id.ts";
 import type { Cluster } from "../../../model/cluster/cluster.ts";
 import type { IssuedCertificate } from "../../../model/cluster/command.ts";
+import type { Labels } from "../../../model/cluster/meta.ts";
 import { getTrustedRoots } from "../../../model/cluster/root-ca.ts";
 import type { Availability, Role } from "../../../model/node/node.ts";
 import { parseDataPathAddress, parseDescription } from "../../../model/parse/node-message.ts";
@@ -73,7 +74,12 @@ export async function issueCertificate(
   const roots = getTrustedRoots(cluster);
   const issued = await buildCertificateRecord({ call, publicKey, roots, now });
   if (decision.kind === "join")
-    await registerNode(leader, request, { nodeId, role, issued, peer: call.getPeer() }, signal);
+    await registerNode(
+      leader,
+      request,
+      { nodeId, role, issued, labels: decision.labels ?? {}, peer: call.getPeer() },
+      signal,
+    );
   else await leader.submit({ kind: "setRole", nodeId, role, issued }, signal);
   return {
     nodeId,
@@ -141,6 +147,7 @@ function decideRequest(
   const node = caller === undefined ? undefined : port.leader().view().node(caller.nodeId);
   return decideIssue({
     cluster,
+    now: port.clock.now(),
     token: request.expiredCertificate ? "" : (request.token ?? ""),
     ...(caller === undefined ? {} : { caller }),
     ...(node === undefined ? {} : { node }),
@@ -186,17 +193,24 @@ interface CertificateSubject {
   readonly role: Role;
 }
 
+interface JoiningNode extends CertificateSubject {
+  readonly issued: IssuedCertificate;
+  /** The labels of the join token. */
+  readonly labels: Labels;
+  readonly peer: string;
+}
+
 async function registerNode(
   leader: Leader,
   request: IssueRequest,
-  { nodeId, role, issued, peer }: CertificateSubject & { readonly issued: IssuedCertificate; readonly peer: string },
+  { nodeId, role, issued, labels, peer }: JoiningNode,
   signal: AbortSignal,
 ): Promise<void> {
   const description = request.description?.length ? parseDescription(request.description) : undefined;
   const availability = parseAvailability(request.availability);
   const dataPathAddress = parseDataPathAddress(request.dataPathAddress ?? "");
   const descriptionField = description === undefined ? {} : { description: { ...description, tls: issued.tls } };
-  const node = { nodeId, role, availability, dataPathAddress, issued, ...descriptionField };
+  const node = { nodeId, role, availability, dataPathAddress, issued, labels, ...descriptionField };
   await leader.submit({ kind: "joinNode", ...node, by: `the ${role} token`, askedFrom: getAddress(peer) }, signal);
 }
 

@@ -17,6 +17,7 @@ import { SwarmNode } from "../../../node/swarm/local-node.ts";
 import { freePort } from "../../../raft/test/free-port.ts";
 import { noopDataPlane } from "../../../worker/data-plane.ts";
 import { MemoryEngine } from "../../../worker/engine/test/memory.ts";
+import type { ContainerConnector } from "../../../worker/io/network/port-forward.ts";
 import type { ProxyLoader } from "../../../worker/io/proxy/controller.ts";
 import { noopProxy } from "../../../worker/io/test/noop-proxy.ts";
 
@@ -47,6 +48,8 @@ export interface TestNode {
 type Customize = (name: string, description: NodeDescription) => NodeDescription;
 
 interface ClusterOptions {
+  /** Receives the connections of `skein port-forward`. */
+  readonly connectInContainer?: ContainerConnector;
   /** Gives a node a real HAProxy with these options, or a fake. By default, a node's proxy does nothing. */
   readonly proxy?: (name: string) => ProxyLoader | (Pick<ProxyOptions, "addresses"> & Partial<ProxyOptions>);
 }
@@ -105,6 +108,7 @@ export class TestCluster {
     this.#proxies.set(name, proxy);
     const sharedOptions = {
       proxy,
+      connectInContainer: this.#options.connectInContainer,
       secretsDirectory: join(this.#memory, `${name}.secrets`),
       stateDir,
       engineSocket,

@@ -1,0 +1,19 @@
+import { request } from "node:http";
+import type { Duplex } from "node:stream";
+import { type Api, toResponseError } from "../api/client.ts";
+
+/** Sends an upgrade request on a new API connection, and returns the raw connection. The signal applies until then. */
+export function openTunnel(api: Api, path: string, signal: AbortSignal): Promise<Duplex> {
+  const headers = { ...api.headers, connection: "Upgrade", upgrade: "tcp", "content-length": 0 };
+  return new Promise((resolve, reject) => {
+    request({ method: "POST", path, headers, signal, createConnection: () => api.connect() })
+      .on("error", reject)
+      .once("response", (response) => void toResponseError(response).then(reject, reject))
+      .once("upgrade", (_response, socket, head) => {
+        socket.allowHalfOpen = true;
+        if (head.length > 0) socket.unshift(head);
+        resolve(socket);
+      })
+      .end();
+  });
+}

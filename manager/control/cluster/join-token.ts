@@ -1,0 +1,32 @@
+import { invalid } from "../../../base/error.ts";
+import type { Cluster } from "../../../model/cluster/cluster.ts";
+import type { Command, CommandResult } from "../../../model/cluster/command.ts";
+import type { Draft } from "../../store/draft.ts";
+import { getCluster } from "../check.ts";
+import type { Context } from "../context.ts";
+
+const maxTokens = 100;
+
+/** Stores the settings of a derived join token. Also deletes the settings of expired tokens. */
+export function addDerivedToken(
+  draft: Draft,
+  { role, labels, lifetimeMs }: Command & { kind: "createJoinToken" },
+  { now, mint }: Context,
+): CommandResult {
+  const cluster = getCluster(draft);
+  const valid = (cluster.derivedTokens ?? []).filter(({ expiresAt }) => expiresAt === undefined || expiresAt > now);
+  if (valid.length >= maxTokens) {
+    const fix = "wait for some to expire, or revoke them with `skein swarm join-token --rotate`";
+    throw invalid(`the limit of ${maxTokens} join tokens with labels or an expiry has been reached: ${fix}`);
+  }
+  const id = mint<"cluster">();
+  const token = { id, role, labels, ...(lifetimeMs !== undefined && { expiresAt: now + lifetimeMs }) };
+  draft.put("cluster", { ...cluster, derivedTokens: [...valid, token] });
+  return { id, warnings: [] };
+}
+
+/** Deletes the settings of the derived tokens that a rotation from `before` has invalidated. */
+export function withoutRevokedTokens(cluster: Cluster, before: Cluster["joinTokens"]): Cluster {
+  const derivedTokens = cluster.derivedTokens?.filter(({ role }) => cluster.joinTokens[role] === before[role]);
+  return derivedTokens === undefined ? cluster : { ...cluster, derivedTokens };
+}

@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { skein } from "../../../cli/test/session.ts";
+import type { TestCluster, TestNode } from "../harness/cluster.ts";
+import { useTestCluster } from "../harness/hooks.ts";
+import { startSwarm } from "../harness/rotation.ts";
+
+let cluster: TestCluster;
+useTestCluster((created) => {
+  cluster = created;
+});
+
+const runOn = ({ socket }: TestNode, ...args: string[]) => skein(args, { host: `unix://${socket}` });
+
+test("labels the nodes that join with a token, until the token of its role is rotated", async () => {
+  const [m1] = (await startSwarm(cluster, 1, 0)) as [TestNode];
+  const create = async (...args: string[]) => (await runOn(m1, "swarm", "join-token", "-q", ...args)).stdout.trim();
+  const join = (node: TestNode, JoinToken: string) => node.request("POST", "/swarm/join", { RemoteAddrs: [m1.address], JoinToken });
+  const token = await create("--label", "zone=b=1", "--expires", "1h", "worker");
+  const managerToken = await create("--label", "zone=a", "manager");
+  const [w1, m2] = [await cluster.start("w1"), await cluster.start("m2")];
+  expect(await join(w1, token)).toMatchObject({ status: 200 });
+  await create("--rotate", "worker");
+  expect((await join(m2, token)).body.message).toContain("A valid join token is necessary");
+  expect(await join(m2, managerToken)).toMatchObject({ status: 200 });
+  const specs = (await m1.request("GET", "/nodes")).body.map(({ Spec }) => [Spec.Role, Spec.Labels]);
+  expect(specs).toContainEqual(["worker", { zone: "b=1" }]);
+  expect(specs).toContainEqual(["manager", { zone: "a" }]);
+  expect(m1.node.appliedRows()?.cluster()?.derivedTokens).toMatchObject([{ role: "manager" }]);
+  const { stdout: audit } = await runOn(m1, "audit");
+  expect(audit).toMatch(/swarm join-token worker.*expires in 3600s, label zone/);
+  expect(audit + cluster.logs).not.toContain(token.slice(-25));
+}, 60_000);
+
+test("rejects invalid settings without storing a token", async () => {
+  const [m1] = (await startSwarm(cluster, 1, 0)) as [TestNode];
+  for (const [body, message] of [
+    [{ Role: "admin" }, "Role:"],
+    [{ ExpiresIn: 0 }, "ExpiresIn:"],
+    [{ ExpiresIn: "1h" }, "ExpiresIn:"],
+    [{ Expires: 60 }, 'unknown field "Expires"'],
+    [{ Labels: { a: 1 } }, "Labels"],
+    [{ Labels: { "skein.ingress": "maybe" } }, "skein.ingress"],
+    [{ Labels: { a: "x".repeat(4096) } }, "Labels"],
+  ] as const) {
+    const reply = await m1.request("POST", "/skein/v1/join-tokens", { Role: "worker", ...body });
+    expect(reply).toEqual({ status: 400, body: { message: expect.stringContaining(message) } });
+  }
+  expect(m1.node.appliedRows()?.cluster()).not.toHaveProperty("derivedTokens");
+}, 60_000);
