@@ -72,7 +72,9 @@ export async function dialSocket(
   try {
     const session = await ssh.start(["sh", "-c", dialScript, "sh", socket], controller.signal);
     timer = setTimeout(() => controller.abort(new DaemonError(ssh, "it does not respond", true)), pingTimeoutMs);
-    session.process.stdin.write(`${sudoPassword}\nHEAD /_ping HTTP/1.1\r\nHost: skein\r\nConnection: keep-alive\r\n\r\n`);
+    session.process.stdin.write(
+      `${sudoPassword}\nHEAD /_ping HTTP/1.1\r\nHost: skein\r\nConnection: keep-alive\r\n\r\n`,
+    );
     const { isFound, text } = await readUntil(session.process.stdout, "\r\n\r\n");
     if (isFound) return { session, swarmStatus: /^swarm: *(\S+)/im.exec(text)?.[1] };
     const exitCode = await session.exitCode;

@@ -23,10 +23,13 @@ test("the CLI package has no native code, and works over SSH on a host without t
   expect(files.filter((file) => /\.node$|node_modules|koffi|^daemon|skeind/.test(file))).toEqual([]);
 
   // The remote PATH also has the packaged CLI. The mounts hide the docker CLI from sshd only.
-  const hideDocker = 'for file in /usr/bin/docker /usr/local/bin/docker; do [ ! -e $file ] || mount --bind /dev/null $file; done; exec "$@"';
+  const hideDocker =
+    'for file in /usr/bin/docker /usr/local/bin/docker; do [ ! -e $file ] || mount --bind /dev/null $file; done; exec "$@"';
   await server.start([], ["unshare", "--mount", "sh", "-c", hideDocker, "sh"]);
   const env = { PATH: `${server.directory}/client:${prefix}/bin:${dirname(process.execPath)}:/usr/bin:/bin` };
-  await expect(run(["skein", "-H", `ssh://m1${prefix}/none.sock`, "node", "ls"], { env })).rejects.toThrow("Skein is not installed");
+  await expect(run(["skein", "-H", `ssh://m1${prefix}/none.sock`, "node", "ls"], { env })).rejects.toThrow(
+    "Skein is not installed",
+  );
   await run(["ln", "-s", `${prefix}/bin/skein`, process.execPath, server.remoteBin]);
   const host = stub.host.replace("unix://", "ssh://m1");
   expect((await run(["skein", "-H", host, "network", "ls", "-q"], { env })).stdout).toContain("netfront");
@@ -37,7 +40,8 @@ test("the CLI package has no native code, and works over SSH on a host without t
   const login = await fetch(`${link.origin}/open`, { method: "POST", body: link.hash.slice("#open=".length) });
   const headers = { authorization: `Bearer ${await login.text()}` };
   expect(await (await fetch(link.origin, { headers })).text()).toContain("<html");
-  for (const _ of [1, 2, 3]) expect(await (await fetch(`${link.origin}/api/networks`, { headers })).text()).toContain("netfront");
+  for (const _ of [1, 2, 3])
+    expect(await (await fetch(`${link.origin}/api/networks`, { headers })).text()).toContain("netfront");
   dashboard.kill("SIGINT");
   expect(await once(dashboard, "exit")).toEqual([0, null]);
   await expect.poll(() => server.listClients(), { timeout: 30_000 }).toEqual([]);

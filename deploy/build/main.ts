@@ -23,7 +23,8 @@ const scratch = `${target}-${process.pid}`;
 
 try {
   const bundled = new Set<string>();
-  for (const program of isCliOnly ? ["cli"] : ["cli", "daemon"]) for (const file of await bundle(program)) bundled.add(file);
+  for (const program of isCliOnly ? ["cli"] : ["cli", "daemon"])
+    for (const file of await bundle(program)) bundled.add(file);
   for (const file of await buildDashboard()) bundled.add(file);
   if (!isCliOnly) copyHostFiles();
   cpSync(`${root}/LICENSE`, `${scratch}/LICENSE`);

@@ -33,7 +33,11 @@ describe("certificate issuance", () => {
     expect(request(valid)).toEqual({ kind: "join", role: "worker", labels: { zone: "b" } });
     expect(() => request({ ...valid, now: now + 1 })).toThrow("the join token expired at 2027-");
     const joinTokens = { ...tokens, worker: createJoinToken("root", new Uint8Array(16).fill(2)) };
-    for (const change of [{ cluster: { ...valid.cluster, joinTokens } }, { cluster }, { token: deriveJoinToken(token, "t1") }])
+    for (const change of [
+      { cluster: { ...valid.cluster, joinTokens } },
+      { cluster },
+      { token: deriveJoinToken(token, "t1") },
+    ])
       expect(() => request({ ...valid, ...change })).toThrow("A valid join token is necessary");
   });
 

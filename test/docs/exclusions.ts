@@ -44,6 +44,16 @@ export const excludedCommands: readonly Exclusion[] = [
     coveredBy: "test/e2e/install/debian.e2e.ts",
   },
   {
+    matches: /^skein (-H ssh:|context (create|use) )/,
+    reason: "needs an SSH server and a login",
+    coveredBy: "test/cluster/ssh/transport.test.ts",
+  },
+  {
+    matches: /^skein port-forward /,
+    reason: "runs until it is interrupted",
+    coveredBy: "test/e2e/machines/ssh-access.long.ts",
+  },
+  {
     matches: /^skein dashboard\b/,
     reason: "needs the built dashboard and a browser",
     coveredBy: "test/e2e/monitoring/dashboard.e2e.ts",

@@ -50,11 +50,11 @@ const expectedRoles: Readonly<Record<AccessRole, string>> = {
     POST /skein/v1/images  DELETE /skein/v1/images  POST /skein/v1/images/missing  POST /skein/v1/images/layers
     POST /skein/v1/services/{}/stop      POST /skein/v1/services/{}/start      POST /skein/v1/services/{}/restart
     POST /skein/v1/services/{}/move      DELETE /skein/v1/services/{}/move
-    POST /skein/v1/services/{}/promote
+    POST /skein/v1/services/{}/promote   POST /skein/v1/services/{}/port-forward
     POST /skein/v1/services/{}/rollback  POST /skein/v1/services/{}/rebalance`,
   admin: `
     POST /swarm/init       POST /swarm/join          POST /swarm/leave       POST /swarm/update
-    GET /swarm/unlockkey   POST /swarm/unlock
+    GET /swarm/unlockkey   POST /swarm/unlock        POST /skein/v1/join-tokens
     POST /nodes/{}/update  DELETE /nodes/{}
     POST /networks/{}/connect  POST /networks/{}/disconnect  POST /networks/prune
     POST /containers/create    POST /containers/prune        DELETE /containers/{}

@@ -36,7 +36,11 @@ beforeAll(async () => {
   await once(echo.listen(0, "127.0.0.1"), "listening");
   const [m1, { node, engineSocket }] = (await startSwarm(cluster, 2, 0)) as [TestNode, TestNode];
   leader = m1;
-  for (const [Name, extra] of [["shop_db", {}], ["bank_db", {}], ["shop_agent", { CapabilityAdd: ["CAP_SYS_ADMIN"] }]] as const) {
+  for (const [Name, extra] of [
+    ["shop_db", {}],
+    ["bank_db", {}],
+    ["shop_agent", { CapabilityAdd: ["CAP_SYS_ADMIN"] }],
+  ] as const) {
     const Labels = { "com.docker.stack.namespace": Name.slice(0, 4) };
     const TaskTemplate = { ContainerSpec: { Image: "busybox", ...extra } };
     await leader.request("POST", "/services/create", { Name, Labels, TaskTemplate });
@@ -65,16 +69,30 @@ test("relays data in both directions, reports a closed port, and audits the acce
   onTestFinished(() => interrupt.abort());
   const exitCode = run(["-H", `unix://${socketPath}`, "port-forward", "shop_db", "0:5432", "0:81"], {
     connect: (endpoint, options) => createClient(endpoint, undefined, options),
-    terminal: createTerminal({ isInteractive: false, isStderrInteractive: false, width: 80, height: 24, exact: { print, warn: print } }),
+    terminal: createTerminal({
+      isInteractive: false,
+      isStderrInteractive: false,
+      width: 80,
+      height: 24,
+      exact: { print, warn: print },
+    }),
     environment: {},
     directory: "/",
     now: Date.now,
     signal: interrupt.signal,
   });
-  const [, open, closed] = await until("two listeners", async () => /:(\d+) to .*:(\d+) to /s.exec(output) ?? undefined);
-  const exchange = (port: string | undefined, data: Buffer) => buffer(connect({ host: "127.0.0.1", port: Number(port) }).end(data));
+  const [, open, closed] = await until(
+    "two listeners",
+    async () => /:(\d+) to .*:(\d+) to /s.exec(output) ?? undefined,
+  );
+  const exchange = (port: string | undefined, data: Buffer) =>
+    buffer(connect({ host: "127.0.0.1", port: Number(port) }).end(data));
   const payloads = [randomBytes(2_000_000), Buffer.alloc(0), Buffer.from("x")];
-  expect(await Promise.all(payloads.map(async (data) => data.equals(await exchange(open, data))))).toEqual([true, true, true]);
+  expect(await Promise.all(payloads.map(async (data) => data.equals(await exchange(open, data))))).toEqual([
+    true,
+    true,
+    true,
+  ]);
   await exchange(closed, Buffer.alloc(0));
   expect(output).toMatch(/failed to connect to port 81 of task \w+: connection refused/);
   interrupt.abort();
@@ -93,7 +111,10 @@ test.each([
 ] as const)("rejects %j at %s, with and without an upgrade", async (user, url, status, message) => {
   caller = user;
   for (const headers of [{}, { connection: "Upgrade", upgrade: "tcp" }]) {
-    const reply = await sendRequest({ socketPath, method: "POST", path: `/skein/v1/services/${url}`, headers }, undefined);
+    const reply = await sendRequest(
+      { socketPath, method: "POST", path: `/skein/v1/services/${url}`, headers },
+      undefined,
+    );
     expect(reply).toEqual({ status, body: { message: expect.stringContaining(message) } });
   }
 });

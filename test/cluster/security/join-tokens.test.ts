@@ -14,7 +14,8 @@ const runOn = ({ socket }: TestNode, ...args: string[]) => skein(args, { host: `
 test("labels the nodes that join with a token, until the token of its role is rotated", async () => {
   const [m1] = (await startSwarm(cluster, 1, 0)) as [TestNode];
   const create = async (...args: string[]) => (await runOn(m1, "swarm", "join-token", "-q", ...args)).stdout.trim();
-  const join = (node: TestNode, JoinToken: string) => node.request("POST", "/swarm/join", { RemoteAddrs: [m1.address], JoinToken });
+  const join = (node: TestNode, JoinToken: string) =>
+    node.request("POST", "/swarm/join", { RemoteAddrs: [m1.address], JoinToken });
   const token = await create("--label", "zone=b=1", "--expires", "1h", "worker");
   const managerToken = await create("--label", "zone=a", "manager");
   const [w1, m2] = [await cluster.start("w1"), await cluster.start("m2")];

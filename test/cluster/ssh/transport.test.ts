@@ -144,7 +144,10 @@ describe("a context with several managers", () => {
       response.writeHead(503, { "retry-after": "1" }).end('{"message":"The swarm does not have a leader."}');
     });
     const { run } = await createContext(isolated, toUrl(m2.socket));
-    expect(await run("service", "create", "--no-resolve-image", "--detach", "busybox")).toMatchObject({ exitCode: 0, stderr: "" });
+    expect(await run("service", "create", "--no-resolve-image", "--detach", "busybox")).toMatchObject({
+      exitCode: 0,
+      stderr: "",
+    });
   });
 
   test("applies a write once when the manager fails before it responds", async () => {

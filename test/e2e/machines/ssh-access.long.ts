@@ -16,7 +16,8 @@ const lab = new Lab(process.env["SKEIN_LAB"] ?? "sshacc");
 const server = new TestSshServer();
 const env = { ...server.environment, DOCKER_CONFIG: `${server.directory}/docker`, DOCKER_CONTEXT: "lab" };
 const skein = [process.execPath, fileURLToPath(new URL("../../../cli/main.ts", import.meta.url))];
-const output = async (argv: readonly string[], input = ""): Promise<string> => (await run(argv, { env, input })).stdout.trim();
+const output = async (argv: readonly string[], input = ""): Promise<string> =>
+  (await run(argv, { env, input })).stdout.trim();
 
 /** Starts a CLI command, and waits until its output matches. */
 async function start(argv: readonly string[], pattern: RegExp) {
@@ -45,8 +46,18 @@ afterAll(async () => {
 
 test("runs exec, logs and port-forward for a task on a worker that has no published port", async () => {
   await output([...skein, "network", "create", "--internal", "back"]);
-  const script = "hostname >/tmp/index.html; httpd -p 127.0.0.1:80 -h /tmp; httpd -p $(hostname -i):81 -h /tmp; echo ready; exec sleep 999";
-  const flags = ["--name", "web", "--init", "--network", "back", "--constraint", "node.role==worker", "--no-resolve-image"];
+  const script =
+    "hostname >/tmp/index.html; httpd -p 127.0.0.1:80 -h /tmp; httpd -p $(hostname -i):81 -h /tmp; echo ready; exec sleep 999";
+  const flags = [
+    "--name",
+    "web",
+    "--init",
+    "--network",
+    "back",
+    "--constraint",
+    "node.role==worker",
+    "--no-resolve-image",
+  ];
   await output([...skein, "service", "create", ...flags, "busybox", "sh", "-c", script]);
   const findContainer = async (): Promise<string> => {
     const task = await output([docker, "service", "ps", "-q", "--filter", "desired-state=running", "web"]);
@@ -57,10 +68,13 @@ test("runs exec, logs and port-forward for a task on a worker that has no publis
   const logs = await start(["service", "logs", "-f", "web"], /ready/);
   const forward = await start(["port-forward", "web", "0:80", "0:81", "0:82"], /:(\d+) to .*:(\d+) to .*:(\d+) to /s);
   const [, loopback, overlay, closed] = forward.match;
-  const get = async (port: string | undefined) => (await attempt(["curl", "-sS", "--noproxy", "*", `http://127.0.0.1:${port}/`])).stdout.trim();
+  const get = async (port: string | undefined) =>
+    (await attempt(["curl", "-sS", "--noproxy", "*", `http://127.0.0.1:${port}/`])).stdout.trim();
   expect(await get(overlay)).toBe(container.slice(0, 12));
   // More connections than one SSH login can carry.
-  expect(new Set(await Promise.all(Array.from({ length: 14 }, () => get(loopback))))).toEqual(new Set([container.slice(0, 12)]));
+  expect(new Set(await Promise.all(Array.from({ length: 14 }, () => get(loopback))))).toEqual(
+    new Set([container.slice(0, 12)]),
+  );
   await get(closed);
   await expect.poll(forward.read, { timeout: 30_000 }).toContain("connection refused");
 
