@@ -5,7 +5,7 @@ import { getDockerConfigDirectory, readFileIfExists, type Tls } from "./tls.ts";
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The metadata field that lists the managers of an SSH context. The docker CLI preserves and ignores it. */
-export const managersKey = "skein.managers";
+export const managersKey = "SkeinManagers";
 
 /** The endpoint fields in the meta.json file of a Docker context. */
 interface Metadata {

@@ -10,14 +10,13 @@ import { isPrompting } from "./login.ts";
 import type { SshSession } from "./session.ts";
 import { SshSocket } from "./socket.ts";
 
-/** A host that is switched off causes a long timeout, so the next manager is tried in parallel after this delay. */
-const headStartMs = 2_000;
-
 /**
  * Opens API connections to one of several managers, and stays with that manager while it works. The transport never
  * resends data: a failover affects only new connections, and the API client decides which requests to repeat.
  */
 export class SshTransport {
+  /** A host that is switched off causes a long timeout, so the next manager is tried in parallel after this delay. */
+  static headStartMs = 2_000;
   readonly #connections: readonly SshConnection[];
   readonly #options: DialOptions;
   readonly #warn: (text: string) => void;
@@ -93,7 +92,10 @@ export class SshTransport {
         },
       );
     };
-    const timer = setInterval(() => this.#current === undefined && !isPrompting() && startNext(), headStartMs);
+    const timer = setInterval(
+      () => this.#current === undefined && !isPrompting() && startNext(),
+      SshTransport.headStartMs,
+    );
     startNext();
     return promise.finally(() => {
       clearInterval(timer);

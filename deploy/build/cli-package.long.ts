@@ -34,7 +34,7 @@ test("the CLI package has no native code, and works over SSH on a host without t
   const host = stub.host.replace("unix://", "ssh://m1");
   expect((await run(["skein", "-H", host, "network", "ls", "-q"], { env })).stdout).toContain("netfront");
 
-  const dashboard = spawn("skein", ["-H", host, "dashboard"], { env });
+  const dashboard = spawn(`${prefix}/bin/skein`, ["-H", host, "dashboard"], { env });
   onTestFinished(() => void dashboard.kill());
   const link = new URL(/http\S+/.exec(String(await once(dashboard.stdout, "data")))?.[0] ?? "");
   const login = await fetch(`${link.origin}/open`, { method: "POST", body: link.hash.slice("#open=".length) });

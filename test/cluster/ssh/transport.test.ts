@@ -2,11 +2,13 @@ import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer, type RequestListener, request } from "node:http";
+import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { setUpImageTest } from "../../../cli/image/test/setup.ts";
 import { TestSshServer } from "../../../cli/ssh/test/server.ts";
+import { SshTransport } from "../../../cli/ssh/transport.ts";
 import { docker } from "../../../cli/test/cluster.ts";
 import { skein } from "../../../cli/test/session.ts";
 import { TestCluster, type TestNode, until } from "../harness/cluster.ts";
@@ -59,6 +61,10 @@ beforeAll(async () => {
   await server.start();
   symlinkSync(docker, `${server.remoteBin}/docker`);
   [m1, m2, w1] = (await startSwarm(cluster, 2, 1)) as [TestNode, TestNode, TestNode];
+});
+// Under load, a slow login must not change which manager is selected.
+beforeEach(() => {
+  SshTransport.headStartMs = 600_000;
 });
 afterEach(() => until("all ssh processes to exit", async () => server.listClients().length === 0));
 afterAll(async () => {
@@ -130,6 +136,15 @@ describe("a context with several managers", () => {
     expect([exitCode, stdout.trim().split("\n").length]).toEqual([0, 3]);
     expect(stderr).toContain("Connection refused");
     expect(stderr).toContain("the node is not a swarm manager");
+  });
+
+  test("does not wait for the timeout of a silent host", async () => {
+    const silent = createTcpServer((socket) => socket.on("error", () => undefined).resume());
+    await once(silent.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void silent.close());
+    SshTransport.headStartMs = 1;
+    const { run } = await createContext(`m:${(silent.address() as AddressInfo).port}`, toUrl(m2.socket));
+    expect(await run("node", "ls", "-q")).toMatchObject({ exitCode: 0, stderr: "" });
   });
 
   test("lists every cause when no manager can be used", async () => {
