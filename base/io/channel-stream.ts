@@ -101,15 +101,19 @@ export class ChannelStream extends Duplex {
     this.#socket.resume();
   }
 
-  override _write(chunk: Buffer, _encoding: BufferEncoding, done: Callback): void {
+  /** Sends all pending chunks as one frame. */
+  override _writev(chunks: readonly { readonly chunk: Buffer }[], done: Callback): void {
     const socket = this.#socket;
-    countStreamedBytes(chunk.length);
-    socket.cork();
-    socket.write(encodeFrameHead(frameTypes.data, chunk.length));
-    socket.write(chunk, (error) => {
+    const length = chunks.reduce((sum, { chunk }) => sum + chunk.length, 0);
+    countStreamedBytes(length);
+    const onWritten: Callback = (error) => {
       if (error != null) this.destroy(disconnectedError());
       done(error == null ? null : this.errored);
-    });
+    };
+    socket.cork();
+    socket.write(encodeFrameHead(frameTypes.data, length));
+    for (const [index, { chunk }] of chunks.entries())
+      socket.write(chunk, index === chunks.length - 1 ? onWritten : undefined);
     socket.uncork();
   }
 

@@ -11,6 +11,7 @@ import {
   protocolError,
 } from "../../../base/io/channel-frames.ts";
 import { ChannelStream } from "../../../base/io/channel-stream.ts";
+import { forward } from "../../../base/io/forward.ts";
 import { countStreamedBytes } from "../../../base/io/streamed-bytes.ts";
 import { withTimeout } from "../../../base/io/with-timeout.ts";
 import { times } from "../../../base/limit.ts";
@@ -73,7 +74,6 @@ export class ChannelRelay {
     socket.once("close", () => closed.abort(disconnectedError()));
     const target = await this.#connectTarget(to, kind, { from, isFromManager: asManager, body }, closed.signal);
     relay(socket, target);
-    relay(target, socket);
   }
 
   /** Closes the node's channels. Otherwise, their other ends would wait for a failed host until TCP times out. */
@@ -143,15 +143,22 @@ export function parseChannelHeader(value: object | undefined): ChannelHeader {
   return { to: asId(to), kind, body, asManager: asManager === true };
 }
 
-/** Completes the handshake with `to`, and forwards bytes to it until `from` closes. */
-function relay(from: Socket, to: Socket): void {
-  const close = (): void => {
-    to.unpipe(from);
-    closeGracefully(to);
+/** Completes the handshake with both sockets, and forwards bytes between them until either socket closes. */
+function relay(first: Socket, second: Socket): void {
+  const start = (from: Socket, to: Socket): (() => void) => {
+    to.write(encodeControlFrame(frameTypes.ready));
+    from.on("data", (chunk: Buffer) => countStreamedBytes(chunk.length));
+    return forward(from, to);
   };
-  to.write(encodeControlFrame(frameTypes.ready));
-  from.pipe(to, { end: false });
-  from.on("data", (chunk: Buffer) => countStreamedBytes(chunk.length));
-  if (from.destroyed) close();
-  else from.once("end", close).once("close", close);
+  const closeAfter = (from: Socket, to: Socket, stopReplies: () => void): void => {
+    const close = (): void => {
+      stopReplies();
+      closeGracefully(to);
+    };
+    if (from.destroyed) close();
+    else from.once("end", close).once("close", close);
+  };
+  const [stopFirst, stopSecond] = [start(first, second), start(second, first)];
+  closeAfter(first, second, stopSecond);
+  closeAfter(second, first, stopFirst);
 }

@@ -2,6 +2,7 @@ import type { Duplex } from "node:stream";
 import { finished } from "node:stream/promises";
 import { assertPresent } from "../../../../base/assert.ts";
 import { getErrorMessage, SkeinError } from "../../../../base/error.ts";
+import { forward } from "../../../../base/io/forward.ts";
 import type { DataRequest } from "../../../../model/volume/move-protocol.ts";
 import type { VolumeDirectory } from "../local-directory.ts";
 import { type Exit, exitError, rejection, runInVolume, spawnInVolume } from "./process.ts";
@@ -57,16 +58,22 @@ export async function sendVolume(directory: VolumeDirectory, stream: Duplex, opt
     if (bytes !== undefined) onProgress(Number(bytes.replaceAll(",", "")));
   });
   const socket = assertPresent(child.stdio[3], "rsync's connection") as Duplex; // Extra pipes are sockets.
-  socket.pipe(stream).pipe(socket);
+  const stopForwarding = forward(socket, stream);
+  const endStream = (): void => void stream.end();
+  const stopSending = (): Duplex => {
+    stopForwarding();
+    return socket.off("end", endStream).resume();
+  };
+  stream.pipe(socket.once("end", endStream));
   // The target ends the stream only after it has written the data to disk.
   const received = finished(stream, { writable: false }).then(
     () => undefined,
     (error: unknown) => {
-      socket.unpipe(stream).resume().end();
+      stopSending().end();
       return error;
     },
   );
-  child.once("exit", () => socket.unpipe(stream).resume());
+  child.once("exit", stopSending);
   const result = await exit;
   signal.throwIfAborted();
   if (!stream.writableEnded) stream.end();
@@ -99,7 +106,10 @@ export async function receiveVolume(
   ];
   const command = ["rsync", "--server", "--msgs2stderr", protocolFeatures, ...commonOptions, ...options, ".", "."];
   const { child, exit } = spawnInVolume(directory, command, { access: "rw", signal });
-  stream.pipe(assertPresent(child.stdin, "rsync's input"));
+  const input = assertPresent(child.stdin, "rsync's input");
+  const stopForwarding = forward(stream, input);
+  input.once("close", stopForwarding);
+  stream.once("end", () => input.end());
   child.stdout?.pipe(stream, { end: false });
   stream.once("close", () => child.stdout?.unpipe(stream).resume());
   const result = await exit;
