@@ -161,6 +161,12 @@ groups:
         annotations:
           summary: "Manager {{ $labels.instance }} has no disk space left for the Raft log"
           remedy: "Run df -h /var/lib/skein on {{ $labels.instance }}"
+      - alert: BackupTooOld
+        expr: time() - skein_backup_last_success_timestamp_seconds > 2 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "Service {{ $labels.service }} has no good backup from the last two days"
+          remedy: "Run skein backup runs to see why backups fail"
       - alert: MemoryFull
         expr: >-
           max by (node) (skein_machine_memory_bytes)

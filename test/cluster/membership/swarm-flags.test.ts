@@ -1,5 +1,7 @@
 import { execFile } from "node:child_process";
 import { existsSync, readdirSync, writeFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { realClock, realRandom } from "../../../base/io/real.ts";
 import { docker } from "../../../cli/test/cluster.ts";
@@ -97,13 +99,14 @@ const flags: Readonly<Record<string, FlagCase>> = {
   },
   encrypt: { ...swarmField("false", ["Spec", "Labels", "skein.encrypt"], "false"), ...keepsEncryption },
   "encryption-port": { ...swarmField("4800", ["Spec", "Labels", "skein.encryption-port"], "4800"), ...keepsEncryption },
+  "image-cache": swarmField("false", ["Spec", "Labels", "skein.image-cache"], "false"),
   "rotate-encryption-keys": swarmField(undefined, ["Spec", "Labels", "skein.encryption-generation"], "1"),
 };
 /**
  * These flags select the code path under test (such as join or recovery), so every test of that path already checks
- * their effect.
+ * their effect. `--token-stdin` has its own test.
  */
-const pathFlags = ["force-new-cluster", "token", "help"];
+const pathFlags = ["force-new-cluster", "token", "token-stdin", "help"];
 
 function run(cli: Cli, socket: string, args: readonly string[]): Promise<Outcome> {
   if (cli === "skein") return skein(args, { host: `unix://${socket}` });
@@ -219,6 +222,16 @@ const aloneCases = await Promise.all(
 test.each(aloneCases.flat())("applies a flag when no other flag is given ($path: $name)", ({ path, name }) =>
   expectEffects("skein", path, [name]),
 );
+
+test("`--token-stdin` reads the join token from standard input", async () => {
+  const { testNode, manager, command } = await prepare("join as worker");
+  const main = fileURLToPath(new URL("../../../cli/main.ts", import.meta.url));
+  const args = [main, "-H", `unix://${testNode.socket}`, "swarm", "join", "--token-stdin", manager.address];
+  const joining = promisify(execFile)(process.execPath, args);
+  joining.child.stdin?.end(`${command[2]}\n`);
+  await joining;
+  expect(testNode.node.state()).toMatchObject({ role: "worker", clusterId: manager.node.state().clusterId });
+});
 
 test("`--force-new-cluster` applies a new `--listen-addr` and `--cert-expiry`", async () => {
   const setup = await prepare("recovery");
