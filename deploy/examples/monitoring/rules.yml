@@ -165,7 +165,7 @@ groups:
         expr: time() - skein_backup_last_success_timestamp_seconds > 2 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "Service {{ $labels.service }} has no good backup from the last two days"
+          summary: 'No good backup of {{ or $labels.service "the cluster state" }} in the last two days'
           remedy: "Run skein backup runs to see why backups fail"
       - alert: MemoryFull
         expr: >-
