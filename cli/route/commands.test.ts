@@ -14,7 +14,7 @@ beforeEach(async () => {
   manager.put("service", sample.service("s1", sample.spec("web", { Labels })));
   const failure = { code: "port-closed", message: "open port 80", at: 0, retryAt: 60_000 } as const;
   manager.put("certificate", { id: "acme/shop.test", meta: node.meta, host: "shop.test", issuer: "acme", failure });
-  manager.questions.set("n1", { knows: () => true, ask: async () => respond() });
+  manager.queryClients.set("n1", { supports: () => true, sendQuery: async () => respond() });
 });
 afterEach(() => endpoint.stop());
 

@@ -259,7 +259,7 @@ export interface ManagerBackend extends ReadBackend {
   /** Lists a backup repository through a node. Throws UNAVAILABLE. */
   listSnapshots(request: SnapshotRequest, signal: AbortSignal): Promise<readonly Snapshot[]>;
   /** Returns a client for sending queries to the node, or undefined while the node has no session. */
-  questionsOf(node: NodeId): NodeClient | undefined;
+  queryClientOf(node: NodeId): NodeClient | undefined;
   /** Opens a byte stream to a channel handler on the node. The signal also destroys the stream. Throws UNAVAILABLE. */
   openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex>;
   /** Generates a join token for this cluster's root CA. */
@@ -360,8 +360,8 @@ export interface SwarmEvent {
 
 /** Sends requests from the leader to a single node over its session. */
 export interface NodeClient {
-  knows(topic: string): boolean;
-  ask(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
+  supports(topic: string): boolean;
+  sendQuery(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
 }
 
 /** The subject of a usage chart: a service (summed over its tasks), a task, or a whole host. */

@@ -97,7 +97,7 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return finishRotation(draft, command);
     case "expectOnRoot":
       return markNodesRotated(draft, command);
-    case "tellUnlockKey":
+    case "activateUnlockKey":
       return activateUnlockKey(draft, command);
     case "createSecret":
     case "createConfig":
@@ -138,7 +138,7 @@ function dispatch(draft: Draft, command: WriteCommand, context: Context): Comman
       return addAlert(draft, command.alert, context);
     case "removeAlert":
       return removeAlert(draft, command.id);
-    case "noteTold":
+    case "recordAlertDelivery":
       return recordAlertDelivery(draft, command);
     case "updateIngress":
       return updateIngress(draft, command.update, context);

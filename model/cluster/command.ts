@@ -156,7 +156,7 @@ type CommandKind =
       readonly tls: TlsDescription;
     }
   /** Records that the unlock key is about to be shown to a user. */
-  | { readonly kind: "tellUnlockKey"; readonly unlockKey: string }
+  | { readonly kind: "activateUnlockKey"; readonly unlockKey: string }
   | { readonly kind: "createSecret"; readonly spec: SecretOrConfigSpec }
   | {
       readonly kind: "updateSecret";
@@ -184,7 +184,10 @@ type CommandKind =
   | { readonly kind: "addAlert"; readonly alert: Pick<Alert, "url" | "format"> }
   | { readonly kind: "removeAlert"; readonly id: AlertId }
   /** Records the result of a webhook delivery. */
-  | ({ readonly kind: "noteTold"; readonly id: AlertId } & Pick<Alert, "told" | "notices" | "isGreeted" | "failure">)
+  | ({ readonly kind: "recordAlertDelivery"; readonly id: AlertId } & Pick<
+      Alert,
+      "told" | "notices" | "isGreeted" | "failure"
+    >)
   | { readonly kind: "updateIngress"; readonly update: IngressUpdate }
   /** Sent by the leader. Has no effect on keys that already exist. */
   | { readonly kind: "createIngressKeys"; readonly keys: Pick<Ingress, "acmeAccount" | "internalCa"> }

@@ -107,7 +107,7 @@ async function requestCertificate(
     const channel = createAnonymousChannel(root);
     const leader = redirect?.leaderAddress;
     const addresses = leader === undefined || leader === remote ? [remote] : [leader, remote];
-    const settings = { addresses, credentials: () => channel, signal, patienceMs: deadline - performance.now() };
+    const settings = { addresses, credentials: () => channel, signal, leaderWaitMs: deadline - performance.now() };
     return await callLeader(authority.issue, issueRequest, settings);
   }
 }
@@ -117,7 +117,7 @@ async function requestCertificate(
  */
 export async function renew(trust: Trust, addresses: readonly string[], signal: AbortSignal): Promise<IssuedIdentity> {
   const { certificate } = trust.credentials;
-  const callSettings = { addresses, signal, patienceMs: issueTimeoutMs };
+  const callSettings = { addresses, signal, leaderWaitMs: issueTimeoutMs };
   if (isCurrent(new X509Certificate(certificate))) {
     try {
       return await requestWithNewKey({ ...callSettings, credentials: () => trust.channel() });
@@ -131,7 +131,7 @@ export async function renew(trust: Trust, addresses: readonly string[], signal: 
   const channel = channelToManagers(issued);
   // A failure to rotate the key is ignored. The reissued certificate is valid, and the next scheduled renewal rotates
   // the key.
-  return await requestWithNewKey({ ...callSettings, credentials: () => channel, patienceMs: shortTimeoutMs }).catch(
+  return await requestWithNewKey({ ...callSettings, credentials: () => channel, leaderWaitMs: shortTimeoutMs }).catch(
     () => issued,
   );
 }

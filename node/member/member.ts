@@ -221,7 +221,7 @@ export class Member {
 
   /** Asks the leader to remove this manager from Raft, so that quorum no longer depends on its vote. */
   async leaveManagers(signal: AbortSignal): Promise<void> {
-    const settings = { ...this.#getLeaderCallSettings(signal), addresses: this.#otherManagers(), patienceMs: 3_000 };
+    const settings = { ...this.#getLeaderCallSettings(signal), addresses: this.#otherManagers(), leaderWaitMs: 3_000 };
     await callLeader(managersRpc.leave, { raftId: this.identity.raft?.id ?? 0 }, settings);
   }
 
@@ -362,7 +362,7 @@ export class Member {
 
   #getLeaderCallSettings(signal: AbortSignal): LeaderCallSettings {
     const credentials = () => this.trust.channel();
-    return { addresses: this.managerAddresses(), credentials, signal, patienceMs: leaderTimeoutMs };
+    return { addresses: this.managerAddresses(), credentials, signal, leaderWaitMs: leaderTimeoutMs };
   }
 
   /** Returns the addresses of the other managers, or this node's own address if no other manager is known. */

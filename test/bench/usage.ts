@@ -26,12 +26,12 @@ let reply = JSON.stringify({ now, series: history.pack(0) });
 const nodes = new Map(
   Array.from({ length: 100 }, (_, at) => [
     asId<"node">(`n${at}`),
-    { knows: () => true, ask: async (): Promise<unknown> => JSON.parse(reply) },
+    { supports: () => true, sendQuery: async (): Promise<unknown> => JSON.parse(reply) },
   ]),
 );
 const collector = new UsageCollector({
   nodes: () => [...nodes.keys()],
-  questionsOf: (id) => nodes.get(id),
+  queryClientOf: (id) => nodes.get(id),
   clock: { now: () => now },
   signal: new AbortController().signal,
 });

@@ -41,12 +41,12 @@ export function addRoutes(cluster: MemoryCluster): void {
     elapsedSeconds += 2;
     return sample.at + 1_000 * elapsedSeconds;
   };
-  const ask = async (topic: string): Promise<unknown> => {
+  const sendQuery = async (topic: string): Promise<unknown> => {
     if (topic !== proxyStatusTopic) return [200, 404, 503].map(createEntry);
     const seconds = elapsedSeconds;
     return { routes: { "web/": { requests: 40 * seconds, responses4xx: 0, responses5xx: seconds, latencyMs: 12 } } };
   };
-  manager.questions.set("n1", { knows: () => true, ask });
+  manager.queryClients.set("n1", { supports: () => true, sendQuery });
 }
 
 function createEntry(status: number): object {

@@ -33,7 +33,7 @@ export function selectTarget(view: View, { spec }: Service, requested: string | 
 }
 
 export function supportsBackups(manager: ManagerBackend, nodeId: NodeId): boolean {
-  return manager.questionsOf(nodeId)?.knows(backupListTopic) === true;
+  return manager.queryClientOf(nodeId)?.supports(backupListTopic) === true;
 }
 
 /** Returns a connected manager, preferably the leader. Managers already store every credential. */

@@ -33,9 +33,9 @@ function addNode(name: string, { aheadMs = 0, failure, isFormer = false, reply }
     return peers.map((peer) => ({ peer, subject: "4789", ...rest }));
   };
   endpoint.manager.put("node", sample.node(name, name));
-  endpoint.manager.questions.set(name, {
-    knows: () => !isFormer,
-    ask: async (topic, body) =>
+  endpoint.manager.queryClients.set(name, {
+    supports: () => !isFormer,
+    sendQuery: async (topic, body) =>
       topic === "clock" ? { now: sample.at + aheadMs } : (reply ?? { results: resultsOf(body as DoctorStep) }),
   });
 }

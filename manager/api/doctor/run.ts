@@ -22,7 +22,7 @@ import { evaluateProbes } from "./evaluate.ts";
 import { Report } from "./report.ts";
 
 export interface DoctorOptions {
-  readonly manager: Pick<ManagerBackend, "view" | "questionsOf">;
+  readonly manager: Pick<ManagerBackend, "view" | "queryClientOf">;
   readonly egress: Destination | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -89,7 +89,7 @@ class DoctorRun {
 
   /** Whether the node can be tested. If not, the reason is added to the report. */
   canTest(node: Node): boolean {
-    const client = this.#options.manager.questionsOf(node.id);
+    const client = this.#options.manager.queryClientOf(node.id);
     const { state, message } = node.status;
     if (client === undefined || state !== "ready") {
       const cause = state === "ready" ? "is not connected to the leader" : `is ${state}${message && ` (${message})`}`;
@@ -104,7 +104,7 @@ class DoctorRun {
     }
     for (const { cause, fix } of getDisabledControllers(node))
       this.report.add("node", [node], { cause, fix, isWarning: true });
-    if (client.knows("doctor")) return true;
+    if (client.supports("doctor")) return true;
     const cause = "runs an older version of Skein and was not tested";
     this.report.add("node", [node], { cause, fix: "upgrade the node", isWarning: true });
     return false;
@@ -162,9 +162,9 @@ class DoctorRun {
    * test resources.
    */
   async #request({ id }: Node, topic: string, body: unknown, ms: number): Promise<unknown> {
-    const client = this.#options.manager.questionsOf(id);
+    const client = this.#options.manager.queryClientOf(id);
     if (client === undefined) throw new Error("the node lost its connection to the leader");
-    return await withTimeout(ms, new AbortController().signal, (signal) => client.ask(topic, body, signal));
+    return await withTimeout(ms, new AbortController().signal, (signal) => client.sendQuery(topic, body, signal));
   }
 
   #recordFailure(node: Node, error: unknown): void {

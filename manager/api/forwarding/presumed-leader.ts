@@ -59,7 +59,7 @@ export function withSubmit(manager: ManagerBackend, submit: ManagerBackend["subm
     explain: (service, options) => manager.explain(service, options),
     listSnapshots: (request, signal) => manager.listSnapshots(request, signal),
     outage: (node, cause) => manager.outage(node, cause),
-    questionsOf: (node) => manager.questionsOf(node),
+    queryClientOf: (node) => manager.queryClientOf(node),
     openChannel: (node, request, signal) => manager.openChannel(node, request, signal),
     mintToken: () => manager.mintToken(),
     prepareCa: (config) => manager.prepareCa(config),

@@ -9,7 +9,7 @@ import { queryIngressNodes } from "./query-nodes.ts";
 /** Merges the newest entries of all ingress nodes. A proxy logs a request when it finishes, so that time orders them. */
 export async function fetchAccessLog(manager: ManagerBackend, request: AccessLogRequest): Promise<AccessLogResponse> {
   const { replies, warnings } = await queryIngressNodes(manager, async (client, signal) =>
-    parseAccessLog(await client.ask(accessLogTopic, request, signal)),
+    parseAccessLog(await client.sendQuery(accessLogTopic, request, signal)),
   );
   const prefix = `${request.serviceId}/`;
   const getEnd = ({ entry }: { readonly entry: AccessLogEntry }): number => entry.time + entry.durationMs;

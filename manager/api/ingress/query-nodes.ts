@@ -20,7 +20,7 @@ export async function queryIngressNodes<Reply>(
   const results = await Promise.all(
     new ProxyReports(manager.view()).nodes.map(async (node) => {
       const fail = (cause: string) => ({ warning: `failed to query the proxy on ${getHostname(node)}: ${cause}` });
-      const client = manager.questionsOf(node.id);
+      const client = manager.queryClientOf(node.id);
       if (client === undefined) return fail("the node is not connected to the leader");
       const signal = AbortSignal.timeout(replyTimeoutMs);
       try {

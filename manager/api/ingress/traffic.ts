@@ -21,7 +21,7 @@ interface Samples {
 }
 
 export async function fetchRouteStatistics(client: NodeClient, signal: AbortSignal): Promise<Sample["routes"]> {
-  return parseRouteStatistics(await client.ask(proxyStatusTopic, undefined, signal));
+  return parseRouteStatistics(await client.sendQuery(proxyStatusTopic, undefined, signal));
 }
 
 /** Computes rates from the counters of consecutive requests. It never polls the nodes by itself. */

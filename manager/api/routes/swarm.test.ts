@@ -56,7 +56,7 @@ describe("swarm routes", () => {
     expect(await endpoint.get("/swarm/unlockkey")).toMatchObject({ status: 200, value: { UnlockKey: "SWMKEY-1-new" } });
     expect(endpoint.node.revealedKeys).toEqual(["SWMKEY-1-new"]);
     // The key is revealed for the first time, so the managers record that it is now in effect.
-    expect(endpoint.manager.commands).toEqual([{ kind: "tellUnlockKey", unlockKey: "SWMKEY-1-new" }]);
+    expect(endpoint.manager.commands).toEqual([{ kind: "activateUnlockKey", unlockKey: "SWMKEY-1-new" }]);
   });
 
   test("`swarm unlock` passes the key to the node", async () => {

@@ -46,7 +46,7 @@ async function revealUnlockKey(context: LocalContext, call: Call): Promise<ApiRe
 /** A new key takes effect when it is first revealed to a user. Only the leader can record that. */
 async function getUnlockKey(manager: ManagerBackend, { signal }: Call): Promise<ApiResponse> {
   const newest = getNewestKey(manager);
-  if (newest?.isTold === false) await manager.submit({ kind: "tellUnlockKey", unlockKey: newest.key }, signal);
+  if (newest?.isTold === false) await manager.submit({ kind: "activateUnlockKey", unlockKey: newest.key }, signal);
   return toUnlockKeyResponse(newest?.key);
 }
 

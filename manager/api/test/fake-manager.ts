@@ -167,10 +167,10 @@ export class FakeManager implements ManagerBackend {
 
   listSnapshots: ManagerBackend["listSnapshots"] = () => Promise.resolve([]);
 
-  readonly questions = new Map<string, NodeClient>();
+  readonly queryClients = new Map<string, NodeClient>();
 
-  questionsOf(node: NodeId): NodeClient | undefined {
-    return this.questions.get(node);
+  queryClientOf(node: NodeId): NodeClient | undefined {
+    return this.queryClients.get(node);
   }
 
   /** Tests replace this function to simulate the nodes' channel handlers. */

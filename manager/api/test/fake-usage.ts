@@ -29,9 +29,9 @@ export function fakeUsage(rows: { view(): View; now(): Instant }): UsageCollecto
   };
   return new UsageCollector({
     nodes: () => [...rows.view().nodes()].map(({ id }) => id),
-    questionsOf: (node) => ({
-      knows: () => rows.view().node(node)?.status.state === "ready",
-      ask: async (topic) => reply(node, topic),
+    queryClientOf: (node) => ({
+      supports: () => rows.view().node(node)?.status.state === "ready",
+      sendQuery: async (topic) => reply(node, topic),
     }),
     clock: rows,
     signal: new AbortController().signal,

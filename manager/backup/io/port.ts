@@ -4,7 +4,7 @@ import type { ManagerBackend } from "../../api/backend.ts";
 import type { IndexedView } from "../../store/reads.ts";
 
 /** The leader's functions that backups depend on. */
-export interface BackupPort extends Pick<ManagerBackend, "submit" | "questionsOf" | "snapshot"> {
+export interface BackupPort extends Pick<ManagerBackend, "submit" | "queryClientOf" | "snapshot"> {
   readonly self: NodeId;
   readonly view: () => IndexedView;
   /** The clock of the planning cycle, which can differ from the wall clock. */

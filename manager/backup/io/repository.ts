@@ -19,16 +19,16 @@ const listTimeoutMs = 60_000;
 
 /** Lists a repository through a node. Throws UNAVAILABLE. */
 export async function listSnapshots(
-  manager: Pick<ManagerBackend, "view" | "questionsOf">,
+  manager: Pick<ManagerBackend, "view" | "queryClientOf">,
   { target, path, tags, nodeId }: SnapshotRequest,
   signal: AbortSignal,
 ): Promise<readonly Snapshot[]> {
   const location = typeof target === "string" ? manager.view().backupTarget(target) : target;
-  const client = manager.questionsOf(nodeId);
+  const client = manager.queryClientOf(nodeId);
   if (location === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the backup target was removed" });
   if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: "the node is not connected" });
   const query: SnapshotQuery = { repository: getRepositoryAccess(location, path), tags };
-  const reply = await withTimeout(listTimeoutMs, signal, (within) => client.ask(backupListTopic, query, within));
+  const reply = await withTimeout(listTimeoutMs, signal, (within) => client.sendQuery(backupListTopic, query, within));
   return parseSnapshotList(reply);
 }
 
@@ -36,11 +36,11 @@ const concurrentListingsMax = 16;
 
 /** Limits the restic processes that API clients start, because even a read-only client can list backups. */
 export class SnapshotLister {
-  readonly #manager: Pick<ManagerBackend, "view" | "questionsOf">;
+  readonly #manager: Pick<ManagerBackend, "view" | "queryClientOf">;
   readonly #shutdown: AbortSignal;
   #active = 0;
 
-  constructor(manager: Pick<ManagerBackend, "view" | "questionsOf">, shutdown: AbortSignal) {
+  constructor(manager: Pick<ManagerBackend, "view" | "queryClientOf">, shutdown: AbortSignal) {
     this.#manager = manager;
     this.#shutdown = shutdown;
   }

@@ -20,7 +20,7 @@ export async function sendClusterState(
   let offset = 0;
   const send = async (bytes: Uint8Array, isLast: boolean): Promise<void> => {
     const chunk: StateChunk = { id: jobId, offset, data: Buffer.from(bytes).toString("base64"), isLast };
-    await client.ask(backupStateTopic, chunk, signal);
+    await client.sendQuery(backupStateTopic, chunk, signal);
     offset += bytes.length;
   };
   // age produces chunks of 64 KiB, which are small enough not to delay the session's heartbeats.

@@ -57,8 +57,8 @@ class StepPoller {
   /** Returns the command that records the node's reply, or undefined if there is nothing to record. */
   async poll(): Promise<BackupCommand | undefined> {
     const { hostname, step } = this.#run;
-    const client = this.#port.questionsOf(this.#nodeId);
-    const isSupported = client?.knows(backupJobTopic) === true;
+    const client = this.#port.queryClientOf(this.#nodeId);
+    const isSupported = client?.supports(backupJobTopic) === true;
     this.#unsupportedPolls = client === undefined || isSupported ? 0 : this.#unsupportedPolls + 1;
     // Only the node can tell whether an installation has left the volumes in a usable state.
     const canFail = step !== "install";
@@ -66,16 +66,16 @@ class StepPoller {
       return this.#toFailure(`node ${hostname} does not support backups: upgrade skeind on that node`);
     if (!isSupported) return undefined;
     try {
-      return await this.#ask(client);
+      return await this.#queryNode(client);
     } catch (error) {
       // A closed session has no topics. The job continues on the node, and the next session reports its result.
-      if (!client.knows(backupJobTopic)) return undefined;
+      if (!client.supports(backupJobTopic)) return undefined;
       if (!canFail || this.#port.signal.aborted) throw error;
       return this.#toFailure(getErrorMessage(error));
     }
   }
 
-  async #ask(client: NodeClient): Promise<BackupCommand | undefined> {
+  async #queryNode(client: NodeClient): Promise<BackupCommand | undefined> {
     const { id, job, service, target, repository: path } = this.#run;
     const { signal } = this.#port;
     if (job === undefined) {
@@ -89,7 +89,7 @@ class StepPoller {
       this.#stateReceiver = client;
     }
     const poll: JobPoll = { id: job.id, repository: this.#getAccess(), waitMs: pollWaitMs };
-    const report = parseJobReport(await client.ask(backupJobTopic, poll, signal));
+    const report = parseJobReport(await client.sendQuery(backupJobTopic, poll, signal));
     return this.#isWorthStoring(report) ? { kind: "reportBackupJob", id, jobId: job.id, report } : undefined;
   }
 

@@ -28,7 +28,7 @@ export function removeAlert(draft: Draft, id: AlertId): CommandResult {
 }
 
 /** Records the alerts delivered to a webhook. The webhook may have been removed since the delivery. */
-export function recordAlertDelivery(draft: Draft, command: Command & { kind: "noteTold" }): CommandResult {
+export function recordAlertDelivery(draft: Draft, command: Command & { kind: "recordAlertDelivery" }): CommandResult {
   const { id, told, notices, isGreeted, failure } = command;
   const alert = draft.get("alert", id);
   if (alert === undefined) return done;

@@ -21,7 +21,7 @@ function update(locks: boolean, newUnlockKey: string, rotatesUnlockKey = false):
 }
 
 function reveal(unlockKey: string): void {
-  harness.mustRun({ kind: "tellUnlockKey", unlockKey });
+  harness.mustRun({ kind: "activateUnlockKey", unlockKey });
 }
 
 function keys(): readonly string[] {

@@ -25,7 +25,7 @@ export function getUpdatedUnlockKeys(
 }
 
 /** Activates the unlock key, so that managers encrypt their disks with it. Fails if the key has since been replaced. */
-export function activateUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "tellUnlockKey" }): CommandResult {
+export function activateUnlockKey(draft: Draft, { unlockKey }: Command & { kind: "activateUnlockKey" }): CommandResult {
   const cluster = getCluster(draft);
   const newest = getNewestUnlockKey(cluster);
   if (newest?.key !== unlockKey) throw new SkeinError("UNAVAILABLE", { reason: "the unlock key has just changed" });

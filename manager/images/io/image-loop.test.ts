@@ -9,8 +9,8 @@ import { ImageLoop } from "./image-loop.ts";
 class FakeSession {
   isOpen = true;
   reply: ((report: unknown) => void) | undefined;
-  knows = (): boolean => this.isOpen;
-  ask = (): Promise<unknown> =>
+  supports = (): boolean => this.isOpen;
+  sendQuery = (): Promise<unknown> =>
     new Promise((resolve) => {
       this.reply = resolve;
     });

@@ -12,8 +12,8 @@ import { parseImageStoreReport } from "../report.ts";
 
 /** Sends queries over one session of a node. */
 interface SessionClient {
-  knows(topic: string): boolean;
-  ask(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
+  supports(topic: string): boolean;
+  sendQuery(topic: string, body: unknown, signal: AbortSignal): Promise<unknown>;
 }
 
 /** The image loop's access to the leader. */
@@ -121,7 +121,7 @@ export class ImageLoop {
 
   #startPoll(nodeId: NodeId): void {
     const client = this.#port.clientOf(nodeId);
-    if (client?.knows(imageStoreTopic) !== true || this.#polledClients.has(client)) return;
+    if (client?.supports(imageStoreTopic) !== true || this.#polledClients.has(client)) return;
     this.#polledClients.add(client);
     void this.#poll(nodeId, client);
   }
@@ -129,14 +129,14 @@ export class ImageLoop {
   /** Runs until the session ends or the node is no longer a target. Never rejects. */
   async #poll(nodeId: NodeId, client: SessionClient): Promise<void> {
     const signal = AbortSignal.any([this.#port.signal]);
-    const isOpen = (): boolean => !signal.aborted && client.knows(imageStoreTopic);
+    const isOpen = (): boolean => !signal.aborted && client.supports(imageStoreTopic);
     let query: ImageStoreQuery = { waitMs: longPollMs };
     let copies: ReadonlyMap<string, ImageCopy> | undefined;
     let lastLoggedError: string | undefined;
     while (isOpen() && this.#targets.has(nodeId) && !this.#isStoreEmpty()) {
       let delayMs = pollDelayMs;
       try {
-        const { version, images } = parseImageStoreReport(await client.ask(imageStoreTopic, query, signal));
+        const { version, images } = parseImageStoreReport(await client.sendQuery(imageStoreTopic, query, signal));
         copies = new Map(images.map((copy) => [copy.digest, copy]));
         this.#reports.set(nodeId, copies);
         if (version !== query.knownVersion) this.#wake();

@@ -30,7 +30,7 @@ import { authorizeChannel } from "../../authz/channels.ts";
 export interface ChannelRelayPort {
   readonly self: NodeId;
   readonly view: () => View;
-  readonly questionsOf: (node: NodeId) => NodeClient | undefined;
+  readonly queryClientOf: (node: NodeId) => NodeClient | undefined;
   readonly mint: () => string;
   /** Aborts when this manager loses leadership. */
   readonly signal: AbortSignal;
@@ -94,10 +94,10 @@ export class ChannelRelay {
   }
 
   async #connectTarget(to: NodeId, kind: string, request: IncomingChannel, signal: AbortSignal): Promise<Socket> {
-    const client = this.#port.questionsOf(to);
+    const client = this.#port.queryClientOf(to);
     const name = this.#nameOf(to);
     if (client === undefined) throw new SkeinError("UNAVAILABLE", { reason: `node ${name} is not reachable` });
-    if (!client.knows(channelTopic(kind))) {
+    if (!client.supports(channelTopic(kind))) {
       const reason = `node ${name} does not support ${kind} channels: upgrade skeind on that node`;
       throw new SkeinError("UNAVAILABLE", { reason });
     }
@@ -107,7 +107,7 @@ export class ChannelRelay {
     try {
       return await withTimeout(times.requestMs, AbortSignal.any([signal, this.#port.signal]), (timeout) => {
         // The node replies only after the handshake, so a reply matters only if it is an error.
-        client.ask(channelTopic(kind), { ...request, id } satisfies ChannelQuery, timeout).catch(reject);
+        client.sendQuery(channelTopic(kind), { ...request, id } satisfies ChannelQuery, timeout).catch(reject);
         return abortable(promise, timeout);
       });
     } catch (error) {

@@ -19,9 +19,9 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 class TestNode {
-  readonly questions = new NodeQueryClient((question) => {
+  readonly queryClient = new NodeQueryClient((question) => {
     this.requests += 1;
-    void replyTo(question, this.#path.topics).then((reply) => this.questions.handleReply(reply));
+    void replyTo(question, this.#path.topics).then((reply) => this.queryClient.handleReply(reply));
   });
   requests = 0;
   isConnected = true;
@@ -36,7 +36,7 @@ class TestNode {
   });
 
   constructor() {
-    this.questions.open(Object.keys(this.#path.topics));
+    this.queryClient.open(Object.keys(this.#path.topics));
   }
 
   receive(wanted: ReturnType<Assigner["getAssignments"]>): void {
@@ -66,8 +66,8 @@ function createCluster(webOptions = "") {
     for (const [id, node] of Object.entries(nodes)) if (node.isConnected) update(asId(id));
     await vi.advanceTimersByTimeAsync(ms);
   };
-  const questionsOf = (id: NodeId) => (nodeOf(id).isConnected ? nodeOf(id).questions : undefined);
-  let drains = new DrainCoordinator({ assigner, questionsOf, update });
+  const queryClientOf = (id: NodeId) => (nodeOf(id).isConnected ? nodeOf(id).queryClient : undefined);
+  let drains = new DrainCoordinator({ assigner, queryClientOf, update });
   script.world.onApplied = (changes) => {
     assigner.onCommit(changes);
     drains.committed(changes);
@@ -75,7 +75,7 @@ function createCluster(webOptions = "") {
   const changeLeader = (): void => {
     drains.close();
     assigner = new Assigner(() => script.world.state);
-    drains = new DrainCoordinator({ assigner, questionsOf, update });
+    drains = new DrainCoordinator({ assigner, queryClientOf, update });
   };
   const countDraining = (): number =>
     [...(assigner.getAssignments(asId("w1"))?.own.values() ?? [])].filter((item) => "isDraining" in item).length;
@@ -117,7 +117,7 @@ test("times out the drain when a node that runs a client is unreachable", async 
 
 test("waits a fixed time for an older node that cannot confirm drains", async () => {
   const { run, send, countDraining, w2 } = createCluster();
-  w2.questions.open([]);
+  w2.queryClient.open([]);
   run("scale web 2");
   await send(drainOlderNodeMs - 1);
   expect(countDraining()).toBe(1);

@@ -10,7 +10,7 @@ import { ProxyDrainCoordinator } from "./proxy-drains.ts";
 export interface DrainsOptions {
   readonly assigner: Pick<Assigner, "beginDrains" | "endDrain" | "isDown">;
   /** Returns undefined while the node has no session. */
-  questionsOf(node: NodeId): Pick<NodeQueryClient, "knows" | "ask"> | undefined;
+  queryClientOf(node: NodeId): Pick<NodeQueryClient, "supports" | "sendQuery"> | undefined;
   /** Sends the node its changed assignments. */
   update(node: NodeId): void;
 }
@@ -47,7 +47,7 @@ export class DrainCoordinator {
     );
     this.#proxies = new ProxyDrainCoordinator({
       isDown: (node) => options.assigner.isDown(node),
-      queriesOf: (node) => options.questionsOf(node),
+      queryClientOf: (node) => options.queryClientOf(node),
       onEnd: (drain) => this.#release(drain),
     });
     this.#begin(options.assigner.beginDrains()); // The previous leader may not have finished its drains.
@@ -86,22 +86,22 @@ export class DrainCoordinator {
 
   #request(node: NodeId): void {
     const waiting = this.#getDrainsWaitingFor(node);
-    const queries = this.#options.questionsOf(node);
+    const queries = this.#options.queryClientOf(node);
     if (this.#options.assigner.isDown(node)) this.#confirm(node, waiting);
-    else if (queries?.knows(drainTopic) === true) void this.#sendRequest(node, queries, firstBatch(waiting));
+    else if (queries?.supports(drainTopic) === true) void this.#sendRequest(node, queries, firstBatch(waiting));
     else if (queries !== undefined) this.#confirm(node, waiting.filter(hasLegacyDelayElapsed));
   }
 
   async #sendRequest(
     node: NodeId,
-    queries: Pick<NodeQueryClient, "ask">,
+    queries: Pick<NodeQueryClient, "sendQuery">,
     batch: readonly PendingDrain[],
   ): Promise<void> {
     if (batch.length === 0 || this.#inFlight.has(node)) return;
     const request: DrainRequest = { taskIds: batch.flatMap(({ drain }) => drain.tasks.map(({ id }) => id)) };
     this.#inFlight.add(node);
     try {
-      await queries.ask(drainTopic, request, AbortSignal.timeout(drainTimeoutMs));
+      await queries.sendQuery(drainTopic, request, AbortSignal.timeout(drainTimeoutMs));
     } catch {
       return; // The next retry sends the request again.
     } finally {

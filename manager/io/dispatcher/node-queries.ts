@@ -23,15 +23,15 @@ export class NodeQueryClient {
   }
 
   /** False if the node's version does not support the topic, or if the session is not open. */
-  knows(topic: string): boolean {
+  supports(topic: string): boolean {
     return this.#topics.includes(topic);
   }
 
   /**
    * Returns the node's reply, which the caller must validate. Throws UNAVAILABLE, BAD_REQUEST, or the signal's reason.
    */
-  async ask(topic: string, body: unknown, signal: AbortSignal): Promise<unknown> {
-    if (!this.knows(topic)) {
+  async sendQuery(topic: string, body: unknown, signal: AbortSignal): Promise<unknown> {
+    if (!this.supports(topic)) {
       throw new SkeinError("UNAVAILABLE", {
         reason: `the node does not support ${topic} queries: upgrade skeind on that node`,
       });

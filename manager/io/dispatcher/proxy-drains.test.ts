@@ -18,11 +18,12 @@ function stopTasks(reply: Reply, options = route("a.test"), { replicas = 3, chan
   scenario.runAll(`create web replicas=${replicas} constraint=node.hostname==w1 ${options}`.trim(), "work");
   const w2 = { reply };
   const assigner = new Assigner(() => scenario.world.state);
-  const questionsOf = (node: NodeId) => ({
-    knows: () => true,
-    ask: async (_topic: string, body: unknown) => (node === "w2" ? await w2.reply(body as ProxyDrainRequest) : []),
+  const queryClientOf = (node: NodeId) => ({
+    supports: () => true,
+    sendQuery: async (_topic: string, body: unknown) =>
+      node === "w2" ? await w2.reply(body as ProxyDrainRequest) : [],
   });
-  const drains = new DrainCoordinator({ assigner, questionsOf, update: () => undefined });
+  const drains = new DrainCoordinator({ assigner, queryClientOf, update: () => undefined });
   scenario.world.onApplied = (changes) => {
     assigner.onCommit(changes);
     drains.committed(changes);

@@ -13,7 +13,7 @@ import type { NodeQueryClient } from "./node-queries.ts";
 export interface ProxyDrainOptions {
   isDown(node: NodeId): boolean;
   /** Returns undefined while the node has no session. */
-  queriesOf(node: NodeId): Pick<NodeQueryClient, "ask"> | undefined;
+  queryClientOf(node: NodeId): Pick<NodeQueryClient, "sendQuery"> | undefined;
   onEnd(drain: Drain): void;
 }
 
@@ -94,7 +94,7 @@ export class ProxyDrainCoordinator {
 
   /** Returns undefined if there is no valid reply. The next round repeats the query. */
   async #queryBusyTasks(node: NodeId, batch: readonly PendingDrain[]): Promise<ReadonlySet<unknown> | undefined> {
-    const queries = this.#options.queriesOf(node);
+    const queries = this.#options.queryClientOf(node);
     if (queries === undefined || this.#inFlight.has(node)) return undefined;
     const request: ProxyDrainRequest = {
       tasks: batch.flatMap(({ drain }) =>
@@ -103,7 +103,7 @@ export class ProxyDrainCoordinator {
     };
     this.#inFlight.add(node);
     try {
-      const reply = await queries.ask(proxyDrainTopic, request, AbortSignal.timeout(drainTimeoutMs));
+      const reply = await queries.sendQuery(proxyDrainTopic, request, AbortSignal.timeout(drainTimeoutMs));
       return Array.isArray(reply) ? new Set(reply) : undefined;
     } catch {
       return undefined;

@@ -53,7 +53,7 @@ export interface SessionPort {
  */
 export class Session {
   readonly node: NodeId;
-  readonly questions = new NodeQueryClient((question) => this.send({ question }));
+  readonly queryClient = new NodeQueryClient((question) => this.send({ question }));
   readonly #call: SessionCall;
   readonly #port: SessionPort;
   /** Undefined until the worker has reported which assignments it has. */
@@ -83,7 +83,7 @@ export class Session {
     const onClosed = (): void => {
       if (this.#ended) return;
       this.#ended = true;
-      this.questions.close();
+      this.queryClient.close();
       onEnd(this);
     };
     call.on("data", (message: WorkerMessage) => {
@@ -124,7 +124,7 @@ export class Session {
     this.#sendManagers();
     // After a downgrade, the node's row announces a proxy until its new description is committed. The older version would
     // write the proxy's keys to disk.
-    const isUnsupported = desired.proxy !== undefined && !this.questions.knows(proxyDrainTopic);
+    const isUnsupported = desired.proxy !== undefined && !this.queryClient.supports(proxyDrainTopic);
     const parts = stream.next(
       isUnsupported ? { ...desired, shared: desired.shared.filter((part) => part !== desired.proxy) } : desired,
     );
@@ -167,7 +167,7 @@ export class Session {
     else if (!this.#welcomed) this.end(new SkeinError("BAD_REQUEST", { reason: "the first message must be hello" }));
     else if (describe != null) this.#observe(this.#nodeStatus({ description: describe.description ?? undefined }));
     else if (reports != null) this.#handleReports(reports);
-    else if (reply != null) this.questions.handleReply(reply);
+    else if (reply != null) this.queryClient.handleReply(reply);
     else if (unable != null) this.#observe(this.#disconnectStatus("down", sanitizeText(unable.reason ?? "")));
     else if (restarting != null) this.#observe(this.#disconnectStatus("unknown", "skeind is restarting"));
     else if (inventory != null) this.#startAssignments(inventory.shelves ?? []);
@@ -192,7 +192,7 @@ export class Session {
     this.#observe(this.#nodeStatus({ description, dataPathAddress, address, unable: hello.unable ?? "" }));
     const spreadMs = this.#port.spreadMs();
     this.send({ welcome: { nodeId: this.node, heartbeatMs: this.#periodMs, spreadMs, acceptsFragments: true } });
-    this.questions.open(hello.topics ?? []);
+    this.queryClient.open(hello.topics ?? []);
     if (!hello.inventoryFollows) this.#startAssignments(hello.shelves ?? []);
   }
 

@@ -34,7 +34,7 @@ export class Sessions {
     );
     this.#drains = new DrainCoordinator({
       assigner,
-      questionsOf: (node) => this.#sessions.get(node)?.questions,
+      queryClientOf: (node) => this.#sessions.get(node)?.queryClient,
       update: (node) => this.#sessions.get(node)?.update(),
     });
   }

@@ -59,7 +59,7 @@ async function connect(more: Partial<SessionOptions>) {
 test("keeps the session open during a large reply", async () => {
   const text = "a".repeat(600_000);
   const { leader, link, session, warnings } = await connect({ topics: { large: () => Promise.resolve(text) } });
-  const reply = leader.questionsOf(nodeId)?.ask("large", null, AbortSignal.timeout(30_000));
+  const reply = leader.queryClientOf(nodeId)?.sendQuery("large", null, AbortSignal.timeout(30_000));
   await vi.waitFor(() => expect(link.inward.deliveredBytes).toBeGreaterThan(50_000), { timeout: 10_000 });
   session.updateDescription({ pathMtu: 1_400 });
   await vi.waitFor(() => expect(leader.view().node(nodeId)?.description?.pathMtu).toBe(1_400), { timeout: 10_000 });

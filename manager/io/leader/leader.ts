@@ -166,7 +166,7 @@ export class Leader implements ManagerBackend {
       clock,
       log,
       submit: (command, signal) => this.submit(command, signal),
-      clientOf: (node) => this.questionsOf(node),
+      clientOf: (node) => this.queryClientOf(node),
       signal: this.#shutdown.signal,
     });
     const port = {
@@ -199,7 +199,7 @@ export class Leader implements ManagerBackend {
     this.channels = new ChannelRelay({
       self: options.self,
       view: () => store.state,
-      questionsOf: (node) => this.questionsOf(node),
+      queryClientOf: (node) => this.queryClientOf(node),
       mint: relayOptions.mint,
       signal: this.#shutdown.signal,
     });
@@ -210,7 +210,7 @@ export class Leader implements ManagerBackend {
     });
     this.usage = new UsageCollector({
       nodes: () => [...store.state.nodes()].map(({ id }) => id),
-      questionsOf: (node) => this.sessions.get(node)?.questions,
+      queryClientOf: (node) => this.sessions.get(node)?.queryClient,
       clock,
       signal: this.#shutdown.signal,
     });
@@ -317,8 +317,8 @@ export class Leader implements ManagerBackend {
     return simulateOutage(this.#options.store.state, node, this.#options.clock.now(), cause);
   }
 
-  questionsOf(node: NodeId): NodeClient | undefined {
-    return this.sessions.get(node)?.questions;
+  queryClientOf(node: NodeId): NodeClient | undefined {
+    return this.sessions.get(node)?.queryClient;
   }
 
   openChannel(node: NodeId, request: ChannelRequest, signal: AbortSignal): Promise<Duplex> {
@@ -406,7 +406,7 @@ export class Leader implements ManagerBackend {
       log,
       submit: (command, signal) => this.submit(command, signal),
       queryProxy: (node, signal) =>
-        this.questionsOf(node)?.ask(proxyStatusTopic, undefined, signal) ??
+        this.queryClientOf(node)?.sendQuery(proxyStatusTopic, undefined, signal) ??
         Promise.reject(new SkeinError("UNAVAILABLE", { reason: "the node is not connected" })),
       onCommit: (listener) => store.onCommit(listener),
       onFatal,
@@ -422,7 +422,7 @@ export class Leader implements ManagerBackend {
       now: () => this.loop.now(),
       log,
       submit: (command, signal) => this.submit(command, signal),
-      questionsOf: (node) => this.questionsOf(node),
+      queryClientOf: (node) => this.queryClientOf(node),
       snapshot: () => this.snapshot(),
       onCommit: (listener) => store.onCommit(listener),
       onFatal,
@@ -437,7 +437,7 @@ export class Leader implements ManagerBackend {
       clock,
       log,
       submit: (command, signal) => this.submit(command, signal),
-      questionsOf: (node) => this.questionsOf(node),
+      queryClientOf: (node) => this.queryClientOf(node),
       openChannel: (node, request, signal) => this.openChannel(node, request, signal),
       onCommit: (listener) => store.onCommit(listener),
       onFatal,
@@ -462,7 +462,7 @@ export class Leader implements ManagerBackend {
       log,
       submit: (command, submitSignal) => this.submit(command, submitSignal),
       readAccessLog: (node, request, querySignal) =>
-        this.questionsOf(node)?.ask(accessLogTopic, request, querySignal) ??
+        this.queryClientOf(node)?.sendQuery(accessLogTopic, request, querySignal) ??
         Promise.reject(new SkeinError("UNAVAILABLE", { reason: "the node is not connected" })),
     });
     const stopListening = store.onCommit((changes) => {

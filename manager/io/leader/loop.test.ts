@@ -138,7 +138,7 @@ test("suggests `docker swarm unlock` when an autolocked manager misses heartbeat
   const spec = { ...defaultSwarmSpec, EncryptionConfig: { AutoLockManagers: true } };
   const version = quorum.store.state.cluster()?.meta.version ?? 0;
   await loop.submit({ kind: "updateCluster", version, spec, newUnlockKey: "key" }, signal);
-  await loop.submit({ kind: "tellUnlockKey", unlockKey: "key" }, signal);
+  await loop.submit({ kind: "activateUnlockKey", unlockKey: "key" }, signal);
   loop.stop();
   await run;
   let time = 0;

@@ -104,7 +104,7 @@ export class AlertNotifier {
     const isSame = notifiedIds === alert.told && isGreeted === alert.isGreeted && failure === alert.failure;
     if (isSame && notices === alert.notices) return;
     const command = {
-      kind: "noteTold",
+      kind: "recordAlertDelivery",
       id: alert.id,
       told: notifiedIds,
       ...(notices !== undefined && { notices }),

@@ -21,8 +21,8 @@ class FakeNode {
   tasks: Readonly<Record<string, number>> = { t1: 2 };
   aheadMs = 0;
   readonly replyBytes: number[] = [];
-  knows = (): boolean => true;
-  ask = async (_: string, since: unknown): Promise<unknown> => {
+  supports = (): boolean => true;
+  sendQuery = async (_: string, since: unknown): Promise<unknown> => {
     const reply = { now: now + this.aheadMs, series: this.history.pack(Number(since)) };
     this.replyBytes.push(JSON.stringify(reply).length);
     return reply;
@@ -33,7 +33,7 @@ function newLeader(): UsageCollector {
   const { signal } = new AbortController();
   return new UsageCollector({
     nodes: () => [asId("w1"), asId("w2")],
-    questionsOf: (id) => nodes.get(id),
+    queryClientOf: (id) => nodes.get(id),
     clock: { now: () => now },
     signal,
   });
@@ -70,9 +70,9 @@ test("stores a day of usage history in under 4 KB per task", async () => {
 
 test("sends only one usage history request at a time", async () => {
   await pass(5);
-  const { ask } = w1;
+  const { sendQuery } = w1;
   const transfer = Promise.withResolvers<void>();
-  w1.ask = (topic, since) => ask(topic, since).then((reply) => transfer.promise.then(() => reply));
+  w1.sendQuery = (topic, since) => sendQuery(topic, since).then((reply) => transfer.promise.then(() => reply));
   const leader = newLeader();
   const first = leader.collect();
   await pass(1);
@@ -112,7 +112,7 @@ test("tolerates a node clock that is off by a year or jumps", async () => {
 });
 
 test("ignores an invalid reply without affecting the metrics of other nodes", async () => {
-  nodes.set("w2", Object.assign(new FakeNode(), { ask: async () => ({ now: -1, series: 7 }) }));
+  nodes.set("w2", Object.assign(new FakeNode(), { sendQuery: async () => ({ now: -1, series: 7 }) }));
   await pass(1);
   expect((await cores(newLeader(), "hour")).at(-1)).toBe(2);
 });

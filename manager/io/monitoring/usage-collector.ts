@@ -10,7 +10,7 @@ import type { CurrentUsage, HostUsage, Span, Usage, UsageChart } from "../../../
 import type { UsageBackend, UsageSubject } from "../../api/backend.ts";
 import type { NodeQueryClient } from "../dispatcher/node-queries.ts";
 
-type QueryClient = Pick<NodeQueryClient, "knows" | "ask">;
+type QueryClient = Pick<NodeQueryClient, "supports" | "sendQuery">;
 
 export interface CollectorPort {
   readonly nodes: () => readonly NodeId[];
@@ -18,7 +18,7 @@ export interface CollectorPort {
    * Returns the query client of the node's session, or undefined while the node has no session. Each session has its
    * own client object.
    */
-  readonly questionsOf: (node: NodeId) => QueryClient | undefined;
+  readonly queryClientOf: (node: NodeId) => QueryClient | undefined;
   readonly clock: Pick<Clock, "now">;
   readonly signal: AbortSignal;
 }
@@ -91,7 +91,9 @@ export class UsageCollector implements UsageBackend {
 
   async machines(): Promise<ReadonlyMap<NodeId, HostUsage>> {
     await this.#update(this.#port.nodes());
-    const reachableCopies = [...this.#copies].filter(([node]) => this.#port.questionsOf(node)?.knows("usage-history"));
+    const reachableCopies = [...this.#copies].filter(([node]) =>
+      this.#port.queryClientOf(node)?.supports("usage-history"),
+    );
     return new Map(reachableCopies.map(([node, { machine }]) => [node, machine]));
   }
 
@@ -138,7 +140,7 @@ export class UsageCollector implements UsageBackend {
 
   async #copyHistory(node: NodeId, client: QueryClient): Promise<void> {
     const { history = new UsageHistory(), now: since = 0 } = this.#copies.get(node) ?? {};
-    const reply = await client.ask("usage-history", since, AbortSignal.timeout(historyMs));
+    const reply = await client.sendQuery("usage-history", since, AbortSignal.timeout(historyMs));
     const { now, machine, series } = parsePastUsage(reply);
     history.merge(now, series);
     this.#copies.set(node, { history, now, machine, aheadMs: now - this.#port.clock.now() });
@@ -146,7 +148,7 @@ export class UsageCollector implements UsageBackend {
 
   #query(client: QueryClient, topic: string, body: unknown): Promise<unknown> {
     // The query also fails when its session closes, which includes a loss of leadership.
-    return client.ask(topic, body, AbortSignal.timeout(replyTimeoutMs));
+    return client.sendQuery(topic, body, AbortSignal.timeout(replyTimeoutMs));
   }
 
   /** Skips nodes that cannot be queried or that return an invalid reply. */
@@ -157,8 +159,8 @@ export class UsageCollector implements UsageBackend {
   ): Promise<void> {
     const requests: Promise<void>[] = [];
     for (const node of nodes) {
-      const client = this.#port.questionsOf(node);
-      if (client?.knows(topic) !== true) continue;
+      const client = this.#port.queryClientOf(node);
+      if (client?.supports(topic) !== true) continue;
       requests.push(query(node, client).catch(() => undefined));
       if (requests.length % group.nodes > 0) continue;
       await Promise.race([Promise.all(requests.slice(-group.nodes)), setTimeout(group.pauseMs)]);

@@ -8,7 +8,7 @@ import type { NodeClient } from "../../api/backend.ts";
 
 interface CollectorPort {
   /** Returns the query client of the node's session. Each session has its own client object. */
-  questionsOf(node: NodeId): NodeClient | undefined;
+  queryClientOf(node: NodeId): NodeClient | undefined;
   submit(command: Command, signal: AbortSignal): Promise<unknown>;
 }
 
@@ -43,8 +43,8 @@ export class VolumeCollector {
    * session.
    */
   onObservation({ nodeId }: Observation): void {
-    const client = this.#port.questionsOf(nodeId);
-    if (client?.knows("volumes") !== true || this.#polledClients.has(client)) return;
+    const client = this.#port.queryClientOf(nodeId);
+    if (client?.supports("volumes") !== true || this.#polledClients.has(client)) return;
     this.#polledClients.add(client);
     void this.#poll(nodeId, client);
   }
@@ -53,13 +53,13 @@ export class VolumeCollector {
   async #poll(nodeId: NodeId, client: NodeClient): Promise<void> {
     // Derive a separate signal, so that thousands of polls do not all add listeners to the same signal.
     const signal = AbortSignal.any([this.#options.signal]);
-    const isOpen = (): boolean => !signal.aborted && client.knows("volumes");
+    const isOpen = (): boolean => !signal.aborted && client.supports("volumes");
     let known: number | undefined;
     let lastLoggedError: string | undefined;
     while (isOpen()) {
       let delayMs = pollDelayMs;
       try {
-        const { version, inventory } = parseInventoryReply(await client.ask("volumes", known, signal));
+        const { version, inventory } = parseInventoryReply(await client.sendQuery("volumes", known, signal));
         await this.#port.submit({ kind: "reportVolumes", nodeId, inventory }, signal);
         known = version;
       } catch (error) {

@@ -102,7 +102,7 @@ export interface LeaderCallSettings {
   readonly addresses: readonly string[];
   readonly credentials: () => grpc.ChannelCredentials;
   readonly signal: AbortSignal;
-  readonly patienceMs: number;
+  readonly leaderWaitMs: number;
 }
 
 /**
@@ -119,9 +119,9 @@ const inProgressKey = "skein-in-progress";
 export async function callLeader<Request, Response>(
   method: Method<Request, Response>,
   request: Request,
-  { addresses, credentials, signal, patienceMs }: LeaderCallSettings,
+  { addresses, credentials, signal, leaderWaitMs }: LeaderCallSettings,
 ): Promise<Response> {
-  let deadline = performance.now() + patienceMs;
+  let deadline = performance.now() + leaderWaitMs;
   let next: string | undefined;
   let lastError: unknown = new SkeinError("NO_LEADER", {});
   for (let attempt = 0; ; attempt += 1) {
@@ -137,7 +137,7 @@ export async function callLeader<Request, Response>(
       });
     } catch (error) {
       if (isServiceError(error) && error.metadata.get(inProgressKey).length > 0) {
-        deadline = performance.now() + patienceMs;
+        deadline = performance.now() + leaderWaitMs;
         next = address;
         continue;
       }

@@ -102,7 +102,7 @@ export class MoveLoop {
     const { attempt, at } = getNextAttempt(service.move, drained);
     if (at > now) return at;
     const key = `drain/${drained.from}`;
-    if (this.#jobs.has(key) || this.#port.questionsOf(drained.from) === undefined) return now + recheckMs;
+    if (this.#jobs.has(key) || this.#port.queryClientOf(drained.from) === undefined) return now + recheckMs;
     const target = acceptsMoves(this.#port, drained.from)
       ? chooseMoveTarget(view, service, { ...drained, attempt }, (node) => acceptsMoves(this.#port, node))
       : { error: "the drained node runs an older version: upgrade skeind on that node" };

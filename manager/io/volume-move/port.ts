@@ -18,7 +18,7 @@ export interface MovePort {
   readonly clock: Clock;
   readonly log: (message: string, details: Readonly<Record<string, string>>) => void;
   readonly submit: (command: Command, signal: AbortSignal) => Promise<unknown>;
-  readonly questionsOf: (node: NodeId) => NodeClient | undefined;
+  readonly queryClientOf: (node: NodeId) => NodeClient | undefined;
   readonly openChannel: (node: NodeId, request: ChannelRequest, signal: AbortSignal) => Promise<Duplex>;
   /** Returns a function that removes the listener. */
   readonly onCommit: (listener: (changes: readonly { readonly change: Change }[]) => void) => () => void;
@@ -28,8 +28,8 @@ export interface MovePort {
 }
 
 /** Whether the node has a session, and runs a version that supports moves. */
-export function acceptsMoves(port: Pick<MovePort, "questionsOf">, node: NodeId): boolean {
-  return port.questionsOf(node)?.knows(channelTopic(moveOperationChannel)) === true;
+export function acceptsMoves(port: Pick<MovePort, "queryClientOf">, node: NodeId): boolean {
+  return port.queryClientOf(node)?.supports(channelTopic(moveOperationChannel)) === true;
 }
 
 /** Runs an operation on a node, and returns the unvalidated response. Throws UNAVAILABLE if a connection failed. */

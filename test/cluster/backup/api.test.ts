@@ -71,15 +71,15 @@ function replyToPoll(poll: JobPoll): JobReport {
 }
 
 beforeAll(async () => {
-  const { ask, knows } = NodeQueryClient.prototype;
-  vi.spyOn(NodeQueryClient.prototype, "knows").mockImplementation(function (this: NodeQueryClient, topic) {
-    return knows.call(this, topic.startsWith("backup") ? "volumes" : topic);
+  const { sendQuery, supports } = NodeQueryClient.prototype;
+  vi.spyOn(NodeQueryClient.prototype, "supports").mockImplementation(function (this: NodeQueryClient, topic) {
+    return supports.call(this, topic.startsWith("backup") ? "volumes" : topic);
   });
-  vi.spyOn(NodeQueryClient.prototype, "ask").mockImplementation(async function (this: NodeQueryClient, ...query) {
+  vi.spyOn(NodeQueryClient.prototype, "sendQuery").mockImplementation(async function (this: NodeQueryClient, ...query) {
     const [topic, body] = query;
     if (topic === "backupJob") return replyToPoll(body as JobPoll);
     if (topic === "backupState") return void stateChunks.push(body as StateChunk);
-    if (topic !== "backupList") return await ask.apply(this, query);
+    if (topic !== "backupList") return await sendQuery.apply(this, query);
     if ((body as SnapshotQuery).repository.credentials.secretAccessKey !== "s3cr3t") throw new Error("access denied");
     return { snapshots: target.snapshots };
   });

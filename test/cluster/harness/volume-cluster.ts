@@ -24,7 +24,8 @@ export class VolumeCluster {
       const leader = assertPresent(manager.node.presumedLeader(), "the leader").manager;
       await until(
         `the session of ${name}`,
-        async () => leader.questionsOf(id)?.knows(channelTopic(moveOperationChannel)) && leader.view().volumeReport(id),
+        async () =>
+          leader.queryClientOf(id)?.supports(channelTopic(moveOperationChannel)) && leader.view().volumeReport(id),
       );
     }
   }

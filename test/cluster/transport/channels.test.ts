@@ -43,7 +43,7 @@ beforeAll(async () => {
     const node = await cluster.start(name);
     await node.request("POST", "/swarm/join", { RemoteAddrs: [first.address], JoinToken });
     await until(`the session of ${name}`, async () =>
-      first.node.presumedLeader()?.manager.questionsOf(idOf(node))?.knows(channelTopic("test")),
+      first.node.presumedLeader()?.manager.queryClientOf(idOf(node))?.supports(channelTopic("test")),
     );
     return node;
   };
@@ -115,7 +115,7 @@ test("stops the writer while the handler does not read", async () => {
   })();
   // The sessions still work while the channel is blocked. These requests also give the writer time to run ahead.
   for (let round = 0; round < 200; round += 1)
-    await leader?.node.presumedLeader()?.manager.questionsOf(idOf(w2))?.ask("clock", null, signal);
+    await leader?.node.presumedLeader()?.manager.queryClientOf(idOf(w2))?.sendQuery("clock", null, signal);
   release.resolve();
   await Promise.all([writing, text(stream)]);
   expect(maxAhead).toBeLessThan(64 * chunk.length);

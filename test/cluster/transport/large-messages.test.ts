@@ -129,5 +129,5 @@ test("one reply can hold a fully loaded node's usage history for a day", async (
     });
   });
   queries.open(["history"]);
-  expect(parsePastUsage(await queries.ask("history", 0, signal)).series).toHaveLength(maxSeries);
+  expect(parsePastUsage(await queries.sendQuery("history", 0, signal)).series).toHaveLength(maxSeries);
 });

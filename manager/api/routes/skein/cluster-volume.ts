@@ -120,7 +120,7 @@ async function requestUsage(
   const request = async ([nodeId, onNode]: readonly [NodeId, readonly Volume[]]): Promise<void> => {
     const body = { names: onNode.map(({ name }) => name), withContainers };
     const timeoutSignal = AbortSignal.any([signal, AbortSignal.timeout(usageTimeoutMs)]);
-    const reply = await manager.questionsOf(nodeId)?.ask("volume-usage", body, timeoutSignal);
+    const reply = await manager.queryClientOf(nodeId)?.sendQuery("volume-usage", body, timeoutSignal);
     for (const candidate of parseVolumeUsage(reply ?? [])) usage.set(volumeId(nodeId, candidate.name), candidate);
   };
   const availableCopies = copies.filter((copy) => getAvailability(manager.view(), copy) === "available");

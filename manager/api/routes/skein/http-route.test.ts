@@ -58,7 +58,7 @@ function putCertificate(daysLeft: number | undefined, more: Partial<SiteCertific
 }
 
 function putReply(node: string, reply: () => unknown): void {
-  endpoint.manager.questions.set(node, { knows: () => true, ask: async () => reply() });
+  endpoint.manager.queryClients.set(node, { supports: () => true, sendQuery: async () => reply() });
 }
 
 const get = (path: string) => endpoint.get(`/skein/v1/${path}`);

@@ -33,7 +33,7 @@ async function startMove(manager: ManagerBackend, { params, query, signal }: Cal
   const slot = slotText === "" ? undefined : Number(slotText);
   const source = locateSlotData(view, service, slot ?? listSlots(view, service)[0] ?? 1);
   for (const id of source === undefined ? [nodeId] : [source, nodeId]) {
-    if (manager.questionsOf(id)?.knows(channelTopic(moveOperationChannel)) !== false) continue;
+    if (manager.queryClientOf(id)?.supports(channelTopic(moveOperationChannel)) !== false) continue;
     const reason = `node ${getName(manager, id)} cannot move volumes: upgrade skeind on that node, or unlock it`;
     throw new SkeinError("PRECONDITION", { reason });
   }
@@ -80,8 +80,8 @@ async function requestProgress(
   const timeout = AbortSignal.any([signal, AbortSignal.timeout(progressTimeoutMs)]);
   // The status is still useful without the progress, so a node that does not respond causes no error.
   const progress = await manager
-    .questionsOf(move.from)
-    ?.ask(moveProgressTopic, move.id, timeout)
+    .queryClientOf(move.from)
+    ?.sendQuery(moveProgressTopic, move.id, timeout)
     .then(parseMoveProgress)
     .catch(() => undefined);
   if (progress === undefined || (progress.pass === 0 && progress.bytes === 0)) return undefined;
