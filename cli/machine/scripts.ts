@@ -179,8 +179,10 @@ mkdir -p $tree/DEBIAN
 dpkg-query --listfiles skein | sed -n 's,^/usr,usr,p' |
   tar --create --directory=/ --no-recursion --ignore-failed-read --files-from=- | tar --extract --directory=$tree
 dpkg-query --status skein | grep -v -e ^Status: -e ^Config-Version: >$tree/DEBIAN/control
-for name in $(dpkg-query --control-list skein); do cp -p "$(dpkg-query --control-path skein "$name")" $tree/DEBIAN/; done
+for name in $(dpkg-query --control-list skein); do cp -p "$(dpkg-query --control-path skein "$name")" "$tree/DEBIAN/$name"; done
 dpkg-deb -Znone --build $tree $tree.part
+rebuilt=$(for name in ${buildFiles.join(" ")}; do dpkg-deb --info $tree.part $name 2>/dev/null || :; done | sha256sum | cut -c-64)
+[ "$rebuilt" = "$build" ] || { echo "E: failed to rebuild the installed package for a rollback"; exit 1; }
 sync $tree.part
 mv $tree.part "${store}/$build.deb"
 rm -rf $tree`;
