@@ -153,7 +153,7 @@ describe("budgets", () => {
     expect(plan([...used, ...result.saved], { required: result.saved, now: now + 1 }).saved).toEqual([]);
   });
 
-  test("starts no more concurrent orders than the budget has left", () => {
+  test("limits concurrent orders to the remaining budget", () => {
     const required = createRows(10, "new");
     const first = plan(used.slice(2), { required });
     expect(first.jobs).toHaveLength(2);

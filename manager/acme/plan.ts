@@ -139,8 +139,8 @@ class Planner {
   }
 
   #saveFailure(row: CertificateState, failure: CertificateFailure): void {
-    const getRetry = ({ at, retryAt }: CertificateFailure): number => (retryAt === at ? 0 : retryAt);
-    const isStored = row.failure?.message === failure.message && getRetry(row.failure) === getRetry(failure);
+    const getRetryTime = ({ at, retryAt }: CertificateFailure): number => (retryAt === at ? 0 : retryAt);
+    const isStored = row.failure?.message === failure.message && getRetryTime(row.failure) === getRetryTime(failure);
     if (!isStored) this.#saved.push({ ...row, failure });
   }
 

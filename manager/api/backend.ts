@@ -180,7 +180,7 @@ export interface SwarmState {
   readonly hasLeader: boolean;
   /** Whether this node is a manager that has no disk space for the Raft log. If so, `appliedRows` is out of date. */
   readonly isDiskFull?: boolean;
-  /** A message that names the known managers without disk space for the Raft log. */
+  /** A message that lists the managers that are known to have run out of disk space for the Raft log. */
   readonly fullDisks?: string | undefined;
   readonly remoteManagers: readonly { readonly nodeId: string; readonly address: string }[];
   readonly clusterId?: string;

@@ -89,12 +89,12 @@ function buildStatus(task: Task, report: TaskReport, now: Instant): TaskStatus {
     ...(pid === undefined ? {} : { pid }),
     ...(exitCode === undefined ? {} : { exitCode }),
     ...(boundPorts.length === 0 ? {} : { hostPorts: boundPorts }),
-    ...(state === "running" || isMissedRun(task, report) ? { runningAt: now } : {}),
+    ...(state === "running" || isUnreportedReleaseRun(task, report) ? { runningAt: now } : {}),
   };
 }
 
 /** A short release command exits before it is reported as running, but the replicas must follow the volumes it wrote. */
-function isMissedRun({ release, status }: Task, { state }: TaskReport): boolean {
+function isUnreportedReleaseRun({ release, status }: Task, { state }: TaskReport): boolean {
   return release !== undefined && status.runningAt === undefined && (state === "complete" || state === "failed");
 }
 

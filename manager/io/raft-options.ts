@@ -51,7 +51,7 @@ export function buildRaftOptions(options: ManagerOptions, store: Store): Paramet
   };
 }
 
-/** The default snapshot interval applies unchanged up to this cluster state size. */
+/** The default snapshot interval is used as long as the cluster state is no larger than this. */
 const smallStateBytes = 16 * 1024 * 1024;
 
 /**

@@ -26,7 +26,7 @@ export type ChannelAuthorizer = (
   request: { readonly from: NodeId; readonly to: NodeId; readonly body: unknown },
 ) => boolean;
 
-/** The leader's query that makes the target node connect. `id` identifies the channel in the node's connection. */
+/** Asks the target node to connect back to the leader. The node sends `id` to identify the channel. */
 export interface ChannelQuery extends IncomingChannel {
   readonly id: string;
 }

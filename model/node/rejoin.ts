@@ -20,7 +20,7 @@ export function findCurrentEntries(nodes: Iterable<Node>, hostname: string): rea
 }
 
 /** Returns the outdated node entries, whose hostname now refers to a different entry. */
-export function findPreviousEntries(nodes: Iterable<Node>): ReadonlySet<Node> {
+export function findSupersededNodes(nodes: Iterable<Node>): ReadonlySet<Node> {
   const groups = [...Map.groupBy(nodes, getHostname)].filter(
     ([name, nodesWithHostname]) => name !== "" && nodesWithHostname.length > 1,
   );

@@ -66,7 +66,7 @@ export class DriftMonitor {
     this.#lastReconcileAt = performance.now();
   }
 
-  /** Records that the kernel is about to change. The monitor retries until `markApplied` is called. */
+  /** Records that the network configuration is about to change. The monitor retries until `markApplied` is called. */
   markApplying(): void {
     this.#needsReconcile = true;
   }

@@ -77,7 +77,7 @@ export function selectPublishablePorts(all: readonly Port[], locate: LocatePort)
   const unrestrictedPorts = new Set(all.filter((port) => port.host_ip === undefined).map(formatPort));
   const restrictedPorts = all.filter((port) => port.host_ip !== undefined && !unrestrictedPorts.has(formatPort(port)));
   if (unrestrictedPorts.size > 0) {
-    warnPerEntry(restrictedPorts, locate, (address) => formatUnpublishedWarning(address, "all addresses"));
+    warnPerEntry(restrictedPorts, locate, (address) => formatPortNotPublishedWarning(address, "all addresses"));
     return all.filter((port) => port.host_ip === undefined);
   }
   return selectCommonAddressPorts(restrictedPorts, locate);
@@ -94,7 +94,7 @@ function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): r
     warnPerEntry(
       ports.filter((port) => !isIPv4(port.host_ip ?? "")),
       locate,
-      (address) => formatUnpublishedWarning(address, "the IPv4 addresses"),
+      (address) => formatPortNotPublishedWarning(address, "the IPv4 addresses"),
     );
     return selectCommonAddressPorts(ipv4, locate);
   }
@@ -102,7 +102,7 @@ function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): r
   const [first] = nonLoopback;
   if (first !== undefined && haveSameAddresses(nonLoopback)) {
     const addressList = `${getHostAddresses(nonLoopback).join(" and ")}`;
-    warnPerEntry(ports.filter(isLoopback), locate, (address) => formatUnpublishedWarning(address, addressList));
+    warnPerEntry(ports.filter(isLoopback), locate, (address) => formatPortNotPublishedWarning(address, addressList));
     return nonLoopback;
   }
   const [firstAddress, other] = getHostAddresses(first === undefined ? ports : nonLoopback);
@@ -112,7 +112,7 @@ function selectCommonAddressPorts(ports: readonly Port[], locate: LocatePort): r
   return ports;
 }
 
-function formatUnpublishedWarning(address: string, addressList: string): string {
+function formatPortNotPublishedWarning(address: string, addressList: string): string {
   return `not published: this port is restricted to ${address}, but all ports of a service must be published on the same addresses (here, ${addressList})`;
 }
 

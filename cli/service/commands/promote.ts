@@ -9,7 +9,7 @@ export const promote = command({
   usage: "service promote [OPTIONS] SERVICE [SERVICE...]",
   summary: "Continue a canary or blue-green update",
   about:
-    "Continue an update that the label skein.canary has held. The canary tasks become replicas, and a rolling update replaces " +
+    "Resume an update that is paused at the canary stage. The canary tasks become replicas, and a rolling update replaces " +
     "the remaining old tasks. The command waits until the new tasks are running and stable.",
   examples: [
     ["skein service promote web", "Roll out the new version after checking its canary tasks"],

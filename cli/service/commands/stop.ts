@@ -45,7 +45,7 @@ export const restart = command({
     ["skein service restart web", "Perform a rolling restart"],
     [
       "skein service update --update-order start-first web",
-      "Start new tasks before stopping old tasks in future restarts",
+      "On future restarts, start new tasks before stopping old tasks",
     ],
   ],
   next: "run 'skein service ps NAME' to list the old and new tasks",

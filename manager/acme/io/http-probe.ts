@@ -12,7 +12,7 @@ export interface ProbeRequest {
 
 const timeoutMs = 5_000;
 
-/** Whether the address is unspecified, link-local, multicast or IPv4-mapped, so that it cannot be an ingress node's. */
+/** Whether the address is unspecified, link-local, multicast or IPv4-mapped, and so cannot belong to an ingress node. */
 export function isUnusableAddress(address: string): boolean {
   return /^(0\.|169\.254\.|2(2[4-9]|[3-5]\d)\.|::$|::ffff:|fe[89ab].:|ff..:)/i.test(address);
 }

@@ -3,7 +3,7 @@ import type { View } from "../../../model/cluster/view.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getExhaustedDirectories } from "../../../model/node/full-disk.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { findPreviousEntries } from "../../../model/node/rejoin.ts";
+import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { getReportedUpdateState } from "../../../model/release/hold.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
@@ -105,7 +105,7 @@ export class Metrics {
     const gauges = this.#gauges;
     // A host that rejoined has two node entries with the same hostname. Label the old entry by ID, so that it does not
     // overwrite the samples of the live node.
-    const previous = findPreviousEntries(view.nodes());
+    const previous = findSupersededNodes(view.nodes());
     const getNodeLabel = (node: Node): string =>
       previous.has(node) ? node.id : (node.description?.hostname ?? node.id);
     for (const [id, { reachable }] of manager.managerStates()) {

@@ -5,7 +5,7 @@ import { stackLabel } from "../../../model/labels/affinity.ts";
 import { isStopped } from "../../../model/labels/stopped.ts";
 import { getHostname } from "../../../model/node/description.ts";
 import { isDownOrLocked, type Node, versionLabel } from "../../../model/node/node.ts";
-import { findPreviousEntries } from "../../../model/node/rejoin.ts";
+import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { getServingService, isHeld } from "../../../model/release/hold.ts";
 import { findLastRun } from "../../../model/service/job-run.ts";
 import { getMode, type Service } from "../../../model/service/service.ts";
@@ -33,7 +33,7 @@ export function sortBySeverity(problems: readonly Problem[]): readonly Problem[]
 
 export function findNodeProblems(view: View, now: Instant): readonly Problem[] {
   const nodes = [...view.nodes()];
-  const previous = findPreviousEntries(nodes);
+  const previous = findSupersededNodes(nodes);
   return [
     ...nodes.flatMap((node) => (previous.has(node) ? findPreviousEntryProblems(node) : checkNode(node))),
     ...checkQuorum(nodes, now),

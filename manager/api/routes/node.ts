@@ -1,7 +1,7 @@
 import { SkeinError } from "../../../base/error.ts";
 import type { View } from "../../../model/cluster/view.ts";
 import type { Node } from "../../../model/node/node.ts";
-import { findPreviousEntries } from "../../../model/node/rejoin.ts";
+import { findSupersededNodes } from "../../../model/node/rejoin.ts";
 import { parseNodeSpec } from "../../../model/parse/node-spec.ts";
 import type { ManagerBackend, ReadBackend } from "../backend.ts";
 import { type ApiResponse, type Call, type ClusterRoute, empty, json, readRoute } from "../call.ts";
@@ -74,7 +74,7 @@ function rejectRejoinedNode(
   node: Node,
   { key, force }: { readonly key: string; readonly force: boolean },
 ): void {
-  const previous = [...findPreviousEntries(view.nodes())].filter((entry) => getHostname(entry) === key);
+  const previous = [...findSupersededNodes(view.nodes())].filter((entry) => getHostname(entry) === key);
   if (previous.length === 0 || key === node.id) return;
   const hint = `to remove the previous entry of ${key}, use its id: ${previous.map(({ id }) => id).join(" ")}`;
   if (!force && node.status.state !== "down")

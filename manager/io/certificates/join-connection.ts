@@ -31,11 +31,15 @@ export class JoinConnection {
     const failed = (cause: string): SkeinError => {
       return new SkeinError("UNAVAILABLE", { reason: `failed to connect to ${address}: ${cause}` });
     };
-    await waitOrDestroy(socket, { ...wait, late: () => failed("connection timed out") }, (resolve, reject) => {
-      socket.once("secureConnect", resolve);
-      socket.once("error", (error) => reject(failed(error.message)));
-      socket.once("close", () => reject(failed("the connection was closed")));
-    });
+    await waitOrDestroy(
+      socket,
+      { ...wait, createTimeoutError: () => failed("connection timed out") },
+      (resolve, reject) => {
+        socket.once("secureConnect", resolve);
+        socket.once("error", (error) => reject(failed(error.message)));
+        socket.once("close", () => reject(failed("the connection was closed")));
+      },
+    );
     const session = http2.connect(`https://${commonServerName}`, { createConnection: () => socket });
     // Pending calls receive the error on their own streams.
     session.on("error", () => undefined);
@@ -80,8 +84,8 @@ export class JoinConnection {
     const stream = this.#session.request({ ":method": "POST", ":path": path, ...callHeaders });
     const status = collectMetadata(stream);
     const body = readBody(stream);
-    const late = (): Error => serviceError(grpc.status.DEADLINE_EXCEEDED, `request to ${path} timed out`);
-    await waitOrDestroy(stream, { ...wait, late }, (resolve, reject) => {
+    const createTimeoutError = (): Error => serviceError(grpc.status.DEADLINE_EXCEEDED, `request to ${path} timed out`);
+    await waitOrDestroy(stream, { ...wait, createTimeoutError }, (resolve, reject) => {
       stream.once("end", resolve);
       stream.once("error", (error) => reject(serviceError(grpc.status.UNAVAILABLE, getErrorMessage(error))));
       stream.once("close", () => reject(serviceError(grpc.status.UNAVAILABLE, "the connection was closed")));
@@ -130,13 +134,13 @@ interface WaitOptions {
 /** Waits until `begin` calls `resolve`. Destroys `resource` on failure, on timeout, or when the signal aborts. */
 async function waitOrDestroy(
   resource: { destroy(): unknown },
-  { signal, timeoutMs, late }: WaitOptions & { readonly late: () => Error },
+  { signal, timeoutMs, createTimeoutError }: WaitOptions & { readonly createTimeoutError: () => Error },
   begin: (resolve: () => void, reject: (error: unknown) => void) => void,
 ): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   const abort = (): void => reject(signal.reason);
   signal.addEventListener("abort", abort, { once: true });
-  const timer = setTimeout(() => reject(late()), timeoutMs);
+  const timer = setTimeout(() => reject(createTimeoutError()), timeoutMs);
   begin(resolve, reject);
   try {
     await promise;

@@ -21,7 +21,7 @@ function handler(keys: readonly string[] = [current, previous], pauseMs = 5): Pr
   return new PreviousKeyHandler({ keys: () => keys, isRemoved: (id) => id === "gone", delayMs: pauseMs });
 }
 
-test("returns an encrypted previous key to a caller with the current key", async () => {
+test("returns the encrypted previous key to a caller that holds the current key", async () => {
   const { sealed } = await handler().handle(requested(current), here);
   const text = Buffer.from(sealed ?? []).toString();
   expect(unseal(text, current, "a former unlock key")).toBe(previous);

@@ -87,7 +87,8 @@ export class ChannelRelay {
 
   #accept(node: NodeId, id: string, socket: Socket): void {
     const pending = this.#pending.get(id);
-    if (pending?.node !== node) throw new SkeinError("UNAVAILABLE", { reason: "the channel is no longer awaited" });
+    if (pending?.node !== node)
+      throw new SkeinError("UNAVAILABLE", { reason: "no request is waiting for this channel" });
     this.#pending.delete(id);
     this.#track(socket, node, "accepted");
     pending.resolve(socket);

@@ -53,9 +53,9 @@ function allocateAttachments(
   for (const { Target, Aliases = [], DriverOpts, Address } of networks) {
     const network = draft.get("network", Target);
     if (network === undefined || attachments.some(({ networkId }) => networkId === network.id)) continue;
-    const isSearched = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));
+    const shouldAllocate = hasManagedAddresses(network) && (Address !== undefined || !full.has(network.id));
     const free =
-      (isSearched ? findFreeAddress(draft, network, Address, task) : undefined) ??
+      (shouldAllocate ? findFreeAddress(draft, network, Address, task) : undefined) ??
       findDownNodeAddress(draft, task, network);
     if (free === undefined && hasManagedAddresses(network)) {
       if (Address === undefined) full.add(network.id);

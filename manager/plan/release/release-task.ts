@@ -18,7 +18,7 @@ import { setPhase, setStatus } from "./status.ts";
 
 /*
  * A release task is created with the desired state `ready`, so its node only pulls the image and creates the container.
- * Until then, the task can be replaced freely. Once its desired state is `complete`, the command may have started, and
+ * In that state, the task can be replaced freely. Once its desired state is `complete`, the command may have started, and
  * only a user can cause another attempt.
  */
 
@@ -115,7 +115,7 @@ function awaitResult(task: Task, { service, view }: HeldContext): ReconcileResul
 
 function describeFailure(task: Task): string {
   const { id, status, release, stoppingSince = 0, neverStarted } = task;
-  if (status.state === "orphaned") return `may have run: the node of task ${id} did not report its result`;
+  if (status.state === "orphaned") return `may have run: no result was reported for task ${id}`;
   if (exitedOnItsOwn(task))
     return `${neverStarted === true ? "could not start" : "failed"} in task ${id}: ${status.error ?? status.message}`;
   const isTimedOut = status.runningAt !== undefined && stoppingSince >= getDeadline(task);

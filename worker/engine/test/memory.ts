@@ -53,7 +53,7 @@ export class MemoryEngine implements Engine {
   readonly registry = new Set<string>();
   /** The digests of the layers that were pulled from the image store. */
   readonly layers = new Set<string>();
-  /** For each tag that has moved to another image, the current image ID locally and in the registry. */
+  /** Maps each moved tag to its new image ID, separately for local tags and registry tags. */
   readonly #movedTags = { here: new Map<string, string>(), registry: new Map<string, string>() };
   /** Set it to let the image cache contact registries. */
   registries: EngineInfo["registries"];

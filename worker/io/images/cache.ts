@@ -48,7 +48,7 @@ export class ImageCache {
   readonly #engine: Engine;
   readonly #puller: StoredImagePuller;
   readonly #options: ImageCacheOptions;
-  /** The engine's name of the image, for each task whose image came from the store. */
+  /** Maps each task whose image came from the store to that image's name in the engine. */
   readonly #names = new Map<TaskId, string>();
   /** The same for the tasks of restores and volume moves, which are not in the assignments. */
   readonly #unassignedNames = new WeakMap<TaskItem, string>();
