@@ -15,7 +15,11 @@ export async function findImmovableServices(cluster: NodeApi, node: Node): Promi
   return Services.filter(
     ({ ServiceID, Tasks, Moves }) =>
       !globalIds.includes(ServiceID) && Tasks > Moves.reduce((sum, move) => sum + move.Tasks, 0),
-  ).map(({ ServiceName, Reasons }) => (Reasons.length === 0 ? ServiceName : `${ServiceName} (${Reasons.join("; ")})`));
+  ).map(({ ServiceName, Reasons }) => {
+    // The hints after a semicolon are meant for a failed node, and include abandoning its data.
+    const causes = Reasons.map((reason) => reason.split(";")[0]);
+    return causes.length === 0 ? ServiceName : `${ServiceName} (${causes.join("; ")})`;
+  });
 }
 
 export async function waitUntilDrained(

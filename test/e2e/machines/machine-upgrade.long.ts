@@ -68,15 +68,16 @@ async function listUpgradedHosts(): Promise<readonly string[]> {
 test("upgrades from 6b3cf54 although the SSH connection is cut and the command is killed", async () => {
   const first = new BackgroundCommand(lab, formatUpgrade(`--package ${root}/${current} ${addresses}`));
   await first.waitForOutput(/uploading/);
-  const second = await upgrade(`--package ${root}/${current} ${addresses}`);
-  expect(second).toEqual({ code: 1, output: expect.stringContaining("is working on this cluster") });
+  const second = upgrade(`--package ${root}/${current} ${addresses}`);
 
   const [, copy = "", copyHost = ""] = await first.waitForOutput(/Saved the cluster state to (\S+) on (\w+)/);
   expect(await lab.sh(copyHost, `tar --list --file ${copy}`)).toMatch(/identity\.json/);
   const [, cutHost = ""] = await first.waitForOutput(/(m\d): installing/);
   await waitForInstallation(lab, cutHost);
-  await lab.sh(cutHost, "kill -KILL $(pgrep --parent $(systemctl show --property MainPID --value ssh))");
+  const listener = "$(systemctl show --property MainPID --value ssh)";
+  await lab.sh(cutHost, `kill -KILL $(pgrep --exact sshd | grep -vx ${listener})`);
   await first.waitForOutput(/reconnecting/);
+  expect(await second).toEqual({ code: 1, output: expect.stringContaining("is working on this cluster") });
   const [, killedHost = ""] = await first.waitForOutput(/ready \(1 of 4\)\n(?:.*\n)*?(m\d): installing/);
   await waitForInstallation(lab, killedHost);
   await first.kill();
