@@ -331,6 +331,21 @@ export const commands: Readonly<Record<string, CommandEntry | CommandGroup>> = {
     "Forward local ports to a service",
     async () => (await import("./port-forward/command.ts")).portForward,
   ),
+  takeover: {
+    summary: "Move a Docker Swarm to Skein",
+    commands: {
+      back: entry("Return the services to Docker Swarm", async () => (await import("./takeover/commands.ts")).back),
+      finish: entry(
+        "Remove Docker Swarm after a takeover",
+        async () => (await import("./takeover/commands.ts")).finish,
+      ),
+      plan: entry(
+        "Check whether a Docker Swarm can move to Skein",
+        async () => (await import("./takeover/commands.ts")).plan,
+      ),
+      start: entry("Move a Docker Swarm to Skein", async () => (await import("./takeover/commands.ts")).start),
+    },
+  },
   top: entry("Display the resource usage of tasks", async () => (await import("./top.ts")).top),
   dashboard: entry("Open the web dashboard in a browser", async () => (await import("./dashboard.ts")).dashboard),
   info: entry("Display information about this node", async () => (await import("./system/info.ts")).info),

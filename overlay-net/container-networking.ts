@@ -1,6 +1,7 @@
 import { SkeinError } from "../base/error.ts";
 import { bareAddress, contains, parseAddress, parseSubnet } from "../base/ip/ipv4.ts";
 import { attachmentLabel, defaultRouteOption } from "../model/labels/attachment.ts";
+import { takeoverLabel } from "../model/labels/takeover.ts";
 import { getExtraSubnets, getIpv4Pools } from "../model/network/addressing.ts";
 import type { ContainerNetworking, EngineAttachment, EngineNetwork } from "../model/network/container-networking.ts";
 import { getVni } from "../model/network/encryption.ts";
@@ -182,8 +183,8 @@ function getSharedGatewayNetwork(self: Pick<SelfItem, "meshPool" | "slice">): En
   };
 }
 
-function getEngineName({ id, name }: NetworkItem): string {
-  return reservedNames.has(name) ? `${name}_${id}` : name;
+function getEngineName({ id, name, labels }: NetworkItem): string {
+  return reservedNames.has(name) || Object.hasOwn(labels, takeoverLabel) ? `${name}_${id}` : name;
 }
 
 /** Returns the attachment for a network with a built-in engine driver. `overlays` are the task's other networks. */

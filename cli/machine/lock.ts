@@ -13,7 +13,7 @@ import { getCliMessage, type Session } from "./session.ts";
  * its version stays the same while another command waits.
  */
 
-const lockName = "skein-machine-lock";
+export const lockName = "skein-machine-lock";
 const renewEveryMs = 15_000;
 const expiryMs = 60_000;
 
@@ -70,7 +70,8 @@ async function acquire(session: Session, api: NodeApi, holder: Holder): Promise<
       }
       const { operation = "", host, pid, token } = lease.Spec.Labels;
       if (token === holder["token"]) return;
-      const owner = `\`skein machine ${operation}\` (process ${pid} on ${host})`;
+      const name = operation.startsWith("takeover ") ? operation : `machine ${operation}`;
+      const owner = `\`skein ${name}\` (process ${pid} on ${host})`;
       if (first !== undefined && first.version !== lease.Version.Index)
         throw new CliError(`${owner} is working on this cluster. Wait until it has finished`);
       const hasExited = host === holder["host"] && !isRunning(Number(pid));

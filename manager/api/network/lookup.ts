@@ -1,9 +1,11 @@
 import { SkeinError } from "../../../base/error.ts";
 import { attachmentLabel } from "../../../model/labels/attachment.ts";
+import { takeoverLabel } from "../../../model/labels/takeover.ts";
 import { localDrivers } from "../../../model/network/local.ts";
 import type { Call } from "../call.ts";
 import type { Engine } from "../engine/engine.ts";
 import { type ClusterResult, tryCluster } from "../forwarding/try-cluster.ts";
+import { readJson } from "../http/body.ts";
 import { parseStrictBoolean } from "../http/query.ts";
 import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext } from "../local-route.ts";
@@ -21,6 +23,11 @@ export const gatewayLabel = "skein.slice";
 
 export function isSwarmNetwork(network: unknown): boolean {
   return getSwarmId(network) !== "";
+}
+
+/** Whether the network belongs to the engine's built-in swarm mode, which runs alongside Skein during a takeover. */
+export function isDockerSwarmNetwork(network: unknown): boolean {
+  return getField(network, "Scope") === "swarm" && !isSwarmNetwork(network);
 }
 
 /** Returns the swarm ID of an engine network, or "" if it is not a swarm network. */
@@ -86,6 +93,7 @@ export async function resolveNetwork(context: LocalContext, call: Call): Promise
   const swarm = await requestSwarmNetwork(context, call, key);
   if (local.status !== 200) return isKnownAbsent(swarm) ? notFound(local.status, key) : toFoundNetwork(swarm, key);
   if (swarm.status !== 200) return { kind: "engine" };
+  if (isDockerSwarmNetwork(local.value)) return toFoundNetwork(swarm, key);
   return pickBestMatch(key, local.value, swarm);
 }
 
@@ -106,7 +114,9 @@ export async function rejectDuplicateName(
   const isNameMatch = lookup.status === 200 && getField(lookup.value, "Name") === name;
   // Predefined networks exist in both scopes. The engine may also still have a network that the swarm is removing.
   const isShared = predefinedNetworks.includes(name) || (other === "engine" && isSwarmNetwork(lookup.value));
-  if (isNameMatch && !isShared) throw new SkeinError("NETWORK_EXISTS", { name });
+  const isTakenOver =
+    other === "engine" && isDockerSwarmNetwork(lookup.value) && getLabel(readJson(call), takeoverLabel) !== "";
+  if (isNameMatch && !isShared && !isTakenOver) throw new SkeinError("NETWORK_EXISTS", { name });
 }
 
 /** The networks that every engine creates. */

@@ -28,6 +28,7 @@ import { asArray, asObject, asString, getField } from "../json.ts";
 import type { LocalContext, LocalRoute } from "../local-route.ts";
 import {
   getSwarmId,
+  isDockerSwarmNetwork,
   isPrivateGateway,
   isSwarmNetwork,
   listSwarmNetworksOnEngine,
@@ -170,7 +171,9 @@ async function listAllNetworks(context: LocalContext, call: Call): Promise<ApiRe
   const engine = await context.engine.relay(call);
   if (engine.status !== 200) return engine;
   const all = asArray(JSON.parse((await readBody(engine)).toString("utf8")));
-  const localNetworks = all.filter((network) => !isPrivateGateway(network) && !isSwarmNetwork(network));
+  const localNetworks = all.filter(
+    (network) => !isPrivateGateway(network) && !isSwarmNetwork(network) && !isDockerSwarmNetwork(network),
+  );
   if (!wantsSwarm) return json(200, localNetworks);
   const cluster = await tryClusterUnparsed(context, call);
   if (cluster.unreachableError !== undefined)

@@ -1,0 +1,301 @@
+import { getRegistryAuthHeader } from "../api/registry-auth.ts";
+import { type Context, command } from "../command.ts";
+import { CliError } from "../error.ts";
+import { boolFlag, durationFlag, type FlagValues } from "../flag.ts";
+import { checkInstallation, checkNewNode, throwIfProblems } from "../machine/checks.ts";
+import { inspectHosts } from "../machine/facts.ts";
+import { createHostFactory, passwordStdinFlag } from "../machine/host.ts";
+import { installSkein } from "../machine/install.ts";
+import { withLock } from "../machine/lock.ts";
+import { createNodeApi } from "../machine/node-api.ts";
+import { findPackages, packageFlag } from "../machine/package.ts";
+import { createSession, runOnAll, withHint } from "../machine/session.ts";
+import { formatSshUrl, parseSshAddress, skeinSocket } from "../ssh/address.ts";
+import { createEngineApi } from "./engine-api.ts";
+import { checkNetwork, createCluster, importObjects, type ServiceCreator } from "./import.ts";
+import { createPlan, ports } from "./plan.ts";
+import { formatPlan } from "./report.ts";
+import { archivePath } from "./scripts.ts";
+import { removeSecretReader } from "./secrets.ts";
+import { readState, type State, writeState } from "./state.ts";
+import { getBackSteps, getFinishSteps, getStartSteps, readSwarm, recordSkein, recordSwarm } from "./steps.ts";
+import { findContainer } from "./switch.ts";
+import { connectMembers, identify, type Member, runSteps, type Step, type Takeover } from "./takeover.ts";
+
+const hostArguments = "[OPTIONS] [USER@]MANAGER [[USER@]HOST...]";
+const loginFlags = { "password-stdin": passwordStdinFlag };
+const timeoutFlags = { timeout: durationFlag("How long to wait for tasks to stop, and to start (default 5m)") };
+const planFlags = {
+  ...loginFlags,
+  package: packageFlag,
+  "discard-anonymous-volumes": boolFlag("Accept that tasks start with empty anonymous volumes"),
+};
+
+export const plan = command({
+  usage: `takeover plan ${hostArguments}`,
+  summary: "Check whether a Docker Swarm can move to Skein",
+  about:
+    "Read a running Docker Swarm over SSH, and list what would move, what Skein does not support, and the expected downtime. Nothing is changed. " +
+    "The other nodes are reached with the manager's user at their Swarm addresses, unless you list their SSH addresses. The exit code is 1 if there are problems.",
+  examples: [
+    ["skein takeover plan root@203.0.113.1", "Check the Swarm of this manager"],
+    ["skein takeover plan admin@m1 admin@w1 admin@w2", "Specify the SSH address of every node"],
+  ],
+  flags: planFlags,
+  arguments: { min: 1 },
+  run: async (context, values, names) => {
+    const takeover = await connect(context, values, names);
+    const { phase } = takeover.state;
+    if (phase !== "swarm") throw new CliError(describePhase(phase));
+    await inspect(context, takeover, values);
+    context.terminal.printLine(
+      "Found no problems. To move the Swarm, run `skein takeover start` with the same arguments.",
+    );
+    return 0;
+  },
+});
+
+export const start = command({
+  usage: `takeover start ${hostArguments}`,
+  summary: "Move a Docker Swarm to Skein",
+  about:
+    "Install Skein on the nodes of a Docker Swarm, and copy the nodes, networks, secrets, configs and services. Then stop all services in Swarm, and start them in Skein " +
+    "on the nodes that have their data. The Swarm is kept until `skein takeover finish`. If the command is interrupted, run it again with the same manager.",
+  examples: [
+    ["skein takeover start root@203.0.113.1", "Move the Swarm of this manager"],
+    ["skein takeover start --with-registry-auth admin@m1", "Also store your registry credentials for private images"],
+  ],
+  flags: {
+    ...planFlags,
+    ...timeoutFlags,
+    "with-registry-auth": boolFlag("Send this computer's registry credentials to Skein"),
+  },
+  arguments: { min: 1 },
+  run: async (context, values, names) => {
+    const takeover = await connect(context, values, names);
+    await runLocked(takeover, "start", async () => {
+      const { phase } = takeover.state;
+      if (phase === "finishing" || phase === "finished") throw new CliError(describePhase(phase));
+      if (phase === "skein") return;
+      const preparation = phase === "swarm" ? await getPreparationSteps(context, takeover, values) : [];
+      const getHint = (): string =>
+        takeover.state.phase === "swarm"
+          ? "Swarm still runs the services. Fix the problem, and run the command again."
+          : describePhase(takeover.state.phase);
+      await withHint(getHint, () => runSteps(takeover, [...preparation, ...getStartSteps(takeover)]));
+    });
+    context.terminal.printLine(describePhase("skein"));
+    context.terminal.printLine(
+      `To list the services, run: skein -H ${formatSshUrl(takeover.manager.host.address)} service ls`,
+    );
+    return 0;
+  },
+});
+
+export const back = command({
+  usage: `takeover back ${hostArguments}`,
+  summary: "Return the services to Docker Swarm",
+  about:
+    "Stop all services in Skein, and start the original services in Docker Swarm on the nodes that have their data. Changes that were made in Skein are listed, " +
+    "but not copied. If the command is interrupted, run it again.",
+  examples: [
+    ["skein takeover back root@203.0.113.1", "Return to Swarm"],
+    ["skein takeover back --timeout 20m admin@m1", "Wait longer for slow services"],
+  ],
+  flags: { ...loginFlags, ...timeoutFlags },
+  arguments: { min: 1 },
+  run: async (context, values, names) => {
+    const takeover = await connect(context, values, names);
+    await runLocked(takeover, "back", async () => {
+      const { phase } = takeover.state;
+      if (phase === "finishing" || phase === "finished" || !takeover.hasState) throw new CliError(describePhase(phase));
+      if (phase === "swarm") return await removeSecretReader(takeover);
+      if (phase !== "returning") await recordSkein(takeover);
+      await withHint(
+        () => describePhase("returning"),
+        () => runSteps(takeover, getBackSteps(takeover)),
+      );
+    });
+    context.terminal.printLine("Swarm runs the services. Skein stays installed, and its services are stopped.");
+    return 0;
+  },
+});
+
+export const finish = command({
+  usage: `takeover finish ${hostArguments}`,
+  summary: "Remove Docker Swarm after a takeover",
+  about:
+    "Save Swarm's state on the manager, and make every Docker Engine leave the Swarm. No task is restarted. Afterwards, `skein takeover back` is no longer possible.",
+  examples: [
+    ["skein takeover finish root@203.0.113.1", "Remove the Swarm"],
+    ["skein takeover finish --password-stdin admin@m1", "Read the sudo password from stdin"],
+  ],
+  flags: loginFlags,
+  arguments: { min: 1 },
+  run: async (context, values, names) => {
+    const takeover = await connect(context, values, names);
+    if (!isSwarmRemoved(takeover.state)) {
+      // The lock is stored in Swarm, so it can protect only the decision.
+      await runLocked(takeover, "finish", async () => {
+        if (takeover.state.phase !== "skein") throw new CliError(describePhase(takeover.state.phase));
+        const container = await findContainer(takeover, (side) => side === "Swarm");
+        if (container !== undefined)
+          throw new CliError(
+            `${container}, which would be removed. Move that service to Skein, and remove it from Swarm`,
+          );
+        await takeover.save({ phase: "finishing" });
+      });
+    }
+    if (takeover.state.phase === "finishing")
+      await withHint(
+        () => describePhase("finishing"),
+        () => runSteps(takeover, getFinishSteps(takeover)),
+      );
+    context.terminal.printLine(
+      `The takeover is finished. Swarm's state, including its secrets, is in ${archivePath} on ${takeover.manager.hostname}.`,
+    );
+    return 0;
+  },
+});
+
+function describePhase(phase: State["phase"]): string {
+  const choice =
+    "Run `skein takeover start` to move the services to Skein, or `skein takeover back` to return them to Swarm.";
+  return {
+    swarm:
+      "Swarm runs the services, or the takeover was started with another manager. Specify the manager that `skein takeover start` used.",
+    starting: `The switch to Skein is incomplete, and services may be down. ${choice}`,
+    returning: `The return to Swarm is incomplete, and services may be down. ${choice}`,
+    skein:
+      "Skein runs the services. Run `skein takeover finish` to remove Swarm, or `skein takeover back` to return to Swarm.",
+    finishing: "Swarm is being removed. Run `skein takeover finish` to complete the removal.",
+    finished: "The takeover is finished, and Swarm has been removed.",
+  }[phase];
+}
+
+function isSwarmRemoved({ phase }: State): boolean {
+  return phase === "finishing" || phase === "finished";
+}
+
+interface Connection extends Takeover {
+  state: State;
+  /** False until `start` has stored a state on the manager. */
+  hasState: boolean;
+  confirmLock: () => Promise<void>;
+}
+
+async function connect(
+  context: Context,
+  values: { readonly "password-stdin": boolean | undefined; readonly timeout?: number | undefined },
+  [first = "", ...others]: readonly string[],
+): Promise<Connection> {
+  const createHost = createHostFactory(context, { passwordStdin: values["password-stdin"] });
+  const host = createHost(parseSshAddress(first));
+  const hosts = [host, ...others.map(parseSshAddress).map(createHost)] as const;
+  const stored = await readState(host);
+  const listRemaining = async ({ nodes, phase }: State): Promise<readonly [Member, ...Member[]]> => {
+    const addresses = phase === "finished" ? [] : Object.values(nodes).map(({ ssh }) => ssh);
+    const [manager, all] = await Promise.all([
+      identify(host),
+      Promise.all(addresses.map(parseSshAddress).map(createHost).map(identify)),
+    ]);
+    return [manager, ...all.filter(({ id }) => id !== manager.id && Object.hasOwn(nodes, id))];
+  };
+  const members = await (stored !== undefined && isSwarmRemoved(stored)
+    ? listRemaining(stored)
+    : connectMembers(hosts, stored, createHost));
+  const takeover: Connection = {
+    session: createSession(context),
+    members,
+    manager: members[0],
+    swarm: createEngineApi(host),
+    skein: createNodeApi(host),
+    timeoutMs: values.timeout === undefined ? 300_000 : values.timeout / 1e6,
+    state: stored ?? { phase: "swarm", nodes: {}, services: [], ids: {} },
+    hasState: stored !== undefined,
+    confirmLock: async () => undefined,
+    save: async (change) => {
+      await writeState(host, { ...takeover.state, ...change });
+      takeover.state = { ...takeover.state, ...change };
+    },
+  };
+  return takeover;
+}
+
+/** A `start` and a `back` at the same time could run a service in both clusters. */
+async function runLocked(takeover: Connection, name: string, work: () => Promise<void>): Promise<void> {
+  if (isSwarmRemoved(takeover.state)) throw new CliError(describePhase(takeover.state.phase));
+  await withLock(takeover.session, takeover.swarm, `takeover ${name}`, async (lock) => {
+    takeover.state = (await readState(takeover.manager.host)) ?? takeover.state;
+    takeover.confirmLock = () => lock.confirm();
+    await work();
+  });
+  takeover.confirmLock = async () => undefined;
+}
+
+/** Prints the plan, and throws if it has problems. */
+async function inspect(context: Context, takeover: Connection, values: FlagValues<typeof planFlags>) {
+  const catalog = findPackages(context, values.package);
+  const [snapshot, { machines, problems }] = await Promise.all([
+    readSwarm(takeover),
+    inspectHosts(takeover.members.map(({ host }) => host)),
+  ]);
+  const plan = createPlan(snapshot, { discardsAnonymousVolumes: values["discard-anonymous-volumes"] === true });
+  context.terminal.print(formatPlan(snapshot, plan));
+  const neededPorts = [`${ports.cluster}/tcp`, `${ports.dataPath}/udp`];
+  const hostProblems = machines.flatMap((machine) => {
+    const { host, facts } = machine;
+    if (facts.nodeId === "")
+      return checkNewNode({ ...machine, facts: { ...facts, isInDockerSwarm: false } }, neededPorts);
+    if (takeover.hasState) return [];
+    return `${host.name}: the host is already a Skein node. Specify the manager with which the takeover was started, or run \`skein swarm leave\` on the host`;
+  });
+  throwIfProblems([
+    ...plan.problems,
+    ...problems,
+    ...hostProblems,
+    ...machines.flatMap((machine) => checkInstallation(machine, catalog)),
+  ]);
+  return { catalog, snapshot, machines, plan };
+}
+
+async function getPreparationSteps(
+  context: Context,
+  takeover: Connection,
+  values: FlagValues<typeof planFlags> & { readonly "with-registry-auth": boolean | undefined },
+): Promise<readonly Step[]> {
+  const { catalog, snapshot, machines, plan } = await inspect(context, takeover, values);
+  const encrypt = snapshot.networks.some(({ Options }) => Object.hasOwn(Options ?? {}, "encrypted"));
+  const create: ServiceCreator = async (spec) => {
+    const { Image } = spec.TaskTemplate.ContainerSpec;
+    const registryAuth = values["with-registry-auth"]
+      ? await getRegistryAuthHeader(Image, context.environment)
+      : undefined;
+    return await createEngineApi(takeover.manager.host, skeinSocket, registryAuth).post("/services/create", spec);
+  };
+  const nodes = takeover.members.map(({ id, host }) => {
+    const isActive = snapshot.nodes.some(({ ID, Spec }) => ID === id && Spec.Availability === "active");
+    return [id, { ssh: host.name, isActive }] as const;
+  });
+  return [
+    {
+      title: "Installing Skein",
+      run: async () => {
+        await takeover.save({ nodes: Object.fromEntries(nodes) });
+        await runOnAll(machines, (machine) => installSkein(machine, catalog, { encrypt }, takeover.session.log));
+      },
+    },
+    { title: "Creating the Skein cluster", run: () => createCluster(takeover, snapshot) },
+    {
+      title: "Copying networks, secrets, configs and services",
+      run: () => importObjects(takeover, snapshot, plan, create),
+    },
+    {
+      title: "Checking the network and locating the data",
+      run: async () => {
+        await checkNetwork(takeover);
+        await recordSwarm(takeover, plan, values["discard-anonymous-volumes"] === true);
+      },
+    },
+  ];
+}

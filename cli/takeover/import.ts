@@ -1,0 +1,147 @@
+import type { Info, Network, SecretOrConfig, Service, Swarm } from "../../model/api/responses.ts";
+import type { VolumeCopy } from "../../model/api/volume-responses.ts";
+import { takeoverLabel } from "../../model/labels/takeover.ts";
+import type { DoctorReport } from "../../model/network/doctor.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { CliError } from "../error.ts";
+import { describeUnhealthy, getNodeName, listNodes, sshLabel, updateNode } from "../machine/cluster.ts";
+import { createNodeApi, ifFound } from "../machine/node-api.ts";
+import { getCliMessage, waitFor } from "../machine/session.ts";
+import { type Plan, ports } from "./plan.ts";
+import { readSecrets } from "./secrets.ts";
+import { getUserNetworks, type Snapshot } from "./snapshot.ts";
+import { getPublishedPorts, stopInSkein, toNetworkRequest, translateSpec } from "./specs.ts";
+import type { Member, Takeover } from "./takeover.ts";
+
+/* The steps that prepare Skein while Swarm still runs the services. */
+
+const joinTimeoutMs = 120_000;
+
+/** Creates a Skein cluster with the Swarm's nodes, roles and labels. */
+export async function createCluster(takeover: Takeover, { cluster, nodes }: Snapshot): Promise<void> {
+  const { session, skein, manager, members } = takeover;
+  const ids: Record<string, string> = {};
+  // Managers join one at a time, because each join changes the quorum.
+  for (const member of members) {
+    const api = createNodeApi(member.host);
+    const readInfo = async () => (await api.get<Info>("/info")).Swarm;
+    const addresses = {
+      ListenAddr: formatAddress(member.address.includes(":") ? "::" : "0.0.0.0"),
+      AdvertiseAddr: formatAddress(member.address),
+    };
+    if ((await readInfo()).LocalNodeState === "inactive") {
+      if (member === manager) {
+        const { DefaultAddrPool, SubnetSize } = cluster;
+        await api.post("/swarm/init", { ...addresses, DataPathPort: ports.dataPath, DefaultAddrPool, SubnetSize });
+      } else {
+        const { JoinTokens } = await skein.get<Swarm>("/swarm");
+        const JoinToken = member.isManager ? JoinTokens.Manager : JoinTokens.Worker;
+        await api.post("/swarm/join", { ...addresses, RemoteAddrs: [formatAddress(manager.address)], JoinToken });
+      }
+    }
+    await waitFor(session, `${member.hostname} to join`, joinTimeoutMs, async () => {
+      ids[member.id] = (await readInfo()).NodeID;
+      return ids[member.id] === "" ? "the node has no ID yet" : undefined;
+    });
+    const spec = nodes.find(({ ID }) => ID === member.id)?.Spec;
+    const Labels = { ...spec?.Labels, [sshLabel]: member.host.name };
+    // Skein must not start any task while Swarm runs the services.
+    const Availability = spec?.Availability === "drain" ? "drain" : "pause";
+    await updateNode(skein, ids[member.id] ?? "", (current) => ({ ...current, ...spec, Labels, Availability }));
+  }
+  await waitFor(session, "the nodes", joinTimeoutMs, async () => {
+    const node = (await listNodes(skein)).find((node) => describeUnhealthy(node) !== undefined);
+    return node && `${getNodeName(node)} is ${describeUnhealthy(node)}`;
+  });
+  await takeover.save({ ids });
+}
+
+function formatAddress(address: Member["address"]): string {
+  return `${address.includes(":") ? `[${address}]` : address}:${ports.cluster}`;
+}
+
+/** Throws if the nodes cannot reach each other on Skein's ports. Otherwise, a firewall would cause an outage later. */
+export async function checkNetwork({ skein }: Takeover): Promise<void> {
+  const { Findings } = await skein.post<DoctorReport>("/skein/v1/doctor", { Nodes: [] });
+  const errors = Findings.filter(({ Severity, To }) => Severity === "error" && To !== undefined);
+  const lines = errors.map(({ Node, To, Cause, Remedy }) => `${Node} → ${To}: ${Cause}; ${Remedy}`);
+  if (lines.length > 0) throw new CliError(`the nodes cannot reach each other:\n${lines.join("\n")}`);
+}
+
+export type ServiceCreator = (spec: ServiceSpec) => Promise<unknown>;
+
+/** Copies networks, secrets, configs and services to Skein. The services are stopped. Earlier copies are replaced. */
+export async function importObjects(
+  takeover: Takeover,
+  snapshot: Snapshot,
+  plan: Plan,
+  create: ServiceCreator,
+): Promise<void> {
+  const { skein, session } = takeover;
+  const ids = { ...takeover.state.ids };
+  const contents = await readSecrets(takeover, snapshot.secrets);
+  const names = new Set(plan.services.map(({ spec }) => spec.Name));
+  for (const { ID, Spec } of await skein.get<readonly Service[]>("/services"))
+    if (names.has(Spec.Name)) await skein.delete(`/services/${ID}`);
+
+  const networks = await skein.get<readonly Network[]>("/networks");
+  // The predefined networks have the same names in Skein.
+  for (const { Id, Name } of snapshot.networks) ids[Id] = Name;
+  for (const network of getUserNetworks(snapshot)) {
+    const old = networks.find(({ Name }) => Name === network.Name);
+    ids[network.Id] = await withSubject(`network ${network.Name}`, async () => {
+      if (old?.Labels[takeoverLabel] === network.Id) return old.Id;
+      if (old !== undefined) await skein.delete(`/networks/${old.Id}`);
+      return (await skein.post<{ Id: string }>("/networks/create", toNetworkRequest(network))).Id;
+    });
+  }
+
+  const secrets = snapshot.secrets.map((secret, index) => ({
+    ...secret,
+    Spec: { ...secret.Spec, Data: contents[index] },
+  }));
+  for (const [kind, objects] of [
+    ["secret", secrets],
+    ["config", snapshot.configs],
+  ] as const) {
+    const existing = await skein.get<readonly SecretOrConfig[]>(`/${kind}s`);
+    for (const { ID, Spec } of objects) {
+      const old = existing.find((other) => other.Spec.Name === Spec.Name);
+      ids[ID] = await withSubject(`${kind} ${Spec.Name}`, async () => {
+        if (old !== undefined) await ifFound(skein.delete(`/${kind}s/${old.ID}`));
+        return (await skein.post<{ ID: string }>(`/${kind}s/create`, Spec)).ID;
+      });
+    }
+  }
+
+  const swarmPorts = getPublishedPorts(plan.services);
+  for (const { spec } of plan.services)
+    await withSubject(`service ${spec.Name}`, () => create(stopInSkein(translateSpec(spec, ids), swarmPorts)));
+  await takeover.save({ ids });
+  session.log(
+    `Imported ${plan.services.length} services, ${secrets.length} secrets and ${snapshot.configs.length} configs`,
+  );
+}
+
+/** Swarm leaves a copy of a volume on every node where a task has run. Skein must use only the copies that are in use. */
+export async function abandonUnusedCopies({ skein, state, session }: Takeover, { volumes }: Plan): Promise<void> {
+  const all = await skein.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false");
+  for (const [name, nodes] of volumes) {
+    const used = [...nodes].map((id) => state.ids[id]);
+    const copies = all.filter(({ Name, Content }) => Name === name && Content !== "remote");
+    const unused = copies.filter(({ NodeID, Stale }) => !used.includes(NodeID) && !Stale);
+    const path = `/skein/v1/volumes/${encodeURIComponent(name)}`;
+    const isUsedAbandoned = copies.some(({ NodeID, Stale }) => used.includes(NodeID) && Stale);
+    if (used.length === 1 && isUsedAbandoned) await skein.post(`${path}/use?node=${used[0]}&empty=true`);
+    else for (const { NodeID } of unused) await skein.post(`${path}/forget?node=${NodeID}`);
+    for (const { Hostname } of unused) session.log(`Volume ${name}: Skein ignores the unused copy on ${Hostname}`);
+  }
+}
+
+async function withSubject<Result>(subject: string, work: () => Promise<Result>): Promise<Result> {
+  try {
+    return await work();
+  } catch (error) {
+    throw new CliError(`failed to import ${subject}: ${getCliMessage(error)}`);
+  }
+}

@@ -1,0 +1,122 @@
+import { describe, expect, it } from "vitest";
+import type { Network, Node, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
+import { defaultSwarmSpec } from "../../model/parse/swarm-spec.ts";
+import type { Mount, ServiceSpec } from "../../model/service/spec.ts";
+import { createPlan } from "./plan.ts";
+import type { Snapshot } from "./snapshot.ts";
+import { applyStage, getStages, recordService, stopInSkein, stopInSwarm, translateSpec } from "./specs.ts";
+import { getNextStage } from "./switch.ts";
+
+const meta = { Version: { Index: 1 }, CreatedAt: "", UpdatedAt: "" };
+
+function createService(replicas: number, source?: string, rest: Partial<ServiceSpec> = {}): Service {
+  const Mounts: readonly Mount[] = source === undefined ? [] : [{ Type: "volume", Source: source, Target: "/data" }];
+  const TaskTemplate = { ContainerSpec: { Image: "db", Mounts }, ForceUpdate: 0, Runtime: "container" } as const;
+  const Spec = { Name: "db", Labels: {}, TaskTemplate, Mode: { Replicated: { Replicas: replicas } }, ...rest };
+  return { ...meta, ID: "s1", Spec, Endpoint: { Spec: {} } };
+}
+
+/** Each letter is the node of a slot, and "-" is a slot without a task. */
+function createTasks(layout: string): readonly Task[] {
+  const running = { ServiceID: "s1", DesiredState: "running", Status: { State: "running" } };
+  return [...layout].flatMap((NodeID, index) =>
+    NodeID === "-" ? [] : ({ ...running, Slot: index + 1, NodeID } as Task),
+  );
+}
+
+function plan(parts: Partial<Snapshot>, discardsAnonymousVolumes = false) {
+  const cluster = { Spec: defaultSwarmSpec, DefaultAddrPool: [], SubnetSize: 24, DataPathPort: 4789 };
+  const empty = { nodes: [], networks: [], secrets: [], configs: [], services: [], tasks: [], containers: new Map() };
+  return createPlan({ cluster, ...empty, ...parts }, { discardsAnonymousVolumes });
+}
+
+describe("createPlan", () => {
+  it("reports all problems at once", () => {
+    const Spec = { Role: "worker", Availability: "pause" };
+    const { problems } = plan({
+      nodes: [{ ID: "a", Spec, Description: { Hostname: "w1" }, Status: { State: "ready" } } as Node],
+      networks: [{ Name: "lan", Driver: "macvlan" } as Network],
+      secrets: [{ Spec: { Name: "key", Templating: { Name: "golang" } } } as SecretOrConfig],
+      services: [
+        createService(2, "data-{{.Node.ID}}", {
+          Labels: { "skein.unknown": "1" },
+          EndpointSpec: { Ports: [{ Protocol: "tcp", TargetPort: 1, PublishedPort: 2378, PublishMode: "ingress" }] },
+        }),
+      ],
+      tasks: createTasks("a"),
+    });
+    const parts = [
+      "availability is pause",
+      "macvlan",
+      "template",
+      "skein.unknown",
+      "contains an ID",
+      "2378/tcp",
+      "1 of 2",
+    ];
+    expect(problems).toEqual(parts.map((part) => expect.stringContaining(part)));
+  });
+
+  it("rejects an anonymous volume unless the user accepts its loss", () => {
+    const Mounts = [{ Type: "volume", Name: "a".repeat(64), Destination: "/data" }];
+    const containers = new Map([["a", [{ Names: [], Labels: { "com.docker.swarm.service.name": "db" }, Mounts }]]]);
+    const message = [expect.stringContaining("service db: /data is an anonymous volume")];
+    expect(plan({ containers })).toMatchObject({ problems: message, warnings: [] });
+    expect(plan({ containers }, true)).toMatchObject({ problems: [], warnings: message });
+  });
+
+  it("rejects a job only while it is running", () => {
+    const services = [createService(0, undefined, { Mode: { ReplicatedJob: {} } })];
+    expect(plan({ services }).problems).toEqual([]);
+    expect(plan({ services, tasks: createTasks("a") }).problems).toEqual([expect.stringContaining("job is running")]);
+  });
+});
+
+describe("stages", () => {
+  it.each([
+    [undefined, 2, "a-", "2:any"],
+    ["data", 1, "b", "1:b"],
+    ["data", 3, "aba", "3:ab"],
+    ["data-{{.Task.Slot}}", 2, "bb", "2:b"],
+    ["data-{{.Task.Slot}}", 3, "cab", "1:c 2:ca 3:cab"],
+    ["data-{{.Task.Slot}}", 3, "aba", undefined],
+    ["data-{{.Task.Slot}}", 2, "a-b", undefined],
+    ["data", 2, "a-", undefined],
+  ])("volume %s with %i replicas on %s gives %s", (source, replicas, layout, expected) => {
+    const stages = getStages(recordService(createService(replicas, source), createTasks(layout)));
+    expect(stages?.map(({ replicas, nodes }) => `${replicas}:${nodes?.join("") ?? "any"}`).join(" ")).toBe(expected);
+  });
+
+  it("adds a replica only when the previous replica has a node", () => {
+    const record = recordService(createService(2, "data"), createTasks("ba"));
+    const stage = { replicas: 1, nodes: ["b"] };
+    expect(getNextStage(record, stopInSwarm(record.spec), [])).toEqual(stage);
+    const first = applyStage(record.spec, stage, ["a", "b", "c"]);
+    expect(first.TaskTemplate.Placement?.Constraints).toEqual(["node.id!=a", "node.id!=c"]);
+    expect(getNextStage(record, first, [])).toBeUndefined();
+    expect(getNextStage(record, first, createTasks("b"))).toEqual({ replicas: 2, nodes: ["b", "a"] });
+    expect(getNextStage(record, record.spec, createTasks("b"))).toBeUndefined();
+  });
+});
+
+describe("specs", () => {
+  it("keeps an automatically assigned port, and releases it while the service is stopped", () => {
+    const port = { Protocol: "tcp", TargetPort: 80, PublishMode: "ingress" } as const;
+    const service = createService(1, undefined, { EndpointSpec: { Ports: [port] } });
+    const Ports = [{ ...port, PublishedPort: 30_000 }];
+    const { spec } = recordService({ ...service, Endpoint: { Spec: {}, Ports } }, []);
+    expect(
+      [spec, stopInSwarm(spec), stopInSkein(spec, [30_000])].map(({ EndpointSpec }) => EndpointSpec?.Ports),
+    ).toEqual([Ports, [], []]);
+  });
+
+  it("translates node constraints and the deprecated network list", () => {
+    const { Spec } = createService(1, undefined, { Networks: [{ Target: "n1" }] });
+    const Placement = { Constraints: ["node.id == a", "node.id!=gone", "node.hostname==a"] };
+    const spec = translateSpec({ ...Spec, TaskTemplate: { ...Spec.TaskTemplate, Placement } }, { a: "x", n1: "n2" });
+    expect(spec.TaskTemplate).toMatchObject({
+      Placement: { Constraints: ["node.id == x", "node.id!=gone", "node.hostname==a"] },
+      Networks: [{ Target: "n2" }],
+    });
+  });
+});

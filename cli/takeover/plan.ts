@@ -1,0 +1,206 @@
+import { SkeinError } from "../../base/error.ts";
+import type { SecretOrConfig, Service } from "../../model/api/responses.ts";
+import { isAnonymousName } from "../../model/cluster/volume.ts";
+import { parseNetworkSpec, validateNetworkSpec } from "../../model/parse/network-spec.ts";
+import { parseSecretOrConfigSpec } from "../../model/parse/secret-spec.ts";
+import { findSpecError } from "../compose/convert/validate-spec.ts";
+import { withHostName as withName } from "../machine/checks.ts";
+import { describeUnhealthy, getNodeName } from "../machine/cluster.ts";
+import { getOrchestrator, getServiceName, getUserNetworks, type Snapshot } from "./snapshot.ts";
+import {
+  getStages,
+  isActive,
+  isEngineSocket,
+  isJob,
+  recordService,
+  type ServiceRecord,
+  toNetworkRequest,
+} from "./specs.ts";
+
+/** Swarm keeps the default ports until it is removed, so Skein uses these ports. */
+export const ports = { cluster: 2378, dataPath: 4791, encryption: 4792 } as const;
+
+export interface Plan {
+  readonly services: readonly ServiceRecord[];
+  /** The nodes on which tasks mount each named volume. */
+  readonly volumes: ReadonlyMap<string, ReadonlySet<string>>;
+  /** Each problem prevents the takeover. */
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export function createPlan(snapshot: Snapshot, options: { readonly discardsAnonymousVolumes: boolean }): Plan {
+  // Plugin services have no container spec.
+  const supported = snapshot.services.filter(({ Spec }) => Spec.TaskTemplate.ContainerSpec !== undefined);
+  const services = supported.map((service) => recordService(service, snapshot.tasks));
+  const mounts = listVolumeMounts(snapshot);
+  const anonymous = mounts
+    .filter(({ name }) => isAnonymousName(name))
+    .map(
+      ({ service, target }) =>
+        `service ${service}: ${target} is an anonymous volume, whose files are lost when the task is replaced`,
+    );
+  const anonymousFix = "Move the files to a named volume, or pass --discard-anonymous-volumes";
+  const named = Map.groupBy(
+    mounts.filter(({ name }) => !isAnonymousName(name)),
+    ({ name }) => name,
+  );
+  const problems = [
+    ...checkNodes(snapshot),
+    ...checkNetworks(snapshot),
+    ...snapshot.secrets.flatMap(checkSecret),
+    ...snapshot.configs.flatMap(({ Spec }) =>
+      withName(`config ${Spec.Name}`, [findError(() => parseSecretOrConfigSpec(Spec))]),
+    ),
+    ...snapshot.services.flatMap((service) =>
+      withName(
+        `service ${service.Spec.Name}`,
+        supported.includes(service)
+          ? checkService(service, snapshot)
+          : ["plugin services are not supported. Remove the service"],
+      ),
+    ),
+    ...(options.discardsAnonymousVolumes ? [] : anonymous.map((text) => `${text}. ${anonymousFix}`)),
+  ];
+  const warnings = [...listWarnings(snapshot, services), ...(options.discardsAnonymousVolumes ? anonymous : [])];
+  return {
+    services,
+    volumes: new Map([...named].map(([name, users]) => [name, new Set(users.map(({ nodeId }) => nodeId))])),
+    problems: [...new Set(problems)],
+    warnings: [...new Set(warnings)],
+  };
+}
+
+function listVolumeMounts({ containers }: Snapshot) {
+  return [...containers].flatMap(([nodeId, list]) =>
+    list
+      .filter((container) => getOrchestrator(container) === "Swarm")
+      .flatMap((container) =>
+        (container.Mounts ?? [])
+          .filter(({ Type }) => Type === "volume")
+          .map(({ Name = "", Destination }) => ({
+            nodeId,
+            name: Name,
+            target: Destination,
+            service: getServiceName(container),
+          })),
+      ),
+  );
+}
+
+function checkNodes({ nodes, tasks, cluster }: Snapshot): readonly string[] {
+  const isPortTaken = cluster.DataPathPort === ports.dataPath || cluster.DataPathPort === ports.encryption;
+  return [
+    ...(isPortTaken
+      ? [`Swarm's data path port is ${cluster.DataPathPort}/udp, which Skein needs. Migrate manually`]
+      : []),
+    ...nodes.flatMap((node) => {
+      const state = describeUnhealthy(node);
+      const hasTasks = tasks.some((task) => task.NodeID === node.ID && isActive(task));
+      return withName(`node ${getNodeName(node)}`, [
+        state !== undefined && `the node is ${state}. Repair it, or remove it with \`docker node rm\``,
+        node.Spec.Availability !== "active" &&
+          hasTasks &&
+          `its tasks could not start again, because its availability is ${node.Spec.Availability}. Make the node active, or drain it and wait`,
+      ]);
+    }),
+  ];
+}
+
+function checkNetworks(snapshot: Snapshot): readonly string[] {
+  return getUserNetworks(snapshot).flatMap((network) =>
+    withName(`network ${network.Name}`, [
+      network.Driver === "overlay"
+        ? findError(() => validateNetworkSpec(parseNetworkSpec(toNetworkRequest(network))))
+        : `only overlay networks can be taken over, but the driver is ${network.Driver}. Remove the network, and create it in Skein afterwards`,
+    ]),
+  );
+}
+
+function checkSecret({ Spec }: SecretOrConfig): readonly string[] {
+  return withName(`secret ${Spec.Name}`, [
+    Spec.Driver !== undefined && "secret drivers are not supported. Replace it with an ordinary secret",
+    Spec.Templating !== undefined &&
+      "Swarm does not reveal the template of a secret. Replace it with an ordinary secret",
+  ]);
+}
+
+function checkService(service: Service, { tasks }: Snapshot): readonly (string | false | undefined)[] {
+  const record = recordService(service, tasks);
+  const { spec } = record;
+  const changingId =
+    spec.Mode.Global === undefined ? /\.(Node\.ID|Service\.ID|Task\.(ID|Name))/ : /\.(Node\.ID|Service\.ID|Task\.)/;
+  const renamed = spec.TaskTemplate.ContainerSpec.Mounts?.find(
+    ({ Source = "" }) => Source.includes("{{") && changingId.test(Source),
+  );
+  const port = spec.EndpointSpec?.Ports?.find(({ Protocol, PublishedPort }) =>
+    Protocol === "tcp"
+      ? PublishedPort === ports.cluster
+      : PublishedPort === ports.dataPath || PublishedPort === ports.encryption,
+  );
+  return [
+    findSpecError(spec)?.reason,
+    ["updating", "rollback_started"].includes(service.UpdateStatus?.State ?? "") &&
+      "an update is in progress. Wait until it has finished",
+    isJob(spec) &&
+      tasks.some((task) => task.ServiceID === service.ID && isActive(task)) &&
+      "the job is running. Wait until it has completed",
+    renamed !== undefined &&
+      `the mount source ${renamed.Source} contains an ID that is different in Skein. Use a fixed name or {{.Node.Hostname}}`,
+    port !== undefined &&
+      `Skein needs the published port ${port.PublishedPort}/${port.Protocol}. Publish a different port`,
+    describePlacementProblem(record),
+  ];
+}
+
+export function describePlacementProblem(record: ServiceRecord): string | undefined {
+  if (getStages(record) !== undefined) return undefined;
+  const [found, replicas] = [Object.keys(record.slots).length, record.spec.Mode.Replicated?.Replicas];
+  return found === replicas
+    ? "volumes with {{.Task.Slot}} need consecutive slot numbers, and either one node for all replicas or a separate node for each replica"
+    : `${found} of ${replicas} replicas are running, so the nodes with their data are unknown. Repair the service, or scale it to 0`;
+}
+
+function listWarnings(snapshot: Snapshot, services: readonly ServiceRecord[]): readonly string[] {
+  const { cluster, containers, nodes } = snapshot;
+  const overlays = new Set(getUserNetworks(snapshot).map(({ Name }) => Name));
+  const standalone = nodes.flatMap((node) =>
+    (containers.get(node.ID) ?? [])
+      .filter((container) => getOrchestrator(container) === undefined)
+      .filter(({ NetworkSettings }) => Object.keys(NetworkSettings?.Networks ?? {}).some((name) => overlays.has(name)))
+      .map(
+        ({ Names }) =>
+          `container ${Names[0]?.slice(1)} on ${getNodeName(node)}: it stays on Swarm's network, and cannot reach the services. Recreate it through Skein`,
+      ),
+  );
+  return [
+    ...(cluster.Spec.EncryptionConfig.AutoLockManagers
+      ? ["autolock is not copied. Turn it on with `skein swarm update --autolock`"]
+      : []),
+    ...standalone,
+    ...snapshot.services.flatMap(({ Spec, UpdateStatus }) =>
+      withName(`service ${Spec.Name}`, [
+        UpdateStatus?.State.endsWith("paused") && "its update is paused. All tasks will start with the newest spec",
+      ]),
+    ),
+    ...services.flatMap(({ spec, running }) =>
+      withName(`service ${spec.Name}`, [
+        isJob(spec) && "the job is imported as a stopped service, so that it does not run again",
+        running < (spec.Mode.Replicated?.Replicas ?? 0) &&
+          `only ${running} of ${spec.Mode.Replicated?.Replicas} replicas are running`,
+        spec.TaskTemplate.ContainerSpec.Mounts?.some(({ Source }) => isEngineSocket(Source)) &&
+          "it mounts the Docker socket, and will get Skein's socket instead",
+      ]),
+    ),
+  ];
+}
+
+function findError(validate: () => unknown): string | undefined {
+  try {
+    validate();
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof SkeinError)) throw error;
+    return error.message;
+  }
+}

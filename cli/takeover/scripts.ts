@@ -1,0 +1,65 @@
+/* The shell scripts that run as root on hosts. All values arrive as arguments or on standard input. */
+
+const docker = "docker --host unix:///var/run/docker.sock";
+const stateDirectory = "/var/lib/skein-takeover";
+
+export const statePath = `${stateDirectory}/state.json`;
+export const archivePath = `${stateDirectory}/swarm.tar.gz`;
+
+/**
+ * Argument: SOCKET. Sends the HTTP request on standard input, and prints the response. The engine cancels a request when
+ * the client closes its half of the connection, so the request passes through a FIFO that stays open.
+ */
+const request = `
+directory=$(mktemp -d)
+mkfifo "$directory/request"
+exec 3<>"$directory/request" 4<&0
+rm -r "$directory"
+cat <&4 >&3 2>/dev/null &
+timeout 120 docker --host "unix://$1" system dial-stdio <&3`;
+
+const readState = `[ ! -e ${statePath} ] || cat ${statePath}`;
+
+/** Argument: SHA256. A lost connection truncates the input, which must not replace the file. */
+const writeState = `
+umask 077
+mkdir -p ${stateDirectory}
+part=$(mktemp ${statePath}.XXXXXX)
+trap 'rm -f "$part"' EXIT
+cat >"$part"
+echo "$1  $part" | sha256sum --check --status
+sync "$part"
+mv "$part" ${statePath}
+sync ${stateDirectory}`;
+
+/** Argument: NAME. Creates an image without files, and prints its ID and the host's directories with programs. */
+const createEmptyImage = `
+${docker} image inspect --format '{{.Id}}' "$1" 2>/dev/null | grep . || head -c 1024 /dev/zero | ${docker} import - "$1"
+for directory in /bin /lib /lib64 /usr; do [ ! -d $directory ] || echo $directory; done`;
+
+/** Argument: NAME. */
+const removeImage = `${docker} image rm --force "$1" >/dev/null 2>&1 || :`;
+
+/** Arguments: CONTAINER FILE… Prints each secret as one line of base64. */
+const readSecrets = `
+container=$1
+shift
+${docker} exec "$container" /bin/sh -ec 'for file; do /usr/bin/base64 -w0 "/run/secrets/$file"; echo; done' sh "$@"`;
+
+/** Argument: the engine's data directory. Raft appends to its log in the meantime, for which tar exits with 1. */
+const archiveSwarm = `
+umask 077
+mkdir -p ${stateDirectory}
+tar --create --gzip --directory="$1" --file=${archivePath}.part swarm || [ $? = 1 ]
+sync ${archivePath}.part
+mv ${archivePath}.part ${archivePath}`;
+
+export const scripts = {
+  request,
+  readState,
+  writeState,
+  createEmptyImage,
+  removeImage,
+  readSecrets,
+  archiveSwarm,
+} as const;

@@ -1,0 +1,82 @@
+import type { Cluster, Network, Node, SecretOrConfig, Service, Task } from "../../model/api/responses.ts";
+import type { Labels } from "../../model/cluster/meta.ts";
+import { lockName } from "../machine/lock.ts";
+import type { NodeApi } from "../machine/node-api.ts";
+
+/** An entry of Docker Engine's container list. */
+export interface Container {
+  readonly Names: readonly string[];
+  readonly Labels: Labels | null;
+  readonly Mounts: readonly { readonly Type: string; readonly Name?: string; readonly Destination: string }[] | null;
+  readonly NetworkSettings?: { readonly Networks: Readonly<Record<string, unknown>> | null } | null;
+}
+
+/** The state of a Docker Swarm, without the content of its secrets. */
+export interface Snapshot {
+  readonly cluster: Pick<Cluster, "Spec" | "DefaultAddrPool" | "SubnetSize" | "DataPathPort">;
+  readonly nodes: readonly Node[];
+  readonly networks: readonly Network[];
+  readonly secrets: readonly SecretOrConfig[];
+  readonly configs: readonly SecretOrConfig[];
+  readonly services: readonly Service[];
+  readonly tasks: readonly Task[];
+  /** The running containers by node ID. */
+  readonly containers: ReadonlyMap<string, readonly Container[]>;
+}
+
+/** The name of the temporary service that mounts the secrets, and of its image. */
+export const readerName = "skein-takeover-secrets";
+
+export async function readSnapshot(swarm: NodeApi, engines: ReadonlyMap<string, NodeApi>): Promise<Snapshot> {
+  const [cluster, nodes, networks, secrets, configs, services, tasks] = await Promise.all([
+    swarm.get<Cluster>("/swarm"),
+    swarm.get<readonly Node[]>("/nodes"),
+    swarm.get<readonly Network[]>("/networks"),
+    swarm.get<readonly SecretOrConfig[]>("/secrets"),
+    swarm.get<readonly SecretOrConfig[]>("/configs"),
+    swarm.get<readonly Service[]>("/services"),
+    swarm.get<readonly Task[]>("/tasks"),
+  ]);
+  const containers = await Promise.all(
+    [...engines].map(async ([id, engine]) => [id, await listContainers(engine)] as const),
+  );
+  // Services refer to the predefined networks by IDs that the network list omits.
+  const listed = new Set(networks.map(({ Id }) => Id));
+  const unlisted = new Set(services.flatMap(getNetworkIds).filter((id) => !listed.has(id)));
+  const predefined: Network[] = [];
+  for (const id of unlisted) predefined.push({ ...(await swarm.get<Network>(`/networks/${id}`)), Id: id });
+  return {
+    cluster,
+    nodes,
+    networks: [...networks.filter(({ Scope }) => Scope === "swarm"), ...predefined],
+    secrets,
+    configs: configs.filter(({ Spec }) => Spec.Name !== lockName),
+    services: services.filter(({ Spec }) => Spec.Name !== readerName),
+    tasks,
+    containers: new Map(containers),
+  };
+}
+
+/** Lists the containers that have a process, including paused and restarting containers. */
+export function listContainers(engine: NodeApi): Promise<readonly Container[]> {
+  return engine.get<readonly Container[]>("/containers/json");
+}
+
+export function getServiceName({ Labels }: Container): string | undefined {
+  return Labels?.["com.docker.swarm.service.name"];
+}
+
+/** Returns the orchestrator whose task the container is, or undefined for a standalone container. */
+export function getOrchestrator(container: Container): "Swarm" | "Skein" | undefined {
+  if (getServiceName(container) === undefined) return undefined;
+  return container.Labels?.["skein.managed"] === undefined ? "Swarm" : "Skein";
+}
+
+/** Returns the networks that Skein has to create. Skein has its own ingress network and predefined networks. */
+export function getUserNetworks({ networks }: Pick<Snapshot, "networks">): readonly Network[] {
+  return networks.filter(({ Name, Ingress }) => !Ingress && !["host", "bridge", "none"].includes(Name));
+}
+
+function getNetworkIds({ Spec }: Service): readonly string[] {
+  return (Spec.TaskTemplate.Networks ?? Spec.Networks ?? []).map(({ Target }) => Target);
+}

@@ -1,0 +1,158 @@
+import type { Network, Service, Task } from "../../model/api/responses.ts";
+import { takeoverLabel } from "../../model/labels/takeover.ts";
+import { hasNodeVolumes } from "../../model/labels/volume-affinity.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+
+/* Pure conversions of specs. */
+
+/** A service as the takeover stores it. All IDs are Swarm's. */
+export interface ServiceRecord {
+  readonly spec: ServiceSpec;
+  /** The node of each replica that was running, by slot number. Empty unless the service is replicated. */
+  readonly slots: Readonly<Record<string, string>>;
+  /** The number of tasks that were running. A switch is complete when as many tasks run again. */
+  readonly running: number;
+}
+
+export function recordService({ ID, Spec, Endpoint }: Service, tasks: readonly Task[]): ServiceRecord {
+  const running = tasks.filter((task) => task.ServiceID === ID && isRunning(task));
+  const slots = running.flatMap(({ Slot, NodeID }) => (Slot && NodeID ? [[`${Slot}`, NodeID] as const] : []));
+  // Clients use the ports that Swarm has assigned automatically, so these ports become part of the spec.
+  const Ports = Endpoint.Ports ?? Spec.EndpointSpec?.Ports;
+  return {
+    spec: {
+      ...Spec,
+      Labels: Spec.Labels ?? {},
+      TaskTemplate: { ...Spec.TaskTemplate, Placement: Spec.TaskTemplate.Placement ?? {} },
+      ...(Ports !== undefined && { EndpointSpec: { ...Spec.EndpointSpec, Ports } }),
+    },
+    slots: Spec.Mode.Replicated === undefined ? {} : Object.fromEntries(slots),
+    running: Math.min(running.length, Spec.Mode.Replicated?.Replicas ?? running.length),
+  };
+}
+
+export function isRunning({ DesiredState, Status }: Task): boolean {
+  return DesiredState === "running" && Status.State === "running";
+}
+
+/** Whether the task has a container with a process, or may be about to get one. */
+export function isActive({ Status }: Task): boolean {
+  return ["assigned", "accepted", "preparing", "ready", "starting", "running"].includes(Status.State);
+}
+
+export function isJob({ Mode }: ServiceSpec): boolean {
+  return Mode.ReplicatedJob !== undefined || Mode.GlobalJob !== undefined;
+}
+
+export function isEngineSocket(path = ""): boolean {
+  return /^(\/var)?\/run\/docker\.sock$/.test(path);
+}
+
+/** Whether the service's tasks depend on files of their nodes. */
+export function hasNodeData({ TaskTemplate }: ServiceSpec): boolean {
+  const mounts = TaskTemplate.ContainerSpec.Mounts ?? [];
+  return hasNodeVolumes(TaskTemplate) || mounts.some(({ Type, Source }) => Type === "bind" && !isEngineSocket(Source));
+}
+
+/** A scaling step, and the only nodes that may run the service's tasks after it. Without `nodes`, any node may. */
+export interface Stage {
+  readonly replicas: number;
+  readonly nodes?: readonly string[];
+}
+
+/**
+ * Returns the scaling steps that put each replica on its node, or undefined if there are no such steps. Neither API can
+ * assign a slot to a node. However, both schedulers fill the lowest free slot and choose the node with the fewest tasks
+ * of the service, so adding one replica and one node at a time has the same effect.
+ */
+export function getStages({ spec, slots }: ServiceRecord): readonly Stage[] | undefined {
+  const replicas = spec.Mode.Replicated?.Replicas ?? 0;
+  const ordered = Object.values(slots);
+  const nodes = [...new Set(ordered)];
+  if (replicas === 0 || !hasNodeData(spec)) return [{ replicas }];
+  if (ordered.length !== replicas) return undefined;
+  const isPerSlot = (spec.TaskTemplate.ContainerSpec.Mounts ?? []).some(({ Source }) => Source?.includes(".Task.Slot"));
+  if (isPerSlot && Object.keys(slots).some((slot) => Number(slot) > replicas)) return undefined;
+  if (nodes.length === replicas)
+    return nodes.map((_, index) => ({ replicas: index + 1, nodes: nodes.slice(0, index + 1) }));
+  return isPerSlot && nodes.length > 1 ? undefined : [{ replicas, nodes }];
+}
+
+/** The service label that marks the temporary specs of a switch. */
+export const switchLabel = "skein-takeover";
+
+/** Returns the spec of a stage. Constraints cannot express "or", so they exclude all other nodes. */
+export function applyStage(spec: ServiceSpec, { replicas, nodes }: Stage, allNodes: readonly string[]): ServiceSpec {
+  const excluded = allNodes.filter((id) => nodes !== undefined && !nodes.includes(id));
+  const { Placement = {} } = spec.TaskTemplate;
+  const Constraints = [...(Placement.Constraints ?? []), ...excluded.map((id) => `node.id!=${id}`)];
+  return {
+    ...spec,
+    Labels: { ...spec.Labels, [switchLabel]: "starting" },
+    ...(spec.Mode.Replicated !== undefined && { Mode: { Replicated: { Replicas: replicas } } }),
+    // Preferences would override the choice of the node with the fewest tasks.
+    TaskTemplate: {
+      ...spec.TaskTemplate,
+      Placement: nodes ? { ...Placement, Constraints, Preferences: [] } : Placement,
+    },
+  };
+}
+
+/** Returns a Swarm spec without tasks and ports. A global service cannot be scaled, so it gets an impossible constraint. */
+export function stopInSwarm(spec: ServiceSpec): ServiceSpec {
+  const Placement = { ...spec.TaskTemplate.Placement, Constraints: ["node.id==skein-takeover"] };
+  return {
+    ...spec,
+    Labels: { ...spec.Labels, [switchLabel]: "stopped" },
+    EndpointSpec: { ...spec.EndpointSpec, Ports: [] },
+    ...(spec.Mode.Replicated === undefined
+      ? { TaskTemplate: { ...spec.TaskTemplate, Placement } }
+      : { Mode: { Replicated: { Replicas: 0 } } }),
+  };
+}
+
+/** Returns a Skein spec without tasks. A stopped service keeps its ports, so the ports that Swarm needs are removed. */
+export function stopInSkein(spec: ServiceSpec, swarmPorts: readonly number[]): ServiceSpec {
+  const Ports = (spec.EndpointSpec?.Ports ?? []).filter(({ PublishedPort = 0 }) => !swarmPorts.includes(PublishedPort));
+  return {
+    ...spec,
+    Labels: { ...spec.Labels, [switchLabel]: "stopped", "skein.stopped": "true" },
+    EndpointSpec: { ...spec.EndpointSpec, Ports },
+  };
+}
+
+export function getPublishedPorts(services: readonly ServiceRecord[]): readonly number[] {
+  return services.flatMap(({ spec }) => spec.EndpointSpec?.Ports ?? []).map(({ PublishedPort = 0 }) => PublishedPort);
+}
+
+/** Replaces Swarm's IDs of nodes, networks, secrets and configs. */
+export function translateSpec({ Networks, ...spec }: ServiceSpec, ids: Readonly<Record<string, string>>): ServiceSpec {
+  const translate = (id: string): string => (Object.hasOwn(ids, id) ? (ids[id] ?? id) : id);
+  const { ContainerSpec, Placement } = spec.TaskTemplate;
+  const Constraints = (Placement?.Constraints ?? []).map((constraint) =>
+    constraint.replace(/^(\s*node\.id\s*[=!]=\s*)(\w+)/i, (_, start, id) => start + translate(id.toLowerCase())),
+  );
+  return {
+    ...spec,
+    TaskTemplate: {
+      ...spec.TaskTemplate,
+      Placement: { ...Placement, Constraints },
+      Networks: (spec.TaskTemplate.Networks ?? Networks ?? []).map((item) => ({
+        ...item,
+        Target: translate(item.Target),
+      })),
+      ContainerSpec: {
+        ...ContainerSpec,
+        Secrets: (ContainerSpec.Secrets ?? []).map((item) => ({ ...item, SecretID: translate(item.SecretID) })),
+        Configs: (ContainerSpec.Configs ?? []).map((item) => ({ ...item, ConfigID: translate(item.ConfigID) })),
+      },
+    },
+  };
+}
+
+/** Returns the request that creates the network in Skein. The subnets are kept, because they are never in use twice. */
+export function toNetworkRequest({ Id, Name, Driver, EnableIPv6, Internal, Attachable, IPAM, ...network }: Network) {
+  const { "com.docker.network.driver.overlay.vxlanid_list": _, ...Options } = network.Options ?? {};
+  const Labels = { ...network.Labels, [takeoverLabel]: Id };
+  return { Name, Driver, EnableIPv6, Internal, Attachable, IPAM, Options, Labels };
+}

@@ -1,0 +1,215 @@
+import type { Info, Service, Task } from "../../model/api/responses.ts";
+import type { VolumeCopy } from "../../model/api/volume-responses.ts";
+import { CliError } from "../error.ts";
+import { throwIfProblems, withHostName as withName } from "../machine/checks.ts";
+import { getNodeName, listNodes } from "../machine/cluster.ts";
+import { runOnAll } from "../machine/session.ts";
+import { abandonUnusedCopies } from "./import.ts";
+import { createPlan, describePlacementProblem, type Plan } from "./plan.ts";
+import { scripts } from "./scripts.ts";
+import { readerName, readSnapshot, type Snapshot } from "./snapshot.ts";
+import { getPublishedPorts, hasNodeData, isRunning, type ServiceRecord } from "./specs.ts";
+import { hashJson } from "./state.ts";
+import {
+  getApi,
+  isSwarmPaused,
+  listSwitched,
+  restoreSpecs,
+  type Side,
+  startServices,
+  stopSkein,
+  stopSwarm,
+  waitUntilStopped,
+} from "./switch.ts";
+import type { Member, Step, Takeover } from "./takeover.ts";
+
+export function readSwarm({ swarm, members }: Pick<Takeover, "swarm" | "members">): Promise<Snapshot> {
+  return readSnapshot(swarm, new Map(members.map(({ id, engine }) => [id, engine])));
+}
+
+/** Stores the specs and the tasks' nodes. Swarm is read again, because a task can move during the preparation. */
+export async function recordSwarm(
+  takeover: Takeover,
+  imported: Plan,
+  discardsAnonymousVolumes: boolean,
+): Promise<void> {
+  const snapshot = await readSwarm(takeover);
+  const plan = createPlan(snapshot, { discardsAnonymousVolumes });
+  const describe = ({ services }: Plan): string =>
+    services
+      .map(({ spec }) => hashJson(spec))
+      .sort()
+      .join();
+  if (describe(plan) !== describe(imported) || snapshot.nodes.length !== takeover.members.length)
+    throw new CliError("the Swarm was changed during the preparation. Suspend all deployments");
+  if (plan.problems.length > 0) throw new CliError(plan.problems.join("\n"));
+  await abandonUnusedCopies(takeover, plan);
+  await takeover.save({ phase: "starting", services: plan.services });
+}
+
+export function getStartSteps(takeover: Takeover): readonly Step[] {
+  return [
+    {
+      title: "Stopping the services in Swarm",
+      run: async () => {
+        if (takeover.state.phase === "returning")
+          await takeover.save({ phase: "starting", services: await locate(takeover, "Swarm") });
+        await stopSwarm(takeover);
+      },
+    },
+    { title: "Checking that the containers have stopped", run: () => waitUntilStopped(takeover, "Swarm", "Skein") },
+    { title: "Starting the services in Skein", run: () => startServices(takeover, "Skein") },
+    {
+      title: "Removing the temporary constraints",
+      run: async () => {
+        await restoreSpecs(takeover, "Skein");
+        await runOnAll(takeover.members, ({ host }) => host.run(scripts.removeImage, [readerName]));
+        const services = await takeover.skein.get<readonly Service[]>("/services");
+        await takeover.save({
+          phase: "skein",
+          hashes: Object.fromEntries(services.map(({ Spec }) => [Spec.Name, hashJson(Spec)])),
+        });
+      },
+    },
+  ];
+}
+
+/** Checks that Swarm can run the services again, and stores the nodes that have their data now. */
+export async function recordSkein(takeover: Takeover): Promise<void> {
+  const { skein, swarm, state, session } = takeover;
+  const [services, nodes, swarmServices] = await Promise.all([
+    skein.get<readonly Service[]>("/services"),
+    listNodes(skein),
+    swarm.get<readonly Service[]>("/services"),
+  ]);
+  const needsProxyPorts = getPublishedPorts(state.services).some((port) => port === 80 || port === 443);
+  throwIfProblems([
+    ...nodes
+      .filter(({ ID }) => !Object.values(state.ids).includes(ID))
+      .map(
+        (node) =>
+          `node ${getNodeName(node)}: the node is not part of the Swarm. Move its data, and remove it from Skein`,
+      ),
+    ...listSwitched(takeover)
+      .filter(({ spec }) => !swarmServices.some(({ Spec }) => Spec.Name === spec.Name))
+      .map(({ spec }) => `service ${spec.Name}: the service was removed from Swarm. Create it there with 0 replicas`),
+    ...services
+      .filter(({ Spec }) => needsProxyPorts && Object.keys(Spec.Labels).some((key) => key.startsWith("skein.http.")))
+      .map(
+        ({ Spec }) =>
+          `service ${Spec.Name}: its HTTP routes use ports 80 and 443, which Swarm needs. Remove the routes`,
+      ),
+  ]);
+  const located = await locate(takeover, "Skein");
+  if (state.phase === "skein") {
+    const hashes = new Map(services.map(({ Spec }) => [Spec.Name, hashJson(Spec)]));
+    const before = new Map(Object.entries(state.hashes ?? {}));
+    for (const name of new Set([...before.keys(), ...hashes.keys()])) {
+      const change = !before.has(name) ? "created" : !hashes.has(name) ? "removed" : "changed";
+      if (hashes.get(name) !== before.get(name))
+        session.log(`Warning: service ${name} was ${change} in Skein. This change is not copied to Swarm`);
+    }
+  }
+  await takeover.save({ phase: "returning", services: located });
+}
+
+export function getBackSteps(takeover: Takeover): readonly Step[] {
+  return [
+    {
+      title: "Stopping the services in Skein",
+      run: async () => {
+        await stopSkein(takeover);
+        // A deployment to the paused Swarm leaves pending tasks, which would start on arbitrary nodes.
+        if (await isSwarmPaused(takeover)) await stopSwarm(takeover);
+      },
+    },
+    { title: "Checking that the containers have stopped", run: () => waitUntilStopped(takeover, "Skein", "Swarm") },
+    {
+      title: "Starting the services in Swarm",
+      run: () => startServices(takeover, "Swarm"),
+    },
+    {
+      title: "Removing the temporary constraints",
+      run: async () => {
+        await restoreSpecs(takeover, "Swarm");
+        await takeover.save({ phase: "swarm" });
+      },
+    },
+  ];
+}
+
+/** Returns the stored services with the nodes on which their replicas have run last. Data can move in either cluster. */
+async function locate(takeover: Takeover, side: Side): Promise<readonly ServiceRecord[]> {
+  const { state } = takeover;
+  const api = getApi(takeover, side);
+  const [services, tasks] = await Promise.all([
+    api.get<readonly Service[]>("/services"),
+    api.get<readonly Task[]>("/tasks"),
+  ]);
+  const copies = side === "Skein" ? await api.get<readonly VolumeCopy[]>("/skein/v1/volumes?size=false") : [];
+  const toSwarmId = (id = ""): string => Object.keys(state.nodes).find((swarmId) => state.ids[swarmId] === id) ?? id;
+  const problems: string[] = [];
+  const located = state.services.map((record) => {
+    const { Name } = record.spec;
+    if (!hasNodeData(record.spec)) return record;
+    const id = services.find(({ Spec }) => Spec.Name === Name)?.ID;
+    const started = tasks
+      .filter(({ ServiceID, Status }) => ServiceID === id && Status.ContainerStatus?.ContainerID)
+      .toSorted(
+        (a, b) => Number(isRunning(a)) - Number(isRunning(b)) || Date.parse(a.CreatedAt) - Date.parse(b.CreatedAt),
+      );
+    const slots = { ...record.slots };
+    for (const [slot, before] of Object.entries(record.slots)) {
+      const task = started.findLast(({ Slot }) => `${Slot}` === slot);
+      // Swarm's history has tasks from before the takeover, whose nodes can be outdated.
+      const isCurrent = task !== undefined && (side === "Skein" || isRunning(task));
+      slots[slot] = isCurrent ? toSwarmId(task.NodeID) : before;
+      const outdated = copies.find(
+        ({ NodeID, Stale, Services }) => Stale && Services.includes(Name) && toSwarmId(NodeID) === slots[slot],
+      );
+      if (outdated !== undefined && state.phase === "skein" && !(task !== undefined && isRunning(task)))
+        problems.push(
+          `service ${Name}: the copy of ${outdated.Name} on ${outdated.Hostname} is outdated. Start the service in Skein first`,
+        );
+    }
+    problems.push(...withName(`service ${Name}`, [describePlacementProblem({ ...record, slots })]));
+    return { ...record, slots };
+  });
+  throwIfProblems(problems);
+  return located;
+}
+
+export function getFinishSteps(takeover: Takeover): readonly Step[] {
+  const { members, manager } = takeover;
+  const leave = async ({ id, engine }: Member): Promise<void> => {
+    if (id !== "") await engine.post("/swarm/leave?force=true");
+  };
+  return [
+    {
+      title: "Saving Swarm's state",
+      run: async () => {
+        if (manager.id === "") return;
+        const { DockerRootDir } = await manager.engine.get<Info & { DockerRootDir: string }>("/info");
+        await manager.host.run(scripts.archiveSwarm, [DockerRootDir]);
+      },
+    },
+    {
+      title: "Removing the workers from Swarm",
+      run: () =>
+        runOnAll(
+          members.filter(({ isManager }) => !isManager),
+          leave,
+        ),
+    },
+    {
+      title: "Removing the managers from Swarm",
+      run: async () => {
+        await runOnAll(
+          members.filter(({ isManager }) => isManager),
+          leave,
+        );
+        await takeover.save({ phase: "finished", services: [], hashes: {} });
+      },
+    },
+  ];
+}

@@ -1,0 +1,210 @@
+import type { Service, Task } from "../../model/api/responses.ts";
+import type { ServiceSpec } from "../../model/service/spec.ts";
+import { CliError } from "../error.ts";
+import { isVersionConflict, listNodes, updateNode } from "../machine/cluster.ts";
+import type { NodeApi } from "../machine/node-api.ts";
+import { getCliMessage, waitFor } from "../machine/session.ts";
+import { getOrchestrator, getServiceName, listContainers } from "./snapshot.ts";
+import {
+  applyStage,
+  getPublishedPorts,
+  getStages,
+  hasNodeData,
+  isActive,
+  isJob,
+  isRunning,
+  type ServiceRecord,
+  type Stage,
+  stopInSkein,
+  stopInSwarm,
+  switchLabel,
+  translateSpec,
+} from "./specs.ts";
+import type { Takeover } from "./takeover.ts";
+
+/* The steps that move the running services from one orchestrator to the other. */
+
+export type Side = "Swarm" | "Skein";
+
+export function getApi({ swarm, skein }: Takeover, side: Side): NodeApi {
+  return side === "Swarm" ? swarm : skein;
+}
+
+/**
+ * Pauses the nodes first. Swarm then starts no task, neither to replace a failed task on a node without its data, nor
+ * for a deployment that is still sent to Swarm.
+ */
+export async function stopSwarm(takeover: Takeover): Promise<void> {
+  await setAvailability(takeover, "Swarm", "pause");
+  const names = new Set(listSwitched(takeover).map(({ spec }) => spec.Name));
+  const isStopped = (spec: ServiceSpec): boolean =>
+    spec.Labels?.[switchLabel] === "stopped" && !spec.Mode.Replicated?.Replicas;
+  await updateServices(takeover.swarm, (spec) =>
+    names.has(spec.Name) && !isStopped(spec) ? stopInSwarm(spec) : undefined,
+  );
+}
+
+/** Stops all services, because a service that was created in Skein can mount the same volumes. */
+export async function stopSkein(takeover: Takeover): Promise<void> {
+  const { skein, state } = takeover;
+  await setAvailability(takeover, "Skein", "pause");
+  const swarmPorts = getPublishedPorts(state.services);
+  const isStopped = ({ Labels }: ServiceSpec): boolean =>
+    Labels[switchLabel] === "stopped" && Labels["skein.stopped"] === "true";
+  await updateServices(skein, (spec) => (isStopped(spec) ? undefined : stopInSkein(spec, swarmPorts)));
+}
+
+/** Whether `stopSwarm` has begun, and the nodes have not been reactivated since. */
+export async function isSwarmPaused({ swarm, state }: Takeover): Promise<boolean> {
+  return (await listNodes(swarm)).some(({ ID, Spec }) => state.nodes[ID]?.isActive && Spec.Availability === "pause");
+}
+
+/** Changes the nodes that were active in Swarm. The nodes of the cluster that does not run the services stay paused. */
+async function setAvailability(takeover: Takeover, side: Side, Availability: "active" | "pause"): Promise<void> {
+  const { nodes, ids } = takeover.state;
+  for (const [swarmId, { isActive }] of Object.entries(nodes)) {
+    const id = side === "Swarm" ? swarmId : (ids[swarmId] ?? swarmId);
+    if (isActive) await updateNode(getApi(takeover, side), id, (spec) => ({ ...spec, Availability }));
+  }
+}
+
+/** Waits until no task of the source, and no task of a stopped service of the target, can write to a volume. */
+export async function waitUntilStopped(takeover: Takeover, source: Side, target: Side): Promise<void> {
+  const services = await getApi(takeover, target).get<readonly Service[]>("/services");
+  const stopped = services.filter(({ Spec }) => Spec.Labels?.[switchLabel] === "stopped");
+  await waitFor(takeover.session, "the containers to stop", takeover.timeoutMs, async () => {
+    // The tasks are checked first, because an active task can still start a container.
+    const [sourceTasks, targetTasks] = await Promise.all(
+      [source, target].map((side) => getApi(takeover, side).get<readonly Task[]>("/tasks")),
+    );
+    const tasks = [
+      ...(sourceTasks ?? []).filter(({ ServiceID }) => ServiceID),
+      ...(targetTasks ?? []).filter(({ ServiceID }) => stopped.some(({ ID }) => ID === ServiceID)),
+    ];
+    const active = tasks.find(isActive);
+    const container = await findContainer(
+      takeover,
+      (side, name) => side === source || stopped.some(({ Spec }) => Spec.Name === name),
+    );
+    return container ?? (active && `task ${active.ID} is ${active.Status.State}`);
+  });
+}
+
+/** Describes a matching task container that has a process. Throws if any engine does not respond. */
+export async function findContainer(
+  { members }: Takeover,
+  matches: (side: Side, service: string) => boolean,
+): Promise<string | undefined> {
+  const found = await Promise.all(
+    members.map(async ({ engine, hostname }) =>
+      (await listContainers(engine)).flatMap((container) => {
+        const [side, name = ""] = [getOrchestrator(container), getServiceName(container)];
+        return side !== undefined && matches(side, name)
+          ? `${side} still runs a container of ${name} on ${hostname}`
+          : [];
+      }),
+    ),
+  );
+  return found.flat()[0];
+}
+
+/** Starts the services, restricted to the nodes that have their data, and waits until their tasks run. */
+export async function startServices(takeover: Takeover, side: Side): Promise<void> {
+  await setAvailability(takeover, side, "active");
+  const api = getApi(takeover, side);
+  const records = listSwitched(takeover).map((record) => translateRecord(takeover, side, record));
+  const allNodes = (await listNodes(api)).map(({ ID }) => ID);
+  await waitFor(takeover.session, `the services to start in ${side}`, takeover.timeoutMs, async () => {
+    const [services, tasks] = await Promise.all([
+      api.get<readonly Service[]>("/services"),
+      api.get<readonly Task[]>("/tasks"),
+    ]);
+    const obstacles: string[] = [];
+    for (const record of records) {
+      const service = services.find(({ Spec }) => Spec.Name === record.spec.Name);
+      const own = tasks.filter(({ ServiceID }) => ServiceID === service?.ID);
+      const stage = service && getNextStage(record, service.Spec, own);
+      if (service !== undefined && stage !== undefined) {
+        const spec = applyStage(record.spec, stage, allNodes);
+        // Skein's list of a host's listening ports can still include the ports that Swarm has just released.
+        const Labels = { ...spec.Labels, ...(side === "Skein" && { "skein.take-ports": "true" }) };
+        await writeSpec(api, service, { ...spec, Labels });
+      }
+      const obstacle = service === undefined ? "the service was removed" : describeProgress(record, own);
+      if (obstacle !== undefined) obstacles.push(`${record.spec.Name}: ${obstacle}`);
+    }
+    return obstacles.length === 0 ? undefined : obstacles.join("; ");
+  });
+}
+
+/** Returns the stage to apply now. A stage follows when all tasks of the previous stage have a node. */
+export function getNextStage(record: ServiceRecord, current: ServiceSpec, tasks: readonly Task[]): Stage | undefined {
+  const stages = getStages(record);
+  if (stages === undefined) throw new CliError(`the nodes with the data of ${record.spec.Name} are unknown`);
+  const mark = current.Labels?.[switchLabel];
+  if (mark !== "starting") return mark === "stopped" ? stages[0] : undefined;
+  const replicas = current.Mode.Replicated?.Replicas ?? 0;
+  const placed = new Set(
+    tasks.filter((task) => task.DesiredState === "running" && isActive(task)).map(({ Slot }) => Slot),
+  );
+  return placed.size < replicas ? undefined : stages.find((stage) => stage.replicas > replicas);
+}
+
+function describeProgress({ spec, slots, running }: ServiceRecord, tasks: readonly Task[]): string | undefined {
+  const started = tasks.filter(isRunning);
+  if (started.length < running) {
+    const error = tasks.toSorted((a, b) => a.CreatedAt.localeCompare(b.CreatedAt)).findLast(({ Status }) => Status.Err)
+      ?.Status.Err;
+    return `${started.length} of ${running} tasks are running${error === undefined ? "" : ` (${error})`}`;
+  }
+  const isMissing =
+    hasNodeData(spec) && Object.values(slots).some((id) => !started.some(({ NodeID }) => NodeID === id));
+  return isMissing ? "a node with its data has no task" : undefined;
+}
+
+/** Writes the original specs. Neither orchestrator restarts a task when a constraint is removed. */
+export async function restoreSpecs(takeover: Takeover, side: Side): Promise<void> {
+  const specs = new Map(
+    listSwitched(takeover).map((record) => [record.spec.Name, translateRecord(takeover, side, record).spec]),
+  );
+  await updateServices(getApi(takeover, side), ({ Name, Labels }) =>
+    Labels?.[switchLabel] === "starting" ? specs.get(Name) : undefined,
+  );
+}
+
+/** Jobs are not switched, because both starting and updating a job would run it again. */
+export function listSwitched({ state }: Takeover): readonly ServiceRecord[] {
+  return state.services.filter(({ spec }) => !isJob(spec));
+}
+
+function translateRecord({ state: { ids } }: Takeover, side: Side, record: ServiceRecord): ServiceRecord {
+  if (side === "Swarm") return record;
+  const slots = Object.entries(record.slots).map(([slot, id]) => [slot, ids[id] ?? id]);
+  return { ...record, spec: translateSpec(record.spec, ids), slots: Object.fromEntries(slots) };
+}
+
+const maxUpdateRounds = 5;
+
+/** Applies `change` until it returns undefined for every service. Managers also update services, so conflicts can occur. */
+async function updateServices(api: NodeApi, change: (spec: ServiceSpec) => ServiceSpec | undefined): Promise<void> {
+  for (let round = 0; round < maxUpdateRounds; round += 1) {
+    let isDone = true;
+    for (const service of await api.get<readonly Service[]>("/services")) {
+      const spec = change(service.Spec);
+      if (spec !== undefined && !(await writeSpec(api, service, spec))) isDone = false;
+    }
+    if (isDone) return;
+  }
+  throw new CliError("failed to update the services, because another client keeps changing them");
+}
+
+/** Returns false if the service has changed since it was read. */
+async function writeSpec(api: NodeApi, { ID, Version }: Service, spec: ServiceSpec): Promise<boolean> {
+  try {
+    await api.post(`/services/${ID}/update?version=${Version.Index}&registryAuthFrom=spec`, spec);
+    return true;
+  } catch (error) {
+    if (isVersionConflict(error)) return false;
+    throw new CliError(`failed to update service ${spec.Name}: ${getCliMessage(error)}`);
+  }
+}

@@ -1,0 +1,96 @@
+import type { Info } from "../../model/api/responses.ts";
+import { CliError } from "../error.ts";
+import { throwIfProblems } from "../machine/checks.ts";
+import { getNodeName, listNodes } from "../machine/cluster.ts";
+import type { Host } from "../machine/host.ts";
+import type { NodeApi } from "../machine/node-api.ts";
+import { getCliMessage, type Session } from "../machine/session.ts";
+import { parseSshAddress, type SshAddress } from "../ssh/address.ts";
+import { createEngineApi } from "./engine-api.ts";
+import type { State } from "./state.ts";
+
+/** A node of the Swarm. */
+export interface Member {
+  readonly id: string;
+  readonly hostname: string;
+  /** The address that the node advertises. */
+  readonly address: string;
+  readonly isManager: boolean;
+  readonly host: Host;
+  readonly engine: NodeApi;
+}
+
+/** The dependencies of the steps, and the stored state. */
+export interface Takeover {
+  readonly session: Session;
+  readonly members: readonly Member[];
+  /** The manager that stores the state. */
+  readonly manager: Member;
+  readonly swarm: NodeApi;
+  readonly skein: NodeApi;
+  /** How long to wait for tasks to stop or start. */
+  readonly timeoutMs: number;
+  readonly state: State;
+  save(change: Partial<State>): Promise<void>;
+  /** Throws if another command has taken the lock. */
+  confirmLock(): Promise<void>;
+}
+
+/** Every step checks the current state before it acts, so that an interrupted command can be repeated. */
+export interface Step {
+  readonly title: string;
+  readonly run: () => Promise<void>;
+}
+
+export async function runSteps({ session, confirmLock }: Takeover, steps: readonly Step[]): Promise<void> {
+  for (const [index, { title, run }] of steps.entries()) {
+    await confirmLock();
+    session.log(`[${index + 1}/${steps.length}] ${title}`);
+    await run();
+  }
+}
+
+/**
+ * Logs in to every node of the Swarm. `hosts` starts with a manager. The other nodes are reached at their stored SSH
+ * address, or else with the manager's user and port at their address in the Swarm.
+ */
+export async function connectMembers(
+  hosts: readonly [Host, ...Host[]],
+  state: State | undefined,
+  createHost: (address: SshAddress) => Host,
+): Promise<readonly [Member, ...Member[]]> {
+  const manager = await identify(hosts[0]);
+  if (!manager.isManager)
+    throw new CliError(`${manager.host.name} is not a manager of a Docker Swarm. Specify a manager first`);
+  const given = [manager, ...(await Promise.all(hosts.slice(1).map(identify)))];
+  const nodes = await listNodes(manager.engine);
+  const others = nodes.filter(({ ID }) => ID !== manager.id);
+  const results = await Promise.all(
+    others.map(async (node): Promise<Member | string> => {
+      const name = `node ${getNodeName(node)}`;
+      if (node.Status.State !== "ready")
+        return `${name}: the node is ${node.Status.State}. Repair it, or remove it with \`docker node rm\``;
+      const stored = state?.nodes[node.ID]?.ssh;
+      // A manager's Status.Addr can be 0.0.0.0.
+      const host = node.ManagerStatus?.Addr.replace(/^\[|\]?:\d+$/g, "") ?? node.Status.Addr;
+      const address = stored === undefined ? { ...manager.host.address, host } : parseSshAddress(stored);
+      const found =
+        given.find(({ id }) => id === node.ID) ?? (await identify(createHost(address)).catch(getCliMessage));
+      if (typeof found !== "string" && found.id === node.ID) return found;
+      const cause = typeof found === "string" ? found : `${found.host.name} is a different host`;
+      return `${name}: ${cause}. If the node has another SSH address, add that address as an argument`;
+    }),
+  );
+  const strangers = given.filter(({ id }) => !nodes.some(({ ID }) => ID === id));
+  throwIfProblems([
+    ...strangers.map(({ host }) => `${host.name}: the host is not a node of this Swarm`),
+    ...results.filter((result) => typeof result === "string"),
+  ]);
+  return [manager, ...results.filter((result) => typeof result !== "string")];
+}
+
+export async function identify(host: Host): Promise<Member> {
+  const engine = createEngineApi(host);
+  const { Name = host.name, Swarm } = await engine.get<Info>("/info");
+  return { id: Swarm.NodeID, hostname: Name, address: Swarm.NodeAddr, isManager: Swarm.ControlAvailable, host, engine };
+}

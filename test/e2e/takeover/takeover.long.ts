@@ -1,0 +1,140 @@
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { until } from "../../../deploy/tools/until.ts";
+import { password, SwarmLab } from "./swarm-lab.ts";
+
+/* The tests share one Swarm, which is taken over, taken back, and taken over again. */
+
+const lab = new SwarmLab(process.env["SKEIN_LAB"] ?? "takeov");
+/** "SERVICE[.SLOT] HOST" of every task, as Swarm first placed them. */
+let placement: readonly string[] = [];
+let originalSpecs = "";
+
+beforeAll(async () => {
+  await lab.startSwarm();
+  originalSpecs = await readSpecs();
+  placement = (await lab.listTasks()).map((task) => task.split(" ").slice(1, 3).join(" "));
+});
+afterAll(() => lab.stop());
+
+async function run(name: string, abortAt?: string): Promise<string> {
+  const startedAt = Date.now();
+  const { code, output } = await lab.takeOver(`${name} bob@m1`, abortAt);
+  console.log(`${name}${abortAt === undefined ? "" : `, aborted at "${abortAt}"`}: ${Date.now() - startedAt} ms`);
+  expect(code, output).toBe(abortAt === undefined ? 0 : null);
+  expect(output).not.toContain(password);
+  return output;
+}
+
+function readVolume(host: string, path: string): Promise<string> {
+  return lab.sh(host, `cat /var/lib/docker/volumes/${path.replace("/", "/_data/")}`);
+}
+
+function findHost(task: string): string {
+  return placement.find((entry) => entry.startsWith(`${task} `))?.split(" ")[1] ?? "";
+}
+
+/** Checks the tasks' nodes, the published port, and that every acknowledged write is in the database. */
+async function expectServedBy(orchestrator: string): Promise<void> {
+  const tasks = await lab.listTasks();
+  expect(tasks.map((task) => task.replace(/ \S+$/, ""))).toEqual(placement.map((entry) => `${orchestrator} ${entry}`));
+  const readAcknowledged = async () => (await readVolume("m1", "app_log/acknowledged").catch(() => "")).split("\n");
+  const before = (await readAcknowledged()).length;
+  await until({ what: "a write", timeoutMs: 60_000 }, async () => (await readAcknowledged()).length > before);
+  const acknowledged = await readAcknowledged();
+  const [, , host = "", db] = tasks.find((task) => task.includes("data_db"))?.split(" ") ?? [];
+  const stored = new Set((await lab.sh(host, `docker exec ${db} redis-cli lrange log 0 -1`)).split("\n"));
+  expect(acknowledged.filter((value) => !stored.has(value))).toEqual([]);
+  expect(await lab.sh(host, `docker exec ${db} cat /run/secrets/password`)).toBe(password);
+  expect(await lab.sh("client", `curl --silent --max-time 20 http://${lab.plan("m2").address}:8080/`)).toBe("hello");
+  await expectOneWriterAtATime();
+  expect(await readVolume("m1", "job/runs")).toBe("run");
+  console.log(`${orchestrator}: ${acknowledged.length} acknowledged writes`);
+}
+
+/** If two containers had written to a volume at the same time, their lines would alternate. */
+async function expectOneWriterAtATime(): Promise<void> {
+  for (const [task, volume] of [
+    ["data_db.1", "data_db"],
+    ["data_shard.1", "shard-1"],
+    ["data_shard.2", "shard-2"],
+  ] as const) {
+    const lines = (await readVolume(findHost(task), `${volume}/writers`)).split("\n");
+    const writers = lines.filter((writer, index) => writer !== lines[index - 1]);
+    expect(writers).toEqual([...new Set(writers)]);
+    expect(writers.length).toBeGreaterThan(1);
+  }
+}
+
+const readSpecs = (): Promise<string> =>
+  lab.sh("m1", "docker service inspect --format '{{json .Spec}}' data_db data_shard app_client web_site");
+
+it("lists the objects and changes nothing in a plan", async () => {
+  const tasks = await lab.listTasks();
+  const output = await run("plan");
+  expect(output).toMatch(/data_db +data +1 +w1/);
+  expect(output).toContain("Expected downtime");
+  expect(await lab.listTasks()).toEqual(tasks);
+  expect(await lab.sh("m1", "ls -d /var/lib/skein* 2>/dev/null || :")).toBe("");
+});
+
+it("moves the services when start is aborted after every step", async () => {
+  const tasks = await lab.listTasks();
+  for (const step of ["Creating the Skein", "Copying networks", "Checking the network"]) await run("start", step);
+  expect(await lab.listTasks()).toEqual(tasks);
+  for (const step of ["Stopping the", "Checking that", "Starting the", "Removing the"]) await run("start", step);
+  const started = await lab.listTasks();
+  await run("start");
+  await expectServedBy("Skein");
+  expect(await lab.listTasks()).toEqual(started);
+});
+
+it("starts no task when a deployment is sent to Swarm, and follows moved data when back is aborted after every step", async () => {
+  await run("start");
+  await lab.sh("m1", "docker service scale --detach data_db=1");
+  await lab.sh("m1", "skein service move data_db --to m1");
+  placement = placement.map((entry) => entry.replace("data_db.1 w1", "data_db.1 m1"));
+  expect((await lab.listTasks()).filter((task) => task.startsWith("Swarm"))).toEqual([]);
+  for (const step of ["Stopping the", "Checking that", "Starting the", "Removing the"]) await run("back", step);
+  const started = await lab.listTasks();
+  await run("back");
+  await expectServedBy("Swarm");
+  expect(await lab.listTasks()).toEqual(started);
+  expect(await readSpecs()).toBe(originalSpecs);
+});
+
+it("moves the services again when the direction changes in the middle of a switch", async () => {
+  await run("start", "Checking that");
+  await run("back", "Removing the");
+  await run("start");
+  await expectServedBy("Skein");
+  await run("back");
+  await run("start --with-registry-auth");
+  await expectServedBy("Skein");
+});
+
+it("restarts no task when finish is aborted after every step", async () => {
+  const tasks = await lab.listTasks();
+  for (const step of ["Removing the workers", "Removing the managers"]) await run("finish", step);
+  await run("finish");
+  for (const host of lab.hosts)
+    expect(await lab.sh(host, "docker info --format '{{.Swarm.LocalNodeState}}'")).toBe("inactive");
+  await expectServedBy("Skein");
+  expect(await lab.listTasks()).toEqual(tasks);
+  expect(await lab.takeOver("back bob@m1")).toMatchObject({ code: 1, output: expect.stringContaining("is finished") });
+});
+
+it("copies an unused binary secret, and logs no secret", async () => {
+  const create =
+    "skein service create --detach --name probe --constraint node.hostname==m1 --secret unused busybox sleep 999";
+  await lab.sh("m1", create);
+  const read = () =>
+    lab.try("m1", "docker exec $(docker ps --quiet --filter name=probe) cat /run/secrets/unused | base64");
+  await until(
+    { what: "the secret", timeoutMs: 60_000, everyMs: 1_000 },
+    async () => (await read()).stdout.trim() === "AP8K",
+  );
+  for (const host of lab.hosts) {
+    const journal = await lab.sh(host, "journalctl --no-pager --all");
+    for (const secret of ["takeover-secret ", btoa(password), "SWMTKN"]) expect(journal).not.toContain(secret);
+  }
+});
