@@ -55,7 +55,11 @@ export function connectManagers(
   members: readonly Member[],
   fallback: NodeApi,
 ): NodeApi {
-  const connected = members.filter(({ node }) => isManager(node)).map(({ host }) => createNodeApi(host));
+  // A request to a manager whose skeind does not start has to time out, so such a manager comes last.
+  const connected = members
+    .filter(({ node }) => isManager(node))
+    .toSorted((left, right) => Number(left.status === undefined) - Number(right.status === undefined))
+    .map(({ host }) => createNodeApi(host));
   const labeled = nodes
     .filter((node) => isManager(node) && !members.some((member) => member.node.ID === node.ID))
     .flatMap((node) => parseLabel(node).map((address) => requireNode(createHost(address), node)));

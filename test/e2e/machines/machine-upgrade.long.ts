@@ -115,7 +115,8 @@ test("stops at the first node that does not start, and rolls that node back", as
   expect(code).toBe(1);
   expect(output).toMatch(/Saved the cluster state to \S+\.age[\s\S]*The upgrade has stopped/);
   expect(output.match(/: installing/g)).toHaveLength(1);
-  const rollback = await upgrade("--rollback --skip w1");
+  // The failed node may be m1, which is the only manager in --host.
+  const rollback = await upgrade(`--rollback --skip w1 ${addresses}`);
   expect([rollback.code, rollback.output.match(/: installing/g)?.length]).toEqual([0, 1]);
   expect(await lab.sh("m1", "skein node ls")).not.toMatch(/Down|Unreachable/);
 });
