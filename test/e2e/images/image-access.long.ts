@@ -21,7 +21,11 @@ afterAll(async () => {
 });
 
 function asDeployer(...args: readonly string[]): Promise<Output> {
-  const variables = [`DOCKER_HOST=tcp://${lab.host("m1").address}:2376`, "DOCKER_TLS_VERIFY=1", `DOCKER_CERT_PATH=${directory}/ci`];
+  const variables = [
+    `DOCKER_HOST=tcp://${lab.host("m1").address}:2376`,
+    "DOCKER_TLS_VERIFY=1",
+    `DOCKER_CERT_PATH=${directory}/ci`,
+  ];
   return attempt(lab.wrapCommand("m1", ["env", `HOME=${directory}`, ...variables, "docker", ...args]));
 }
 
@@ -35,10 +39,19 @@ async function push(name: string, version: string, ...flags: readonly string[]):
 }
 
 async function waitForVersion(service: string, version: string): Promise<void> {
-  await eventually(`version ${version} of ${service}`, async () => {
-    const [id] = splitLines(await engine("w1", "ps", "--quiet", `--filter=label=com.docker.swarm.service.name=${service}`));
-    return id !== undefined && (await engine("w1", "inspect", "--format={{.Config.Env}}", id)).includes(`VERSION=${version}`);
-  }, 120_000);
+  await eventually(
+    `version ${version} of ${service}`,
+    async () => {
+      const [id] = splitLines(
+        await engine("w1", "ps", "--quiet", `--filter=label=com.docker.swarm.service.name=${service}`),
+      );
+      return (
+        id !== undefined &&
+        (await engine("w1", "inspect", "--format={{.Config.Env}}", id)).includes(`VERSION=${version}`)
+      );
+    },
+    120_000,
+  );
 }
 
 function writeCompose(image: string): string {
@@ -71,19 +84,31 @@ test("does not run another stack's image for a deployer, although the node's eng
   await push("vault:1", "bank", "--stack=bank");
   await docker("m1", "stack", "deploy", "--detach", writeCompose("vault:1"), "bank");
   await waitForVersion("bank_web", "bank");
-  const pinned = await docker("m1", "service", "inspect", "--format={{.Spec.TaskTemplate.ContainerSpec.Image}}", "bank_web");
+  const pinned = await docker(
+    "m1",
+    "service",
+    "inspect",
+    "--format={{.Spec.TaskTemplate.ContainerSpec.Image}}",
+    "bank_web",
+  );
   const container = await engine("w1", "ps", "--quiet", "--filter=name=bank_web");
   const local = (await engine("w1", "inspect", "--format={{.Config.Image}} {{.Image}}", container)).split(" ");
   const references = ["vault:1", pinned, ...local];
   const flags = ["--detach", "--restart-condition=none", "--label=com.docker.stack.namespace=shop", onWorker];
   for (const [index, image] of references.entries())
-    expect(await asDeployer("service", "create", ...flags, `--name=shop_copy${index}`, image)).toMatchObject({ code: 0 });
+    expect(await asDeployer("service", "create", ...flags, `--name=shop_copy${index}`, image)).toMatchObject({
+      code: 0,
+    });
   for (const [index, image] of references.entries()) {
     // The lab has no registry, so a task that needs a registry keeps retrying its pull.
-    const state = await eventually(`the task with ${image}`, async () => {
-      const line = await docker("m1", "service", "ps", "--format={{.CurrentState}}|{{.Error}}", `shop_copy${index}`);
-      return /^Running|\|./.test(line) && line;
-    }, 120_000);
+    const state = await eventually(
+      `the task with ${image}`,
+      async () => {
+        const line = await docker("m1", "service", "ps", "--format={{.CurrentState}}|{{.Error}}", `shop_copy${index}`);
+        return /^Running|\|./.test(line) && line;
+      },
+      120_000,
+    );
     expect(state, image).toMatch(/^(Rejected|Preparing)/);
   }
 });
