@@ -52,7 +52,7 @@ async function bundle(program: string): Promise<readonly string[]> {
     // CommonJS, because an ES import of node:http also loads its fetch implementation, which takes 35 ms.
     format: "cjs",
     // Code shared by most subcommands goes into a single file, because each extra file slows a short command by 1%.
-    codeSplitting: { groups: [{ name: "common", test: /\/(base|cli)\//, minShareCount: 8 }] },
+    codeSplitting: { groups: [{ name: "common", test: /\/(base|cli)\/(?!compose\/|stack\/)/, minShareCount: 8 }] },
     // For stack traces with NODE_OPTIONS=--enable-source-maps.
     sourcemap: true,
     sourcemapExcludeSources: true,
@@ -86,7 +86,8 @@ function dropSourceMap(code: string): { code: string; map: { mappings: "" } } {
  * Names an output file. A dynamically imported module keeps its source path, so that stack traces identify the module.
  */
 function getChunkName(program: string, { facadeModuleId }: PreRenderedChunk): string {
-  if (facadeModuleId == null) return `${program}/shared/[name].cjs`;
+  // A dependency must not keep its path, because npm omits node_modules directories from a package.
+  if (facadeModuleId == null || facadeModuleId.includes("/node_modules/")) return `${program}/shared/[name].cjs`;
   return `${relative(root, facadeModuleId).replace(/\.ts$/, "")}.cjs`;
 }
 
