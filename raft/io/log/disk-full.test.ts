@@ -183,6 +183,7 @@ test("resends a snapshot when the new member's disk was full", async () => {
   const second = await cluster.join({ files });
   expect(left()).toBe(0);
   await eventually(() => second.recorder.values.length === 30, "the new member to catch up");
-  expect(second.recorder.restores).toBe(1);
+  // The leader can take another snapshot during the transfer, and then sends that one too.
+  expect(second.recorder.restores).toBeGreaterThan(0);
   expect(second.fatal).toEqual([]);
 });
