@@ -20,11 +20,13 @@ beforeAll(async () => {
 
 test("every `skein` command in the docs exists", () => {
   const mentions = pages.flatMap(({ path, text }) =>
-    [...text.matchAll(/(?:^|`|\$ )skein ([a-z]+)(?: ([a-z][a-z-]*))?/gm)].map(([, command = "", subcommand = ""]) => ({
-      path,
-      command,
-      subcommand,
-    })),
+    [...text.matchAll(/(?:^|`|\$ )skein ([a-z][a-z-]*)(?: ([a-z][a-z-]*))?/gm)].map(
+      ([, command = "", subcommand = ""]) => ({
+        path,
+        command,
+        subcommand,
+      }),
+    ),
   );
   expect(mentions.length).toBeGreaterThan(50);
   const unknown = mentions.filter(({ command, subcommand }) => {

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { FakeEndpoint } from "../../manager/api/test/fake-endpoint.ts";
 import { sample } from "../../manager/api/test/fake-manager.ts";
+import type { BackupTarget } from "../../model/backup/target.ts";
 import { root } from "./code-blocks.ts";
 
 test("documents every metric with its type, and no other metric", async () => {
@@ -11,7 +12,12 @@ test("documents every metric with its type, and no other metric", async () => {
   endpoint.node.presumed = { manager: endpoint.manager, confirm: async () => true };
   // The metrics of routes exist only while a route exists.
   const Labels = { "skein.http.host": "shop.test", "skein.http.port": "80" };
-  endpoint.manager.put("service", sample.service("web", sample.spec("web", { Labels })));
+  const service = sample.service("web", sample.spec("web", { Labels }));
+  endpoint.manager.put("service", service);
+  // The metrics of backups exist only while a backup is scheduled.
+  const { id, meta } = service;
+  endpoint.manager.put("backupTarget", { id: "offsite", meta } as BackupTarget);
+  endpoint.manager.put("backupSchedule", { id, meta, target: "offsite", due: {}, slots: {} });
   const { text } = await endpoint.get("/skein/v1/metrics?usage=1");
   const exported = [...text.matchAll(/^# TYPE (\w+ \w+)$/gm)].map(([, nameAndType]) => nameAndType);
   const page = readFileSync(`${root}/docs/reference/metrics.md`, "utf8");

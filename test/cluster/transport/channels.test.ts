@@ -164,7 +164,7 @@ test("rejects a worker that claims to be a manager, a caller without a certifica
     code: "UNAUTHENTICATED",
   });
   await expect(send({ to: 1 })).rejects.toMatchObject({ code: "BAD_REQUEST" });
-  await expect(send({ accept: "unknown" })).rejects.toThrow("no longer awaited");
+  await expect(send({ accept: "unknown" })).rejects.toThrow("no request is waiting for this channel");
   await expect(send(header, credentials, follower?.address)).rejects.toMatchObject({ code: "NO_LEADER" });
 });
 
