@@ -22,6 +22,10 @@ const units = [
   "prometheus.service",
   "haproxy.service",
   "knot.service",
+  "ssh.service",
+  "rsync.service",
+  "docker-registry.service",
+  "postgresql.service",
 ];
 
 /** Installs Debian packages, but starts and enables none of their services. Fails if an installed package would have to be removed. */
