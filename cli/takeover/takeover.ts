@@ -81,9 +81,9 @@ export async function connectMembers(
       return `${name}: ${cause}. If the node has another SSH address, add that address as an argument`;
     }),
   );
-  const strangers = given.filter(({ id }) => !nodes.some(({ ID }) => ID === id));
+  const unknownHosts = given.filter(({ id }) => !nodes.some(({ ID }) => ID === id));
   throwIfProblems([
-    ...strangers.map(({ host }) => `${host.name}: the host is not a node of this Swarm`),
+    ...unknownHosts.map(({ host }) => `${host.name}: the host is not a node of this Swarm`),
     ...results.filter((result) => typeof result === "string"),
   ]);
   return [manager, ...results.filter((result) => typeof result !== "string")];

@@ -43,7 +43,7 @@ export function advanceCanaries(
   if (updateStatus.hold.phase === "canary_failed") return noActions;
   const count = countRequiredCanaries(service);
   if (isStopped || count === 0) {
-    // Scaling to zero must not promote an update that nobody has checked.
+    // Scaling to zero must not promote an update that has not been verified.
     const actions = setDesiredStates(tasks.canaries, "shutdown");
     if (actions.length > 0) return { actions, wakeAt: never };
     return setPhase(
