@@ -1,6 +1,7 @@
 import type { Instant } from "../../base/clock.ts";
 import type { Caller } from "../cluster/access.ts";
 import type { Availability, NodeStatus, Role } from "../node/node.ts";
+import type { HoldPhase } from "../release/hold.ts";
 import type { Mode, UpdateStatus } from "../service/service.ts";
 import type { DesiredState, TaskState } from "../task/task.ts";
 
@@ -59,9 +60,7 @@ export interface LiveService {
   readonly schedule?: string | undefined;
   /** The next run time of a scheduled job. */
   readonly nextRun?: Instant | undefined;
-  readonly update?:
-    | { readonly state: UpdateStatus["state"]; readonly message: string; readonly at: Instant }
-    | undefined;
+  readonly update?: LiveUpdate | undefined;
   /** Formatted like "8080→80/tcp". */
   readonly ports: readonly string[];
   readonly hasRoutes?: true;
@@ -71,6 +70,15 @@ export interface LiveService {
   readonly volumes: readonly string[];
   readonly revision: number;
   readonly updatedAt: Instant;
+}
+
+export interface LiveUpdate {
+  /** The state that Docker clients see. It is `paused` for canary tasks that wait for a promotion, so check `hold` first. */
+  readonly state: UpdateStatus["state"];
+  readonly message: string;
+  readonly at: Instant;
+  /** Set while the update waits for its release command or for the promotion of its canary tasks. */
+  readonly hold?: HoldPhase | undefined;
 }
 
 export interface LiveTask {

@@ -155,6 +155,7 @@ function summarizeService(service: Service): LiveService | undefined {
       state: getReportedUpdateState(updateStatus),
       message: updateStatus.message,
       at: updateStatus.startedAt,
+      hold: updateStatus.hold?.phase,
     },
     ports: endpoint.ports.map(
       ({ PublishedPort, TargetPort, Protocol }) => `${PublishedPort}→${TargetPort}/${Protocol}`,
