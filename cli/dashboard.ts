@@ -1,8 +1,11 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { fileURLToPath } from "node:url";
+import { getErrorMessage } from "../base/error.ts";
 import { openDashboard } from "../dashboard/server/local.ts";
+import { buildFromSource, isBuildOutdated } from "../dashboard/server/source-build.ts";
 import { findUiDirectory } from "../dashboard/server/static-files.ts";
-import { command } from "./command.ts";
+import { type Context, command } from "./command.ts";
 import { CliError } from "./error.ts";
 import { boolFlag } from "./flag.ts";
 
@@ -20,6 +23,7 @@ export const dashboard = command({
   arguments: { min: 0, max: 0 },
   run: async ({ api, terminal, signal }, values) => {
     await api.get("/version"); // Fail early if the daemon is unreachable.
+    await updateBuild({ terminal, signal });
     const uiDirectory = findUiDirectory();
     if (uiDirectory === undefined) throw new CliError("the dashboard has not been built: run 'npm run build'");
     const open = await openDashboard({
@@ -34,6 +38,21 @@ export const dashboard = command({
     return 0;
   },
 });
+
+/** Builds the UI if the CLI runs from a clone, and the build is missing or older than the sources. */
+async function updateBuild({ terminal, signal }: Pick<Context, "terminal" | "signal">): Promise<void> {
+  const root = fileURLToPath(new URL("../", import.meta.url));
+  if (!isBuildOutdated(root)) return;
+  terminal.warn("Building the dashboard from source. This takes a few seconds.\n");
+  try {
+    await buildFromSource(root, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    const message = `failed to build the dashboard: ${getErrorMessage(error).trim()}`;
+    if (findUiDirectory() === undefined) throw new CliError(message);
+    terminal.warn(`Warning: ${message}\nThe previous build is served instead.\n`);
+  }
+}
 
 /**
  * Tries to open the link in a browser. Failures are ignored, because the user can open the printed link manually or

@@ -1,5 +1,8 @@
-import { readFileSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { existsSync, readFileSync, statSync, utimesSync } from "node:fs";
+import { createInterface } from "node:readline";
 import { afterAll, describe, expect, test } from "vitest";
+import { assertPresent } from "../../../base/assert.ts";
 import { attempt } from "../../../deploy/tools/command.ts";
 import {
   docker,
@@ -24,6 +27,22 @@ function runAsUser(line: string): Promise<{ code: number; stdout: string; stderr
   return attempt(["sh", "-c", line], { directory: root });
 }
 
+/** Runs a `skein dashboard` command line, and returns the HTML of the link that it prints. */
+async function fetchDashboard(line: string): Promise<string> {
+  // npm does not forward signals through its shell, so the command gets its own process group.
+  const child = spawn("sh", ["-c", line], { cwd: root, detached: true, stdio: ["ignore", "pipe", "inherit"] });
+  for await (const output of createInterface(child.stdout)) {
+    const link = /^The dashboard is at (\S+)/.exec(output)?.[1];
+    if (link === undefined) continue;
+    try {
+      return await (await fetch(link)).text();
+    } finally {
+      process.kill(-assertPresent(child.pid, "the command's PID"));
+    }
+  }
+  throw new Error(`${line} exited without printing a link`);
+}
+
 afterAll(async () => {
   await docker("m1", "stack", "rm", "counter");
   await eventually("the stack to be gone", async () => (await runningContainers()).length === 0);
@@ -42,6 +61,16 @@ describe("the quick start", () => {
     // Temporary files are in the lab's directory, so that files left by killed engines are removed with the lab.
     const temporary = await lab.exec("m1", ["mktemp", "--dry-run"]);
     expect(temporary.stdout).toContain(lab.host("m1").stateDirectory);
+  });
+
+  test("`npm start` prints a command that builds and serves the dashboard", async () => {
+    const { stdout } = await runAsUser("npm start --silent");
+    const command = assertPresent(/^Open the dashboard:\n +(.+)$/m.exec(stdout)?.[1], "the dashboard command");
+    // Other suites use the build at the same time, so the test marks the build as outdated instead of removing it.
+    const builtPage = `${root}/dist/skein/web/index.html`;
+    if (existsSync(builtPage)) utimesSync(builtPage, 0, 0);
+    expect(await fetchDashboard(command)).toMatch(/<script type="module"[^>]* src="\/assets\//);
+    expect(statSync(builtPage).mtimeMs).toBeGreaterThan(0);
   });
 
   test("runs every command in the README and gets the documented output", async () => {

@@ -1,0 +1,57 @@
+import { execFile } from "node:child_process";
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+
+/* Builds the UI on demand in a clone of the repository. Installed packages contain a built UI and no sources. */
+
+const viteConfig = "dashboard/ui/vite.config.ts";
+const outputDirectory = "dist/skein/web";
+/** The UI's own files, the directories that it imports from, and the versions of its dependencies. */
+const sources = [
+  viteConfig,
+  "dashboard/ui/index.html",
+  "dashboard/ui/public",
+  "dashboard/ui/src",
+  "base",
+  "cli",
+  "model",
+  "scheduler",
+  "package-lock.json",
+];
+
+/** Whether `root` is a clone whose UI has not been built, or was built before the last change to its sources. */
+export function isBuildOutdated(root: string): boolean {
+  if (!existsSync(join(root, viteConfig))) return false;
+  const builtAt = statSync(join(root, outputDirectory, "index.html"), { throwIfNoEntry: false })?.mtimeMs;
+  return builtAt === undefined || sources.some((path) => hasChangedSince(join(root, path), builtAt));
+}
+
+/** The modification time of a directory also reveals removed files. */
+function hasChangedSince(path: string, time: number): boolean {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats === undefined) return false;
+  if (stats.mtimeMs > time) return true;
+  return stats.isDirectory() && readdirSync(path).some((name) => hasChangedSince(join(path, name), time));
+}
+
+/** Builds the UI of a clone. If the build fails, the previous build is kept, and the error contains Vite's output. */
+export async function buildFromSource(root: string, signal: AbortSignal): Promise<void> {
+  const target = join(root, outputDirectory);
+  // Another process may be loading the previous build, and must not see partially written files.
+  const scratch = join(root, `dist/web-${process.pid}`, "web");
+  const startedAt = new Date();
+  // Vite runs as a subprocess, because an import would add it to the bundled CLI.
+  const vite = join(root, "node_modules/vite/bin/vite.js");
+  const args = [vite, "build", "--config", join(root, viteConfig), "--outDir", scratch, "--logLevel", "error"];
+  try {
+    await promisify(execFile)(process.execPath, args, { signal, env: { ...process.env, NODE_ENV: "production" } });
+    // A file that was saved during the build makes the build outdated.
+    utimesSync(join(scratch, "index.html"), startedAt, startedAt);
+    rmSync(target, { recursive: true, force: true });
+    mkdirSync(dirname(target), { recursive: true });
+    renameSync(scratch, target);
+  } finally {
+    rmSync(dirname(scratch), { recursive: true, force: true });
+  }
+}
