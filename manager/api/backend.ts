@@ -295,6 +295,8 @@ export interface LogsRequest {
   readonly tail: string;
   /** Unix seconds with fraction, or "". */
   readonly since: string;
+  /** In the format of `since`. Later lines are omitted. Never set together with `follow`. */
+  readonly until?: string;
   readonly resume?: LogResume;
 }
 

@@ -21,6 +21,7 @@ const flags = {
   since: stringFlag('Show logs since a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "42m")'),
   tail: stringFlag('Number of lines to show from the end of the logs (default "all")', "n"),
   timestamps: boolFlag("Show timestamps", "t"),
+  until: stringFlag('Show logs before a timestamp (e.g. "2026-01-02T13:23:37Z") or relative time (e.g. "42m")'),
 };
 
 export const logs = command({
@@ -42,6 +43,7 @@ export const logs = command({
       ...(values.follow === true ? { follow: "1" } : {}),
       ...(values.since === undefined ? {} : { since: parseSinceFlag(values.since, context.now()) }),
       ...(values.timestamps === true ? { timestamps: "1" } : {}),
+      ...(values.until === undefined ? {} : { until: parseSinceFlag(values.until, context.now(), "until") }),
       stderr: "1",
       stdout: "1",
       tail: values.tail ?? "all",

@@ -71,16 +71,25 @@ function parseLogOptions(query: URLSearchParams): Omit<LogsRequest, "target"> {
   if (!stdout && !stderr) throw badRequest("Bad parameters: you must choose at least one stream");
   const tail = query.get("tail") ?? "";
   if (!/^(?:|all|\d+)$/.test(tail)) throw badRequest('tail value must be a positive integer or "all"');
-  const since = query.get("since") ?? "";
-  if (!/^(?:|\d+(?:\.\d{1,9})?)$/.test(since)) throw badRequest(`invalid value for "since": ${since}`);
-  const isNone = /^0*(?:\.0*)?$/.test(since);
+  const follow = parseLenientBoolean(query, "follow");
+  const until = parseLogTime(query, "until");
+  if (follow && until !== "")
+    throw badRequest('"until" cannot be combined with "follow": remove one of the two options');
   return {
-    follow: parseLenientBoolean(query, "follow"),
+    follow,
     stdout,
     stderr,
     tail: tail === "" ? "all" : tail,
-    since: isNone ? "" : since,
+    since: parseLogTime(query, "since"),
+    ...(until !== "" && { until }),
   };
+}
+
+/** Returns "" if the time is missing or zero, which Docker clients send for "no limit". */
+function parseLogTime(query: URLSearchParams, name: "since" | "until"): string {
+  const time = query.get(name) ?? "";
+  if (!/^(?:|\d+(?:\.\d{1,9})?)$/.test(time)) throw badRequest(`invalid value for "${name}": ${time}`);
+  return /^0*(?:\.0*)?$/.test(time) ? "" : time;
 }
 
 function badRequest(reason: string): SkeinError {

@@ -176,6 +176,12 @@ describe("logs", () => {
     ]);
   });
 
+  test("end at `until`, unless that time is zero", async () => {
+    for (const until of ["1767323045.5", "0"])
+      await getBytes(await endpoint.open("GET", `/services/web/logs?stdout=1&until=${until}`));
+    expect(endpoint.manager.logRequests.map(({ until }) => until)).toEqual(["1767323045.5", undefined]);
+  });
+
   test("use the older content type before API 1.42", async () => {
     const reply = await endpoint.open("GET", "/v1.41/services/web/logs?stdout=1");
     expect(reply.headers["content-type"]).toBe("application/vnd.docker.raw-stream");
@@ -196,6 +202,8 @@ describe("logs", () => {
     ["", "Bad parameters: you must choose at least one stream"],
     ["stdout=1&tail=some", 'tail value must be a positive integer or "all"'],
     ["stdout=1&since=yesterday", 'invalid value for "since": yesterday'],
+    ["stdout=1&until=noon", 'invalid value for "until": noon'],
+    ["stdout=1&until=5&follow=1", '"until" cannot be combined with "follow": remove one of the two options'],
   ])("reject the query %j", async (query, message) => {
     expect(await endpoint.get(`/services/web/logs?${query}`)).toMatchObject({ status: 400, value: { message } });
   });

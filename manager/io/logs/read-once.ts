@@ -1,9 +1,13 @@
+import { parseSince, parseTimestampNanos, type TimedLine } from "../../../base/log-position.ts";
 import type { LogsRequest } from "../../api/backend.ts";
 import { getNodeName, getTargetTasks, hasLog, type LogReader, type RelayPort, type SourceEnd } from "./log-source.ts";
 
 /** Docker's message. */
 const incompleteLogWarning =
   "warning: incomplete log stream. some logs could not be retrieved for the following reasons";
+
+/** The engine may write stdout and stderr lines slightly out of timestamp order. */
+const reorderMarginNanos = 1_000_000_000n;
 
 /** Reads the logs without `follow`. As in Swarm, all problems are reported together at the end, as an error. */
 export function readOnce(reader: LogReader, request: LogsRequest, port: RelayPort): void {
@@ -19,8 +23,18 @@ export function readOnce(reader: LogReader, request: LogsRequest, port: RelayPor
     reader.close();
   };
   if (tasks.length === 0) reader.close();
+  // The leader applies `until`, so that the option also works with workers of older versions.
+  const until = request.until === undefined ? undefined : parseSince(request.until);
   for (const task of tasks) {
-    const source = reader.open(task, request, { onLine: (line) => reader.pushLine(task, line), onEnd });
+    const onLine = (line: TimedLine): void => {
+      const excessNanos = until === undefined ? 0n : parseTimestampNanos(line.timestamp) - until;
+      if (excessNanos <= 0n) reader.pushLine(task, line);
+      else if (excessNanos > reorderMarginNanos && source !== undefined) {
+        reader.cancel(source);
+        onEnd({ kind: "complete" });
+      }
+    };
+    const source = reader.open(task, request, { onLine, onEnd });
     if (source === undefined)
       onEnd({ kind: "disconnected", message: `node ${getNodeName(port.view(), task.nodeId)} is not available` });
   }

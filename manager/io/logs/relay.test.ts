@@ -104,3 +104,33 @@ test("keeps streaming one node's lines while another node is slow", async () => 
   expect(await next).toEqual({ done: false, value: { kind: "error", message } });
   expect(await lines.next()).toEqual({ done: true, value: undefined });
 });
+
+test("omits the lines after `until`, and cancels the worker's request once the log has passed that time", async () => {
+  const running = sampleTask("t1", { state: "running", node: "w1" });
+  const task = { ...running, status: { ...running.status, containerId: "c1" } };
+  const sent: skein.v1.ManagerMessage.$Properties[] = [];
+  // The cast is safe because the relay uses only this method.
+  const session = { send: (message: skein.v1.ManagerMessage.$Properties) => sent.push(message) } as unknown as Session;
+  const relay = new LogRelay({
+    now: () => 0,
+    view: () => restoreState([{ table: "task", id: task.id, row: task }], 1),
+    sessionOf: () => session,
+    onCommit: () => () => undefined,
+    mint: () => "log1",
+  });
+  const target = { kind: "task", id: task.id } as const;
+  const request = { target, follow: false, stdout: true, stderr: true, tail: "all", since: "", until: "10.5" };
+  const records = Array.fromAsync(relay.read(request, new AbortController().signal));
+  const call = Object.assign(new EventEmitter(), { sendMetadata: () => undefined, end: () => undefined });
+  // The cast is safe because the relay uses only these properties.
+  relay.publish(asId("w1"), call as unknown as Parameters<LogRelay["publish"]>[1], () => undefined);
+  const toTimestamp = (seconds: string): string => `1970-01-01T00:00:${seconds}Z`;
+  const lines = ["09.0", "10.500000001", "10.5", "12.0", "13.0"].map((seconds) => ({
+    stream: 1,
+    timestamp: toTimestamp(seconds),
+    text: Buffer.from("line\n"),
+  }));
+  call.emit("data", { id: "log1", lines });
+  expect(await records).toMatchObject([{ timestamp: toTimestamp("09.0") }, { timestamp: toTimestamp("10.5") }]);
+  expect(sent.slice(1)).toEqual([{ logCancel: { id: "log1" } }]);
+});
