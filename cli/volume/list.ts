@@ -4,6 +4,7 @@ import { boolFlag, stringFlag } from "../flag.ts";
 import { printList } from "../template/list.ts";
 import { formatBytes } from "../text/size.ts";
 import { compareNatural } from "../text/strings.ts";
+import { formatCopyStatus } from "./status.ts";
 
 export const list = command({
   usage: "volume ls [OPTIONS]",
@@ -31,7 +32,7 @@ export const list = command({
         Name: copy.Name,
         Node: copy.Hostname,
         NodeID: copy.NodeID,
-        Status: formatStatus(copy),
+        Status: formatCopyStatus(copy),
         Size: copy.Size === undefined ? "N/A" : formatBytes(copy.Size),
         Services: copy.Services.join(","),
       }));
@@ -52,15 +53,3 @@ export const list = command({
     return 0;
   },
 });
-
-const unavailableStatuses = { unreachable: "node unreachable", missing: "missing", removed: "node removed" } as const;
-
-function formatStatus({ Availability, Content, Stale, Chosen, Tasks, Superseded, Reserved }: VolumeCopy): string {
-  if (Reserved) return "reserved";
-  if (Superseded) return "old copy";
-  if (Stale) return "abandoned";
-  if (Availability !== "available") return unavailableStatuses[Availability];
-  if (Tasks.length > 0 || Content === "mounted") return "in use";
-  if (Chosen) return "chosen";
-  return Content === "data" ? "available" : Content;
-}

@@ -30,6 +30,8 @@ export interface RouteCertificate {
   readonly Name: string;
   /** In RFC 3339 format. Absent until the certificate is issued. */
   readonly NotAfter?: string;
+  /** The organization and common name of the CA, such as "Let's Encrypt R11". Absent until the certificate is issued. */
+  readonly Issuer?: string;
   /** Present if the most recent order failed. `RetryAt` is absent if the user must change something first. */
   readonly Failure?: { readonly Code: CertificateFailure["code"]; readonly Message: string; readonly RetryAt?: string };
 }

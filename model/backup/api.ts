@@ -4,6 +4,7 @@ import type { TargetCredentials, TargetKind } from "./target.ts";
 
 export type BackupMode = "pause" | "stop" | "live" | "command";
 export type RunKind = "backup" | "restore" | "recover" | "verify" | "prune";
+export type BackupCondition = "misconfigured" | "backup-failed" | "overdue" | "verify-failed" | "prune-failed";
 export type RunState = "queued" | "running" | "complete" | "failed";
 
 /**
@@ -42,12 +43,16 @@ export interface BackupStatus {
   readonly Mode?: BackupMode;
   readonly Schedule?: string;
   readonly Keep?: string;
+  /** The mount sources that are backed up. A source may be a template. */
+  readonly Volumes?: readonly string[];
   readonly NextRunAt?: string;
   /** The time of the last good backup. For a service with several replicas, this is the oldest of their times. */
   readonly LastGoodAt?: string;
   readonly LastVerifiedAt?: string;
   /** True between `skein swarm restore` and `skein swarm resume`. */
   readonly Suspended: boolean;
+  /** Present if there are `Problems`, and names the most serious kind. */
+  readonly Condition?: BackupCondition;
   readonly Problems: readonly string[];
 }
 

@@ -1,7 +1,7 @@
 import type { Instant } from "../../../base/clock.ts";
 import { SkeinError } from "../../../base/error.ts";
 import type { Problem } from "../../../model/api/live.ts";
-import type { BackupStatus, RunSummary } from "../../../model/backup/api.ts";
+import type { BackupCondition, BackupStatus, RunSummary } from "../../../model/backup/api.ts";
 import { backupLabel, getBackupPolicy } from "../../../model/backup/policy.ts";
 import { formatRetention } from "../../../model/backup/retention.ts";
 import {
@@ -48,6 +48,7 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
       Mode: policy?.mode,
       Schedule: policy?.schedule?.expression,
       Keep: policy?.keep && formatRetention(policy.keep),
+      Volumes: policy?.sources,
       ...describeSchedule(view, view.backupSchedule(service.id), findServiceBackupProblems(view, service, now)),
     });
   });
@@ -62,11 +63,21 @@ async function listStatuses(rows: ReadBackend): Promise<ApiResponse> {
       Mode: undefined,
       Schedule: target.clusterState.schedule,
       Keep: target.clusterState.keep,
+      Volumes: undefined,
       ...describeSchedule(view, schedule, findClusterBackupProblems(view, target, now)),
     });
   });
   return json(200, [...ofServices, ...ofCluster]);
 }
+
+/** The condition for each prefix of a problem ID, most serious first. */
+const conditions: readonly (readonly [string, BackupCondition])[] = [
+  ["backup-policy/", "misconfigured"],
+  ["backup-failed/", "backup-failed"],
+  ["backup-age/", "overdue"],
+  ["verify-failed/", "verify-failed"],
+  ["prune-failed/", "prune-failed"],
+];
 
 function describeSchedule(view: View, schedule: BackupSchedule | undefined, problems: readonly Problem[]) {
   return {
@@ -74,6 +85,7 @@ function describeSchedule(view: View, schedule: BackupSchedule | undefined, prob
     LastGoodAt: formatTime(schedule && getOldestTime(schedule, "lastGoodAt")),
     LastVerifiedAt: formatTime(schedule && getOldestTime(schedule, "lastVerifiedAt")),
     Suspended: view.cluster()?.schedulesSuspendedAt !== undefined,
+    Condition: conditions.find(([prefix]) => problems.some(({ id }) => id.startsWith(prefix)))?.[1],
     Problems: problems.map(({ title, cause }) => `${title}: ${cause}`),
   };
 }

@@ -17,6 +17,8 @@ export interface CertificateState {
   /** The certificate's host or wildcard, or the name of its secret. */
   readonly name: string;
   readonly validity: Validity | undefined;
+  /** The certificate chain in PEM format, leaf first. */
+  readonly chain?: string | undefined;
   readonly failure?: CertificateFailure | undefined;
 }
 
@@ -29,13 +31,14 @@ export function listRouteCertificates(
   if (route.tls.kind === "secret") {
     const name = route.tls.secretName;
     const secret = [...view.secrets()].find(({ spec }) => spec.Name === name);
-    return [{ source: "secret", name, validity: secret && getValidity(secret) }];
+    const { validity, chain } = (secret && readSecretCertificate(secret)) ?? {};
+    return [{ source: "secret", name, validity, chain }];
   }
   const required = getAllHosts(route).flatMap((host) => findRequiredCertificate(view, routes, route, host) ?? []);
   return [...new Map(required.map((item) => [item.id, item])).values()].map(({ id, issuer, host }) => {
     const { issued, failure } = view.certificate(id) ?? {};
     const validity = issued && { notBefore: issued.notBefore, notAfter: issued.notAfter };
-    return { source: issuer, name: host, validity, failure };
+    return { source: issuer, name: host, validity, chain: issued?.chain, failure };
   });
 }
 
@@ -45,18 +48,40 @@ export function listServiceCertificates(view: View, routes: readonly HttpRoute[]
   return [...new Map(all.map((state) => [`${state.source}/${state.name}`, state])).values()];
 }
 
-const validities = new WeakMap<Secret, Validity | undefined>();
+type SecretCertificate = Pick<CertificateState, "validity" | "chain">;
+const secretCertificates = new WeakMap<Secret, SecretCertificate | undefined>();
 
-function getValidity(secret: Secret): Validity | undefined {
-  if (!validities.has(secret)) validities.set(secret, parseValidity(secret));
-  return validities.get(secret);
+function readSecretCertificate(secret: Secret): SecretCertificate | undefined {
+  if (!secretCertificates.has(secret)) secretCertificates.set(secret, parseSecretCertificate(secret));
+  return secretCertificates.get(secret);
 }
 
-function parseValidity({ spec }: Secret): Validity | undefined {
+function parseSecretCertificate({ spec }: Secret): SecretCertificate | undefined {
   try {
-    const { validFromDate, validToDate } = new X509Certificate(findLeafCertificate(spec.Data) ?? "");
-    return { notBefore: validFromDate.getTime(), notAfter: validToDate.getTime() };
+    const chain = findLeafCertificate(spec.Data) ?? "";
+    const { validFromDate, validToDate } = new X509Certificate(chain);
+    return { validity: { notBefore: validFromDate.getTime(), notAfter: validToDate.getTime() }, chain };
   } catch {
     return undefined; // The caller reports a secret without a readable certificate.
+  }
+}
+
+/** The dashboard polls the route list, so each chain is parsed only once. */
+const issuerNames = new Map<string, string | undefined>();
+const issuerNamesMax = 5_000;
+
+/** Returns the organization and common name of the CA that signed the first certificate of the chain. */
+export function getIssuerName(chain: string): string | undefined {
+  if (issuerNames.size > issuerNamesMax) issuerNames.clear();
+  if (!issuerNames.has(chain)) issuerNames.set(chain, parseIssuerName(chain));
+  return issuerNames.get(chain);
+}
+
+function parseIssuerName(chain: string): string | undefined {
+  try {
+    const { O, CN } = new X509Certificate(chain).toLegacyObject().issuer;
+    return [...new Set([O, CN].flat())].filter(Boolean).join(" ") || undefined;
+  } catch {
+    return undefined; // The route is still listed, without an issuer.
   }
 }

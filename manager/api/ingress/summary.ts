@@ -10,7 +10,7 @@ import { isDesiredAlive } from "../../../model/task/task.ts";
 import { getStack } from "../overview/problem.ts";
 import { checkCertificate, checkProxies, checkRejections } from "../overview/route-problem.ts";
 import { countRunning } from "../overview/task-problem.ts";
-import { type CertificateState, listRouteCertificates } from "./certificates.ts";
+import { type CertificateState, getIssuerName, listRouteCertificates } from "./certificates.ts";
 import { ProxyReports } from "./proxies.ts";
 
 /** Limits the size of a response when the proxy fails on many nodes, because every route repeats these problems. */
@@ -73,10 +73,12 @@ function getStatus(
   return state.hasProblems ? "degraded" : "ready";
 }
 
-function convertCertificate({ name, validity, failure }: CertificateState): RouteCertificate {
+function convertCertificate({ name, validity, chain, failure }: CertificateState): RouteCertificate {
+  const issuer = chain === undefined ? undefined : getIssuerName(chain);
   return {
     Name: name,
     ...(validity && { NotAfter: new Date(validity.notAfter).toISOString() }),
+    ...(issuer !== undefined && { Issuer: issuer }),
     ...(failure && {
       Failure: {
         Code: failure.code,

@@ -92,6 +92,12 @@ describe("the route list", () => {
     ).not.toContain("PRIVATE");
   });
 
+  test("names the issuer of a certificate", async () => {
+    putCertificate(60, { issued: { chain: ownCertificate, key: "", notBefore: sample.at, notAfter: ownExpiry } });
+    endpoint.caller = viewer;
+    expect(await getShopRoutes()).toMatchObject([{ Certificates: [{ Issuer: "shop.test" }] }]);
+  });
+
   test("filters routes, and rejects an unknown filter or status", async () => {
     putCertificate(60);
     expect(await list({ status: ["pending"] })).toMatchObject([{ ServiceName: "bank_web" }]);
@@ -150,7 +156,7 @@ describe("certificate problems", () => {
       { title: expect.stringContaining("secret own expires") },
     ]);
     endpoint.caller = viewer;
-    expect(await getShopRoutes()).toMatchObject([{ Certificates: [{ NotAfter: new Date(ownExpiry).toISOString() }] }]);
+    expect(await getShopRoutes()).toMatchObject([{ Certificates: [{ NotAfter: new Date(ownExpiry).toISOString(), Issuer: "shop.test" }] }]);
     expect(atob(new VisibleView(viewer, endpoint.manager.view()).secret(asId("s"))?.spec.Data ?? "")).toBe(
       ownCertificate,
     );
