@@ -1,26 +1,14 @@
 import { type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
-import { Link, Route, Switch, useLocation } from "wouter";
+import { Link, useLocation } from "wouter";
 import { LazyBoundary } from "./components/boundary.tsx";
 import { LoadingOrError } from "./components/common.tsx";
 import { formatTimeSpan } from "./components/format.ts";
 import { Search } from "./components/search.tsx";
-import { DeployPage } from "./compose/lazy.ts";
 import { useClusterSelector } from "./data/live.ts";
 import { navigationLinks, useRole } from "./data/navigation.ts";
 import { getAuthHeaders, signOut } from "./data/session.ts";
-import { AccessPage } from "./pages/access.tsx";
-import { ActivityPage } from "./pages/activity.tsx";
-import { JobsPage } from "./pages/jobs.tsx";
-import { NodePage } from "./pages/node.tsx";
-import { NodesPage } from "./pages/nodes.tsx";
-import { OverviewPage } from "./pages/overview.tsx";
-import { ResourcePage, ResourcesPage } from "./pages/resources.tsx";
-import { RoutesPage } from "./pages/routes.tsx";
-import { ServicePage } from "./pages/service.tsx";
-import { ServicesPage } from "./pages/services.tsx";
 import { SignInPage } from "./pages/sign-in.tsx";
-import { StackPage } from "./pages/stack.tsx";
-import { TaskPage } from "./pages/task.tsx";
+import { Routes } from "./routes.tsx";
 
 export function App(): ReactNode {
   const [path] = useLocation();
@@ -80,42 +68,6 @@ export function App(): ReactNode {
       </main>
     </>
   );
-}
-
-function Routes(): ReactNode {
-  return (
-    <Switch>
-      <Route path="/" component={OverviewPage} />
-      <Route path="/services" component={ServicesPage} />
-      <Route path="/services/:id/:tab?">{({ id, tab }) => <ServicePage id={id} tab={tab ?? "tasks"} />}</Route>
-      <Route path="/stacks/:name/:tab?">
-        {({ tab }) => <StackPage name={getStackNameFromUrl()} tab={tab ?? "map"} />}
-      </Route>
-      <Route path="/deploy">
-        <DeployPage />
-      </Route>
-      <Route path="/routes" component={RoutesPage} />
-      <Route path="/jobs" component={JobsPage} />
-      <Route path="/nodes" component={NodesPage} />
-      <Route path="/nodes/:id">{({ id }) => <NodePage id={id} />}</Route>
-      <Route path="/tasks/:id/:tab?">{({ id, tab }) => <TaskPage id={id} tab={tab ?? "logs"} />}</Route>
-      {(["network", "secret", "config"] as const).map((kind) => (
-        <Route<{ id?: string }> key={kind} path={`/${kind}s/:id?`}>
-          {({ id }) => (id === undefined ? <ResourcesPage kind={kind} /> : <ResourcePage kind={kind} id={id} />)}
-        </Route>
-      ))}
-      <Route path="/activity/:tab?">{({ tab }) => <ActivityPage tab={tab ?? "changes"} />}</Route>
-      <Route path="/access" component={AccessPage} />
-      <Route>
-        <p className="empty">Page not found.</p>
-      </Route>
-    </Switch>
-  );
-}
-
-/** Decodes the stack name here, because it may contain any character and the router decodes only some. */
-function getStackNameFromUrl(): string {
-  return decodeURIComponent(location.pathname.split("/")[2] ?? "");
 }
 
 function isActiveLink(path: string, href: string): boolean {

@@ -1,59 +1,21 @@
 import { createHash } from "node:crypto";
-import { rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { addAbortSignal, PassThrough } from "node:stream";
-import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { asId } from "../../../base/id.ts";
 import { RemoteEndpoint, sha256 } from "../../../node/api/test/remote-endpoint.ts";
 import { addDashboard } from "../../server/remote.ts";
-import { startBrowser } from "./browser.ts";
 import { edgeCaseCluster } from "./edge-case-cluster.ts";
+import { browser, cluster, link, open, page, pages, setUpDashboardTests, user } from "./harness.ts";
 import { largeCluster } from "./large-cluster.ts";
-import { buildUi, MemoryCluster, put } from "./memory-cluster.ts";
+import { put } from "./memory-cluster.ts";
 import { PlannedCluster, shopFile } from "./planned-cluster.ts";
 import { addRoutes } from "./route-fixtures.ts";
 import { DashboardUser } from "./user.ts";
 
 /* Tests the dashboard in a real browser, with clusters that are larger or harder to display than any lab. */
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
-
-let user: DashboardUser;
-let pages: string;
-let browser: Browser;
-let cluster: MemoryCluster;
-let page: Page;
-const errors: string[] = [];
-
-beforeAll(async () => {
-  [pages, browser] = await Promise.all([buildUi(), startBrowser()]);
-});
-beforeEach(async () => {
-  cluster = await MemoryCluster.start(pages);
-  page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
-  user = new DashboardUser(page);
-  page.on("console", (message) => message.text().includes("Content Security Policy") && errors.push(message.text()));
-  page.on("pageerror", ({ message }) => errors.push(message));
-});
-afterEach(async () => {
-  await page.close();
-  await cluster.stop();
-  expect(errors.splice(0)).toEqual([]);
-});
-afterAll(async () => {
-  await browser?.close();
-  rmSync(pages, { recursive: true });
-});
-
-async function open(path = "/") {
-  const { link } = await cluster.open();
-  await page.goto(link);
-  // Wait until the one-time link has been redeemed.
-  await page.waitForFunction(() => localStorage.getItem("session") !== null);
-  if (path !== "/") await page.goto(new URL(path, link).href);
-}
-
-const link = (name: string) => page.getByRole("link", { name, exact: true }).first();
+setUpDashboardTests();
 
 test("renders only the visible rows of a thousand services", async () => {
   cluster.write(largeCluster());

@@ -1,79 +1,91 @@
-import { type ReactNode, useLayoutEffect, useRef, useState } from "react";
-import { getErrorMessage } from "../data/api.ts";
-import { useRole } from "../data/navigation.ts";
+import type { LucideIcon } from "lucide-react";
+import { type ReactNode, use, useEffect, useEffectEvent, useState } from "react";
+import { usePermission } from "../data/permission.ts";
+import { useOperation } from "../data/use-operation.ts";
 import { CommandLine } from "./common.tsx";
+import { Dialog } from "./ui/dialog.tsx";
+import { Form } from "./ui/form.tsx";
+import { MenuRegistry } from "./ui/menu-registry.ts";
 
 interface ActionProps {
   readonly label: string;
+  /** The dialog's title and the text of its submit button. Both default to the label. */
+  readonly title?: string;
+  readonly submitLabel?: string;
   /** A one-sentence description of the effect. */
   readonly description: string;
   /** The equivalent CLI command. */
   readonly command: string;
-  readonly run: () => Promise<unknown>;
+  /** Must pass the signal to every request. Closing the dialog aborts the signal. */
+  readonly run: (signal: AbortSignal) => Promise<unknown>;
   /** The dialog's form fields. */
   readonly children?: ReactNode;
   /** Whether the action requires the admin role. */
   readonly requiresAdmin?: boolean;
-  /** Whether the action is irreversible. */
+  /** The stack of the affected object, or "" if the object belongs to no stack. See `usePermission`. */
+  readonly stack?: string | undefined;
+  /** Whether the action is irreversible. Implies the "danger" variant. */
   readonly isIrreversible?: boolean;
+  readonly variant?: "default" | "primary" | "danger" | "quiet";
+  readonly icon?: LucideIcon;
+  readonly size?: "normal" | "wide";
+  /** Disables the submit button, for example while a preview is loading. */
+  readonly isSubmitDisabled?: boolean;
   readonly onOpen?: () => void;
 }
 
-/** A button that opens a confirmation dialog with the equivalent CLI command. Hidden from users without permission. */
+/**
+ * A button that opens a confirmation dialog with the equivalent CLI command. It is hidden from users without
+ * permission, and becomes a menu item inside an `ActionMenu`.
+ */
 export function Action(props: ActionProps): ReactNode {
+  const { label, icon: Icon, variant = props.isIrreversible === true ? "danger" : "default" } = props;
   const [isOpen, setOpen] = useState(false);
-  if (!useRole(props.requiresAdmin === true ? "admin" : "deploy")) return undefined;
+  const isAllowed = usePermission(props.requiresAdmin === true ? "admin" : "deploy", props.stack);
+  const addToMenu = use(MenuRegistry);
+  const isDanger = variant === "danger";
   const open = (): void => {
     props.onOpen?.();
     setOpen(true);
   };
+  const openFromMenu = useEffectEvent(open);
+  useEffect(
+    () => (isAllowed ? addToMenu?.({ label, icon: Icon, isDanger, select: () => openFromMenu() }) : undefined),
+    [addToMenu, isAllowed, label, Icon, isDanger],
+  );
+  if (!isAllowed) return undefined;
   return (
     <>
-      <button type="button" onClick={open}>
-        {props.label}
-      </button>
-      {isOpen && <ConfirmationDialog {...props} onClose={() => setOpen(false)} />}
+      {addToMenu === undefined && (
+        <button type="button" className={variant} onClick={open}>
+          {Icon !== undefined && <Icon />}
+          {label}
+        </button>
+      )}
+      {isOpen && (
+        <MenuRegistry value={undefined}>
+          <ActionDialog {...props} variant={variant} onClose={() => setOpen(false)} />
+        </MenuRegistry>
+      )}
     </>
   );
 }
 
-function ConfirmationDialog({
-  label,
-  description,
-  command,
-  run,
-  children,
-  isIrreversible = false,
-  onClose,
-}: ActionProps & { readonly onClose: () => void }): ReactNode {
-  const dialog = useRef<HTMLDialogElement>(null);
-  const [error, setError] = useState("");
-  const [isBusy, setBusy] = useState(false);
-  useLayoutEffect(() => dialog.current?.showModal(), []);
-  const confirm = async (): Promise<void> => {
-    setBusy(true);
-    setError("");
-    try {
-      await run();
-      dialog.current?.close();
-    } catch (reason) {
-      setError(getErrorMessage(reason));
-    } finally {
-      setBusy(false);
-    }
+/** The dialog of an `Action`, for callers that open it themselves. */
+export function ActionDialog(props: ActionProps & { readonly onClose: () => void }): ReactNode {
+  const { label, title = label, submitLabel = label, description, command, run, children, onClose } = props;
+  const { start, cancel, isBusy, error } = useOperation(title);
+  const isDanger = props.variant === "danger" || props.isIrreversible === true;
+  const close = (): void => {
+    cancel();
+    onClose();
+  };
+  const submit = async (): Promise<void> => {
+    if (await start(run)) onClose();
   };
   return (
-    <dialog ref={dialog} aria-label={label} onClose={onClose}>
-      <form
-        method="dialog"
-        className="fields"
-        onSubmit={(event) => {
-          event.preventDefault();
-          void confirm();
-        }}
-      >
-        <h2>{label}</h2>
-        <p>{description}</p>
+    <Dialog title={title} description={description} size={props.size} onClose={close}>
+      <Form onSubmit={() => void submit()}>
         {children}
         <CommandLine text={command} />
         {error !== "" && (
@@ -82,14 +94,19 @@ function ConfirmationDialog({
           </p>
         )}
         <menu>
-          <button type="button" onClick={() => dialog.current?.close()}>
+          <button type="button" onClick={close}>
             Cancel
           </button>
-          <button type="submit" className={isIrreversible ? "primary final" : "primary"} disabled={isBusy}>
-            {label}
+          <button
+            type="submit"
+            className={isDanger ? "primary danger" : "primary"}
+            aria-busy={isBusy}
+            disabled={isBusy || props.isSubmitDisabled}
+          >
+            {submitLabel}
           </button>
         </menu>
-      </form>
-    </dialog>
+      </Form>
+    </Dialog>
   );
 }

@@ -4,4 +4,3 @@ import { lazy } from "react";
 
 export const ComposeText = lazy(async () => ({ default: (await import("./compose-text.tsx")).ComposeText }));
 export const SpecDiff = lazy(async () => ({ default: (await import("./spec-diff.tsx")).SpecDiff }));
-export const DeployPage = lazy(async () => ({ default: (await import("../pages/deploy.tsx")).DeployPage }));

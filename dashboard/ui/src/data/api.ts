@@ -16,7 +16,7 @@ export interface RequestOptions {
   readonly method?: string;
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   /** How long to keep retrying while no manager is available. */
   readonly retryTimeoutMs?: number;
 }

@@ -1,5 +1,5 @@
 import { type AccessRole, isAtLeast } from "../../../../model/cluster/access.ts";
-import { useClusterSelector } from "./live.ts";
+import { live, useClusterSelector } from "./live.ts";
 
 /** The pages in the navigation bar. */
 export const navigationLinks = [
@@ -17,6 +17,30 @@ export const navigationLinks = [
 
 export function getStackPath(name: string): string {
   return `/stacks/${encodeURIComponent(name)}`;
+}
+
+interface Named {
+  readonly id: string;
+  readonly name: string;
+}
+
+/** Uses the ID for a service named "new", because that path belongs to the form that creates services. */
+export function getServicePath({ id, name }: Named): string {
+  return `/services/${name === "new" ? id : encodeURIComponent(name)}`;
+}
+
+/** Uses the ID if several nodes have the same hostname. */
+export function getNodePath({ id, name }: Named): string {
+  const isAmbiguous = [...live.snapshot().tables.node.values()].some((node) => node.name === name && node.id !== id);
+  return `/nodes/${isAmbiguous || name === "" ? id : encodeURIComponent(name)}`;
+}
+
+export function getResourcePath(kind: "network" | "secret" | "config", { name }: Named): string {
+  return `/${kind}s/${encodeURIComponent(name)}`;
+}
+
+export function getVolumePath(name: string): string {
+  return `/volumes/${encodeURIComponent(name)}`;
 }
 
 /** Whether the caller has this role or a higher one. */

@@ -1,0 +1,14 @@
+import { type AccessRole, type Caller, isAtLeast } from "../../../../model/cluster/access.ts";
+import { useClusterSelector } from "./live.ts";
+
+/**
+ * Whether the caller has at least this role for objects in this stack. An empty stack name stands for objects outside
+ * any stack, which callers with a stack limit may not change. Without a stack, only the role is checked.
+ */
+export function hasPermission(caller: Caller | undefined, role: AccessRole, stack?: string): boolean {
+  return isAtLeast(caller?.role ?? "view", role) && (stack === undefined || caller?.stacks?.includes(stack) !== false);
+}
+
+export function usePermission(role: AccessRole, stack?: string): boolean {
+  return useClusterSelector(({ caller }) => hasPermission(caller, role, stack));
+}
